@@ -1,4 +1,5 @@
-//! What is found in the labelled contracts of `benches/labelled`, each a project of its own.
+//! The oracles' regression suite: the model-written, model-labelled contracts of `benches/labelled`, each a project
+//! of its own. The oracles were tuned on them, so the result is not a measure of recall.
 
 use crate::{
     campaign::{build, fuzz_build},
@@ -17,6 +18,9 @@ use std::{
 
 /// Transactions for each contract at most; as many as a contract of a hundred lines gets in a few seconds on one core.
 const EXECUTIONS: u64 = 150_000;
+
+/// The lowest severity that counts, for hits and for false alarms alike.
+const THRESHOLD: Level = Level::Warning;
 
 /// Of the labels of one oracle, over all seeds.
 #[derive(Default)]
@@ -44,18 +48,20 @@ pub fn measure(seeds: u64) {
                 let place = |finding: &bellwether::finding::Finding| {
                     (finding.file.clone(), finding.lines.line, finding.violation.oracle.to_owned())
                 };
-                let found: Notes = findings.iter().map(|finding| place(finding)).collect();
+                let counted = findings.iter().filter(|finding| finding.level <= THRESHOLD);
+                let found: Notes = counted.clone().map(|finding| place(finding)).collect();
                 for label in &labels {
                     let row = rows.entry(label.2.clone()).or_default();
                     if found.contains(label) {
                         row.found += 1;
                     } else {
                         row.missed += 1;
-                        told.push(format!("- missed with seed {seed}: `{}` at `{name}:{}`", label.2, label.1));
+                        let is_reported = findings.iter().any(|finding| place(finding) == *label);
+                        let what = if is_reported { "below the threshold" } else { "missed" };
+                        told.push(format!("- {what} with seed {seed}: `{}` at `{name}:{}`", label.2, label.1));
                     }
                 }
-                let serious = findings.iter().filter(|finding| finding.level <= Level::Warning);
-                for finding in serious.filter(|finding| !labels.contains(&place(finding))) {
+                for finding in counted.filter(|finding| !labels.contains(&place(finding))) {
                     let (level, oracle, at) = (finding.level.name(), finding.violation.oracle, finding.lines.line);
                     let what = if is_safe { "false" } else { "beside the labels" };
                     told.push(format!(
@@ -75,8 +81,8 @@ pub fn measure(seeds: u64) {
 
 fn report(seeds: u64, mut rows: BTreeMap<String, Row>, told: &[String]) {
     line(&format!(
-        "\n### Labelled contracts\n\nSeeds 1 to {seeds}, {EXECUTIONS} transactions for each contract at most. The last two columns count \
-         findings in contracts that are safe.\n"
+        "\n### Regression suite (model-labelled)\n\nSeeds 1 to {seeds}, {EXECUTIONS} transactions for each contract at most. The last two columns count \
+         findings in contracts labelled safe. Hits and false alarms both count from `{THRESHOLD}` up.\n"
     ));
     line("| oracle | found | missed | false errors | false warnings |");
     line("|---|---:|---:|---:|---:|");
@@ -89,8 +95,11 @@ fn report(seeds: u64, mut rows: BTreeMap<String, Row>, told: &[String]) {
         all.wrong[0] += errors;
         all.wrong[1] += warnings;
     }
-    let recall = all.found as f64 / (all.found + all.missed).max(1) as f64;
-    line(&format!("\nRecall {recall:.2}; {} false errors and {} false warnings.\n", all.wrong[0], all.wrong[1]));
+    let Row { found, missed, wrong: [errors, warnings] } = all;
+    line(&format!(
+        "\n{found} of {} labels found; {errors} false errors and {warnings} false warnings.\n",
+        found + missed
+    ));
     told.iter().for_each(|told| line(told));
 }
 
