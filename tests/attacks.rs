@@ -33,7 +33,7 @@ fn assembly_runs_code_and_pays() {
                 balances[msg.sender] = 0; } }",
         expect![[r#"
             error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice, when called, calls it again)
-              Made one after the other, the same calls leave the attackers with 1 wei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
     check_sources(
@@ -53,7 +53,7 @@ fn assembly_runs_code_and_pays() {
         )],
         expect![[r#"
             error[delegatecall] 9: delegatecall can run anyone's code: run(owner, 0x)
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -65,7 +65,7 @@ fn code_that_the_caller_passes_is_delegated_to() {
             function run(address code, bytes calldata data) external { (bool ok,) = code.delegatecall(data); require(ok); } }",
         expect![[r#"
             error[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -88,7 +88,7 @@ fn code_that_anyone_can_set_is_delegated_to() {
             function run(bytes calldata data) external { (bool ok,) = module.delegatecall(data); require(ok); } }",
         expect![[r#"
             error[delegatecall] 4: delegatecall can run anyone's code: use(alice), run(0x)
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -104,7 +104,7 @@ fn code_that_was_checked_to_be_there_is_delegated_to() {
                 require(ok); } }",
         expect![[r#"
             error[delegatecall] 6: delegatecall can run anyone's code: run(alice, 0x) (alice, when called, accepts), install(alice), run(alice, 0x)
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -119,9 +119,9 @@ fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
             fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }",
         expect![[r#"
             error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
-              A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
             error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice, when called, accepts), become()
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -157,7 +157,7 @@ fn code_is_delegated_to_in_assembly() {
                     if iszero(ok) { revert(0, 0) } } } }",
         expect![[r#"
             error[delegatecall] 4: delegatecall can run anyone's code: run(owner)
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -257,7 +257,7 @@ fn anyone_destroys_the_contract_and_is_paid() {
             function close() external { selfdestruct(payable(msg.sender)); } }",
         expect![[r#"
             error[self-destruct] 3: contract can be destroyed by anyone: close()
-              Every user can do it without a role, and each chooses who gets the ether.
+              Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
 }
@@ -270,7 +270,7 @@ fn anyone_becomes_the_owner_and_destroys_the_contract() {
             function close(address payable to) external { require(msg.sender == owner); selfdestruct(to); } }",
         expect![[r#"
             error[self-destruct] 4: contract can be destroyed by anyone: claim(), close(owner)
-              Every user can do it without a role, and each chooses who gets the ether.
+              Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
 }
@@ -294,16 +294,16 @@ fn what_somebody_else_had_created_is_destroyed_by_anyone() {
         &desk(""),
         expect![[r#"
         error[self-destruct] 4: contract can be destroyed by anyone: write{value: 100 wei}(), retire(0, alice)
-          Every user can do it without a role, and each chooses who gets the ether.
+          Any unprivileged account can do this and choose the recipient of the ether.
         information[compiler-check] 8: index can be out of bounds: retire(0, owner)
-          The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused.
+          The same call also fails right after setup, so no earlier call caused the failure.
     "#]],
     );
     check(
         &desk("require(done.writer() == msg.sender);"),
         expect![[r#"
             information[compiler-check] 8: index can be out of bounds: retire(0, owner)
-              The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused.
+              The same call also fails right after setup, so no earlier call caused the failure.
         "#]],
     );
 }
@@ -325,7 +325,7 @@ fn a_member_has_the_contract_destroy_itself() {
             function dissolve(address payable heir) external onlyAssembly { selfdestruct(heir); } }",
         expect![[r#"
             warning[self-destruct] 12: contract can be destroyed by anyone: join(), callOutside(a, 0xefe9…0000)
-              Every user can do it without a role; who gets the ether stays the same.
+              Any unprivileged account can do this, but cannot choose the recipient of the ether.
         "#]],
     );
 }
@@ -337,7 +337,7 @@ fn anyone_destroys_the_contract_for_its_owner() {
             function close() external { selfdestruct(owner); } }",
         expect![[r#"
             warning[self-destruct] 3: contract can be destroyed by anyone: close()
-              Every user can do it without a role; who gets the ether stays the same.
+              Any unprivileged account can do this, but cannot choose the recipient of the ether.
         "#]],
     );
 }
@@ -382,9 +382,9 @@ fn old_compilers_have_other_names_for_it() {
         )],
         expect![[r#"
             error[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
             error[self-destruct] 4: contract can be destroyed by anyone: close()
-              Every user can do it without a role, and each chooses who gets the ether.
+              Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
 }

@@ -41,7 +41,7 @@ fn the_randomness_of_a_block_decides_who_wins() {
                 if (seed % 2 == 0) payable(msg.sender).transfer(2 ether); } }",
         expect![[r#"
             warning[block-number] 7: the block decides who is paid here: receive{value: 1 ether}(), spin{value: 1 ether}()
-              owner is paid. 4 blocks later the same call succeeds as well, and owner is not; whoever sends the call can know the block's values beforehand.
+              owner is paid. 4 blocks later the same call succeeds as well, and owner is not; the sender can predict the block's values.
         "#]],
     );
 }
@@ -161,7 +161,7 @@ fn a_bet_that_was_won_is_no_theft() {
                 if (uint256(keccak256(abi.encode(block.prevrandao, msg.sender))) % 2 == 0) payable(msg.sender).transfer(2 * amount); } }",
         expect![[r#"
             warning[block-number] 5: the block decides who is paid here: bet{value: 1 wei}(1)
-              owner is paid. 2 blocks later the same call succeeds as well, and owner is not; whoever sends the call can know the block's values beforehand.
+              owner is paid. 2 blocks later the same call succeeds as well, and owner is not; the sender can predict the block's values.
         "#]],
     );
 }
@@ -177,7 +177,7 @@ fn the_difficulty_of_a_block_before_paris_decides_who_wins() {
                 if (uint256(keccak256(abi.encode(block.difficulty))) % 2 == 0) msg.sender.transfer(2 ether); } }",
         expect![[r#"
             warning[block-number] 6: the block decides who is paid here: fallback{value: 1 ether}(0x), spin{value: 1 ether}()
-              owner is paid. 2 blocks later the same call succeeds as well, and owner is not; whoever sends the call can know the block's values beforehand.
+              owner is paid. 2 blocks later the same call succeeds as well, and owner is not; the sender can predict the block's values.
         "#]],
     );
 }
@@ -262,7 +262,7 @@ fn the_randomness_of_a_block_decides_who_wins_tokens() {
         ),
         expect![[r#"
             warning[block-number] 18: the block decides who gets tokens here: token.mint(wheel, 10), spin()
-              alice gets tokens. 4 blocks later the same call succeeds as well, and alice does not; whoever sends the call can know the block's values beforehand.
+              alice gets tokens. 4 blocks later the same call succeeds as well, and alice does not; the sender can predict the block's values.
         "#]],
     );
 }

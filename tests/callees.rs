@@ -33,7 +33,7 @@ fn a_contract_that_fails_goes_unnoticed_however_it_is_compiled() {
     );
     let expected = expect![[r#"
         warning[exception-disorder] 6: failure of the called contract goes unnoticed: add(11)
-          The called contract fails; with one in its place that returns the same and succeeds, the transaction takes the same path and ends in the same way.
+          The callee reverts. With a callee that succeeds and returns the same data, the transaction takes the same path and has the same result. Check the call's return value.
     "#]];
     for settings in ["optimizer = false", "optimizer = true", "via_ir = true", "optimizer = true\nvia_ir = true"] {
         if !settings.contains("via_ir") || slow::is_asked() {
@@ -53,7 +53,7 @@ fn a_contract_that_fails_without_a_word_goes_unnoticed() {
                 count++; } }",
         expect![[r#"
             warning[exception-disorder] 6: failure of the called contract goes unnoticed: add(11)
-              The called contract fails; with one in its place that returns the same and succeeds, the transaction takes the same path and ends in the same way.
+              The callee reverts. With a callee that succeeds and returns the same data, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }
@@ -76,7 +76,7 @@ fn a_contract_is_asked_for_something_before_it_fails() {
                 fetched[msg.sender] += amount; } }",
         expect![[r#"
             warning[exception-disorder] 8: failure of the called contract goes unnoticed: register.prescribe(owner, 0), fetch(1, 1)
-              The called contract fails; with one in its place that returns the same and succeeds, the transaction takes the same path and ends in the same way.
+              The callee reverts. With a callee that succeeds and returns the same data, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }
@@ -148,9 +148,9 @@ fn ether_moves_where_the_code_goes_on() {
             function take() external { payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[arbitrary-jump] 7: call can go on anywhere in the code: run{value: 1 wei}()
-              Every user can make the call, and another word in it leads somewhere else in the code.
+              Any unprivileged account can make the call, and its input controls the jump destination.
             error[ether-theft] 8: anyone can take ether: run{value: 21474836320 wei}(), take()
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes all that is there, here 21474836320 wei.
+              Every user can do it at no cost, and each takes all that is there, here 21474836320 wei.
         "#]],
     );
 }
@@ -175,7 +175,7 @@ fn functions_that_are_chosen_among_are_no_finding() {
         &chosen_among(" address owner = msg.sender;", "msg.sender == owner && "),
         expect![[r#"
             warning[compiler-check] 6: call of an uninitialised function pointer: set(0, 0), run(0, 0)
-              The earlier calls led to it: right after the setup the same call does not fail here, and of 8 calls with other arguments none passes now.
+              Earlier calls caused the failure: the same call does not fail here right after setup, and of 8 calls with other arguments none passes now.
         "#]],
     );
 }
@@ -186,9 +186,9 @@ fn a_function_that_anyone_overwrites_is_a_finding() {
         &chosen_among("", ""),
         expect![[r#"
             warning[arbitrary-jump] 6: call can go on anywhere in the code: set(0, 1), run(0, 0)
-              Every user can make the contract call a function where no function is: what the variable holds was overwritten.
+              Any unprivileged account can make the contract jump through an overwritten function pointer.
             warning[compiler-check] 6: call of an uninitialised function pointer: set(0, 0), run(0, 0)
-              The earlier calls led to it: right after the setup the same call does not fail here, and of 8 calls with other arguments none passes now.
+              Earlier calls caused the failure: the same call does not fail here right after setup, and of 8 calls with other arguments none passes now.
         "#]],
     );
 }
@@ -220,7 +220,7 @@ fn ether_is_frozen_where_only_functions_without_ether_are_called() {
             function go(Token token) external { require(msg.sender == owner); token.transfer(msg.sender, 1); } }",
         expect![[r#"
             information[frozen-ether] 3: ether is frozen: receive{value: 1 wei}()
-              Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+              Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         "#]],
     );
 }
@@ -237,7 +237,7 @@ fn ether_is_frozen_where_calls_and_creations_never_carry_any() {
             function go(address to, bytes calldata data) external { require(msg.sender == owner); Calls.run(to, data, 0); } }",
         expect![[r#"
             information[frozen-ether] 5: ether is frozen: pay{value: 10 wei}()
-              Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+              Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         "#]],
     );
 }
@@ -264,7 +264,7 @@ fn ether_is_frozen_where_no_call_reaches_what_sends_it() {
             &chest(&way_out),
             expect![[r#"
                 information[frozen-ether] 2: ether is frozen: pay{value: 10 wei}()
-                  Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+                  Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             "#]],
         );
     }
@@ -287,7 +287,7 @@ fn ether_is_frozen_where_calls_only_tell_how_much_there_is() {
             function pay() external payable { require(msg.value > 9); book.note(msg.sender, msg.value / 2); } }",
         expect![[r#"
             information[frozen-ether] 4: ether is frozen: pay{value: 10 wei}()
-              Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+              Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         "#]],
     );
 }
@@ -338,7 +338,7 @@ fn a_word_that_has_to_be_in_a_range_may_be_passed() {
             function horse(uint256 visit, uint256 grams) external { require(keeper[visit] == msg.sender); given += doses.volume(grams, 2000, 50); } }",
         expect![[r#"
             warning[requirement] 10: called contract always refuses this: arrive(), horse(1, 0)
-              Whatever is passed, and whoever sends it, the called contract refuses; it looks at nothing but the call itself, so that no other state makes it accept.
+              The callee reverted for every argument and sender tried. It depends only on the call itself, so no other state can make it succeed.
         "#]],
     );
 }
@@ -354,7 +354,7 @@ fn a_word_that_is_always_refused_is_told_whatever_the_caller_looks_at_before() {
             function finish() external { require(points[msg.sender] > 2); book.grant(msg.sender, 5); } }",
         expect![[r#"
             warning[requirement] 6: called contract always refuses this: play(), start()
-              Whatever is passed, and whoever sends it, the called contract refuses; it looks at nothing but the call itself, so that no other state makes it accept.
+              The callee reverted for every argument and sender tried. It depends only on the call itself, so no other state can make it succeed.
         "#]],
     );
 }

@@ -58,9 +58,9 @@ fn a_proxy_with_a_variable_of_its_own() {
         &logic("", ""),
         expect![[r#"
             error[layout-collision] 3: `delay` of Proxy is written as `owner` of Logic: initialize(owner)
-              A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
             error[layout-collision] 3: `calls` of Proxy is written as `total` of Logic: add(1)
-              A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
         "#]],
     );
 }
@@ -114,7 +114,7 @@ fn a_proxy_beside_its_implementation() {
         ),
         expect![[r#"
             error[layout-collision] 4: `target` of CounterProxy is written as `count` of CounterLogic: bump()
-              A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
         "#]],
     );
 }
@@ -150,7 +150,7 @@ fn a_proxy_that_creates_its_implementation() {
         &making_its_own("address public target;"),
         expect![[r#"
         error[layout-collision] 4: `target` of CounterProxy is written as `count` of CounterLogic: bump()
-          A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+          Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
     "#]],
     );
     check_one(&making_its_own("uint256 private count; address public target;"), expect![[""]]);
@@ -167,9 +167,9 @@ fn a_library_that_is_kept_by_address() {
                 require(ok); } }",
         expect![[r#"
             error[layout-collision] 3: `zone` of Clock is written as `time` of Zone: set(0)
-              A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
             error[delegatecall] 6: delegatecall can run anyone's code: set(512), set(0)
-              The code that runs is what the caller passes: with another address the same calls run other code, and every user can make them. That code can change each variable and take the ether.
+              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -181,7 +181,7 @@ fn a_library_that_the_contract_creates() {
             "address public zone; uint256 public time;",
             expect![[r#"
             error[layout-collision] 3: `zone` of Clock is written as `time` of Zone: set()
-              A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
         "#]],
         ),
         ("uint256 public time; address public zone;", expect![[""]]),
@@ -237,7 +237,7 @@ fn a_mapping_of_a_proxy_is_another_one_of_its_implementation() {
         "mapping(address => bool) public admins",
         expect![[r#"
         error[layout-collision] 5: `admins` of MintProxy is written as `balances` of MintLogic: mint(509)
-          A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's variables in slots of ERC-1967, or declare them first in both.
+          Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
     "#]],
     );
 }

@@ -23,7 +23,7 @@ fn anyone_takes_all() {
             function sweep() external { payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[ether-theft] 3: anyone can take ether: deposit{value: 1 wei}(), sweep()
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes all that is there, here 1 wei.
+              Every user can do it at no cost, and each takes all that is there, here 1 wei.
         "#]],
     );
 }
@@ -39,7 +39,7 @@ fn whoever_comes_first_becomes_the_owner() {
                 payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             warning[ether-theft] 7: anyone can take ether: receive{value: 1 wei}(), claim(), take()
-              Whichever user comes first can do it without a role, without paying anything in or giving anything up, and takes all that is there, here 1 wei.
+              The first unprivileged account to call can do this at no cost, and takes all that is there, here 1 wei.
         "#]],
     );
 }
@@ -51,7 +51,7 @@ fn anyone_says_how_much() {
             function take(uint256 amount) external { payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 3: anyone can take ether: deposit{value: 1 wei}(), take(1)
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes as much as they choose, here 1 wei.
+              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }
@@ -65,7 +65,7 @@ fn anyone_becomes_the_owner() {
             function sweep() external { require(msg.sender == owner); payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[ether-theft] 5: anyone can take ether: init(), sweep()
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes all that is there, here 1 wei.
+              Every user can do it at no cost, and each takes all that is there, here 1 wei.
         "#]],
     );
 }
@@ -100,7 +100,7 @@ fn what_is_due_to_somebody_else_is_taken() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 8: anyone can take ether: assign{value: 1 wei}(owner), claimFor(owner)
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes all that is there, here 1 wei.
+              Every user can do it at no cost, and each takes all that is there, here 1 wei.
         "#]],
     );
 }
@@ -129,7 +129,7 @@ fn how_much_was_said_before() {
             function execute() external { require(votes > 0); votes = 0; payable(to).transfer(value); } }",
         expect![[r#"
             error[ether-theft] 6: anyone can take ether: receive{value: 1 wei}(), submit(alice, 1), confirm(), execute()
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes as much as they choose, here 1 wei.
+              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }
@@ -147,7 +147,7 @@ fn all_that_others_paid_in_is_taken() {
                 payable(owner).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 9: anyone can take ether: receive{value: 0.001 ether}(), init(), collect()
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes all that is there, here 0.001 ether.
+              Every user can do it at no cost, and each takes all that is there, here 0.001 ether.
         "#]],
     );
 }
@@ -180,9 +180,9 @@ fn a_copy_of_a_booking_is_closed() {
         "memory",
         expect![[r#"
             information[compiler-check] 7: index can be out of bounds: cancel(0)
-              The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused.
+              The same call also fails right after setup, so no earlier call caused the failure.
             error[ether-theft] 10: anyone can take ether: book{value: 1 wei}(), book{value: 1 wei}(), cancel(1), cancel(1)
-              Every user can do it without a role, and each ends with more than they paid in, as much as they choose, without any time passing and in each of the next blocks; in the end they are paid 1 wei.
+              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 1 wei.
         "#]],
     );
 }
@@ -193,7 +193,7 @@ fn a_booking_is_closed() {
         "storage",
         expect![[r#"
         information[compiler-check] 7: index can be out of bounds: cancel(0)
-          The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused.
+          The same call also fails right after setup, so no earlier call caused the failure.
     "#]],
     );
 }
@@ -223,7 +223,7 @@ fn one_payment_is_booked_twice() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 8: anyone can take ether: pay{value: 1 wei}(), payTwice{value: 1 wei}(), take()
-              Every user can do it without a role, and each ends with more than they paid in, as much as they choose, without any time passing and in each of the next blocks; in the end they are paid 2 wei.
+              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 2 wei.
         "#]],
     );
 }
@@ -243,7 +243,7 @@ fn what_was_had_for_nothing_is_paid_back() {
             warning[overflow] 4: conversion can lose digits: buy{value: 1 gwei}(4294967297)
               4294967297 does not fit into uint32, and 1 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 9: anyone can take ether: buy{value: 1 gwei}(1), buy{value: 1 gwei}(9223372041149743105), refund(2)
-              Every user can do it without a role, and each ends with more than they paid in, as much as they choose, without any time passing and in each of the next blocks; in the end they are paid 2 gwei.
+              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 2 gwei.
         "#]],
     );
 }
@@ -265,7 +265,7 @@ fn whoever_was_named_by_nobody_takes_what_another_one_was_named_for() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 13: anyone can take ether: fund{value: 1 wei}(alice), dispute(1), award(1, 1)
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes as much as they choose, here 1 wei.
+              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }
@@ -296,7 +296,7 @@ fn a_payment_that_is_not_booked_is_made_again() {
             function refund() external { payable(msg.sender).transfer(balances[msg.sender]); } }",
         expect![[r#"
             error[ether-theft] 8: anyone can take ether: deposit{value: 1 wei}(), deposit{value: 1 wei}(), refund(), refund()
-              Every user can do it without a role, and each ends with more than they paid in, as much as they choose, without any time passing and in each of the next blocks; in the end they are paid 1 wei.
+              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 1 wei.
         "#]],
     );
 }
@@ -337,7 +337,7 @@ fn whoever_sells_something_is_paid_for_it() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             information[compiler-check] 5: index can be out of bounds: buy(0)
-              The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused.
+              The same call also fails right after setup, so no earlier call caused the failure.
         "#]],
     );
 }
@@ -370,9 +370,9 @@ fn who_sends_a_transaction_is_no_proof_of_who_calls() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             warning[ether-theft] 6: anyone whose contract is called can take ether in the name of the caller: receive{value: 1 wei}(), a call of alice (alice, when called, calls pay(alice, 1))
-              If owner calls the contract of a user, for whatever reason, that contract makes the call and is paid 1 wei; if somebody else calls it, it is not paid: only `tx.origin` differs.
+              If owner calls an attacker's contract, that contract can make this call and receive 1 wei. With another `tx.origin` it receives nothing. Check `msg.sender` instead.
             warning[ether-theft] 12: anyone whose contract is called can take ether in the name of the caller: deposit{value: 1 wei}(), a call of alice (alice, when called, calls close())
-              If owner calls the contract of a user, for whatever reason, that contract makes the call and is paid 1 wei; if somebody else calls it, it is not paid: only `tx.origin` differs.
+              If owner calls an attacker's contract, that contract can make this call and receive 1 wei. With another `tx.origin` it receives nothing. Check `msg.sender` instead.
         "#]],
     );
 }
@@ -389,7 +389,7 @@ fn whoever_sees_an_answer_can_give_it_first() {
                 payable(msg.sender).transfer(1 ether); } }",
         expect![[r##"
             warning[ether-theft] 8: anyone who sees this call before it is mined can make it first, and take the ether: receive{value: 1 ether}(), solve("#h#1}<\"O^4aa")
-              The passed value was known only by its hash until alice passed it. Whoever sees that call before it is mined makes it first and is paid 1 ether; the same call of alice right after it is paid nothing.
+              Only the hash of the argument was public until alice sent it. An attacker who front-runs the call receives 1 ether, and alice then receives nothing.
         "##]],
     );
 }
@@ -513,7 +513,7 @@ fn several_items_are_sold_for_the_price_of_one_and_paid_for_one_by_one() {
         &sale("PRICE", "PRICE"),
         expect![[r#"
         error[ether-theft] 5: anyone can take ether: buy{value: 0.01 ether}(1), buy{value: 0.01 ether}(2), refund(), refund()
-          Every user can do it without a role, and gets 0.01 ether more than they paid in. The same calls, made again at the same time, bring them as much each time, and nothing that is stored differs afterwards: it is what others paid in.
+          Any unprivileged account can do this, and receives 0.01 ether more than it deposited. Repeating the calls at the same timestamp takes as much from other accounts' deposits each time and leaves storage unchanged.
     "#]],
     );
     check(&sale("PRICE * count", "PRICE"), expect![[""]]);

@@ -19,7 +19,7 @@ use support::{campaign::fuzz_build, sandbox::Sandbox};
 /// Marks the line of an example that is found.
 const FOUND: &str = "// found";
 /// The sections of a page, in order.
-const SECTIONS: [&str; 5] = ["What it means", "With the defect", "Mended", "Why it is told", "When to ignore it"];
+const SECTIONS: [&str; 5] = ["What it means", "Vulnerable", "Fixed", "How it is detected", "When to ignore it"];
 
 fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("docs/oracles")
@@ -54,8 +54,8 @@ fn each_oracle_has_its_page_and_each_page_its_oracle() {
 
 #[test]
 fn the_index_lists_them() {
-    let mut index = "# Oracles\n\nAn oracle decides what counts as a finding. Each has a page: what it means, an example with the defect and mended, which runs are \
-                     compared before it is told, and when to ignore it.\n\n| oracle | | registry | default |\n|---|---|---|---|\n"
+    let mut index = "# Oracles\n\nAn oracle decides what counts as a finding. Each page has a vulnerable and a fixed example, and says how \
+                     the bug is detected and when to ignore it.\n\n| oracle | | registry | default |\n|---|---|---|---|\n"
         .to_owned();
     for OracleMeta { id, title, swc, level, .. } in OracleMeta::all() {
         index += &format!("| [`{id}`]({id}.md) | {title} | SWC-{swc} | `{level}` |\n");
@@ -90,7 +90,7 @@ fn found(oracle: &OracleMeta, example: &str) -> Vec<String> {
 fn what_the_examples_mark_is_found_and_what_is_mended_is_silent() {
     for oracle in OracleMeta::all() {
         let page = page(oracle.id);
-        let [defect, mended] = ["With the defect", "Mended"].map(|section| example(&page, section));
+        let [defect, mended] = ["Vulnerable", "Fixed"].map(|section| example(&page, section));
         let lines = (1..).zip(defect.lines()).filter(|(_, line)| line.ends_with(FOUND));
         let marked: Vec<String> = lines.map(|(number, _)| format!("{number}: {}", oracle.id)).collect();
         // What compares builds finds nothing in one; `tests/upgrades.rs` has several.

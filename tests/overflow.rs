@@ -29,7 +29,7 @@ fn a_price_that_is_cut_lets_many_be_had_for_nothing() {
             warning[overflow] 4: conversion can lose digits: craft(2^81)
               ≈2.417e39 does not fit into uint96, and 0 is left of it. With 2^96 − 1, the uint96 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 7: anyone can take ether: craft{value: 1 wei}(2^81), craft(2^81), leave(1)
-              Every user can do it without a role, without paying anything in or giving anything up, and each takes as much as they choose, here 1 wei.
+              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }
@@ -44,7 +44,7 @@ fn a_product_of_what_is_passed_lets_a_payment_through() {
                 sold[msg.sender] += count; } }",
         expect![[r#"
             information[frozen-ether] 2: ether is frozen: buy{value: 1 ether}(1)
-              Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+              Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             error[overflow] 4: product can wrap around: buy(2^238)
               2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             error[overflow] 5: sum can wrap around: buy(2^249), buy{value: 73786976294838206464 wei}(≈1.149e77)
@@ -184,7 +184,7 @@ fn an_amount_that_is_paid_goes_around() {
                 unchecked { payable(msg.sender).transfer(count * 2); } } }",
         expect![[r#"
             error[ether-theft] 5: anyone can take ether: pay{value: 101 wei}(0), pay{value: 101 wei}(51)
-              Every user can do it without a role, and gets 1 wei more than they paid in. The same calls, made again at the same time, bring them as much each time, and nothing that is stored differs afterwards: it is what others paid in.
+              Any unprivileged account can do this, and receives 1 wei more than it deposited. Repeating the calls at the same timestamp takes as much from other accounts' deposits each time and leaves storage unchanged.
             error[overflow] 5: product can wrap around: pay{value: 101 wei}(2^255)
               2^255 * 2 is 2^256, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
         "#]],
@@ -424,7 +424,7 @@ fn a_library_refuses_the_exact_result_by_an_assertion() {
             error[overflow] 5: product can wrap around: hand(owner, owner, 2^255)
               2 * 2^255 is 2^256, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             information[assertion] 6: a library's guard can refuse this: hand(owner, owner, 1)
-              The caller chose arguments that fail, and is refused: `hand(owner, owner, 0)` passes.
+              The check only rejects invalid arguments: `hand(owner, owner, 0)` passes.
         "#]],
     );
 }
@@ -509,7 +509,7 @@ fn what_is_cut_is_a_side_of_arithmetic() {
                 minted[to] += amount; } }",
         expect![[r#"
             information[frozen-ether] 2: ether is frozen: pay{value: 1 wei}()
-              Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+              Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 5: conversion can lose digits: leave(owner, 2^96)
               2^96 does not fit into uint96, and 0 is left of it. With 2^96 − 1, the uint96 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
         "#]],
@@ -556,7 +556,7 @@ fn what_is_cut_is_passed_to_another_contract() {
         TARIFF,
         expect![[r#"
         information[frozen-ether] 3: ether is frozen: book{value: 5 wei}(2e31)
-          Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+          Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         warning[overflow] 6: conversion can lose digits: book{value: 5 wei}(2e31)
           2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
     "#]],
@@ -566,7 +566,7 @@ fn what_is_cut_is_passed_to_another_contract() {
         TARIFF,
         expect![[r#"
         information[frozen-ether] 3: ether is frozen: book{value: 5 wei}(2e31)
-          Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with ether, delegates to another one, or destroys the contract.
+          Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         warning[overflow] 6: conversion can lose digits: book{value: 5 wei}(2e31)
           2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
     "#]],

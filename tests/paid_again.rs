@@ -61,7 +61,7 @@ fn a_bonus_that_is_never_crossed_off() {
         &bonus("", ""),
         expect![[r#"
         error[ether-theft] 30: anyone can take tokens: token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), lock(10), claim(), claim(), claim()
-          Every user can do it without a role. The same call, made again at the same time, brings them 11 of `token` each time, and nothing that is stored differs afterwards; in the end they have more than they began with.
+          Any unprivileged account can do this. Repeating the call at the same timestamp pays 11 of `token` each time and leaves storage unchanged, so the attacker ends with a profit.
     "#]],
     );
 }
@@ -96,7 +96,7 @@ fn tickets_are_given_back_that_are_given_back_already() {
         &tickets("require(paid[msg.sender] >= n * 100);", ""),
         expect![[r#"
             error[ether-theft] 13: anyone can take ether: buy{value: 100 wei}(1), buy{value: 100 wei}(1), giveBack(1), giveBack(1)
-              Every user can do it without a role. The same call, made again at the same time, brings them 100 wei each time, and nothing that is stored differs afterwards; in the end they have more than they began with.
+              Any unprivileged account can do this. Repeating the call at the same timestamp pays 100 wei each time and leaves storage unchanged, so the attacker ends with a profit.
         "#]],
     );
 }
@@ -184,7 +184,7 @@ fn a_deposit_that_others_paid_for_what_has_other_numbers() {
         &tools(""),
         expect![[r#"
         error[ether-theft] 13: anyone can take ether: borrow{value: 5 wei}(0), borrow{value: 5 wei}(1), giveBack(1), giveBack(1)
-          Every user can do it without a role. The same call, made again at the same time, brings them 5 wei each time, and nothing that is stored differs afterwards; in the end they have more than they began with.
+          Any unprivileged account can do this. Repeating the call at the same timestamp pays 5 wei each time and leaves storage unchanged, so the attacker ends with a profit.
     "#]],
     );
 }

@@ -28,7 +28,7 @@ fn the_books_are_written_after_the_payment() {
                 balances[msg.sender] = 0; } }",
         expect![[r#"
             error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice, when called, calls it again)
-              Made one after the other, the same calls leave the attackers with 1 wei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
 }
@@ -45,7 +45,7 @@ fn the_books_are_written_after_the_payment_before_0_8() {
                 balances[msg.sender] -= amount; } }",
         expect![[r#"
             error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice, when called, calls it again)
-              Made one after the other, the same calls leave the attackers with 1 wei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
 }
@@ -70,7 +70,7 @@ fn another_function_is_called_back() {
                 locked = false; } }",
         expect![[r#"
             error[reentrancy] 13: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice, when called, calls transfer(bob, 1)), withdraw()
-              Made one after the other, the same calls leave the attackers with 1 wei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
 }
@@ -90,7 +90,7 @@ fn a_payment_without_gas_beside_the_one_that_is_open_is_not_told() {
                 if (fee > 0) payable(msg.sender).transfer(fee); } }",
         expect![[r#"
             error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 10 wei}(), deposit{value: 10 wei}(), withdraw() (alice, when called, calls it again)
-              Made one after the other, the same calls leave the attackers with 5 wei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 5 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
 }
@@ -161,7 +161,7 @@ fn another_contract_is_called_back() {
         &vault("1 wei"),
         expect![[r#"
             error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), redeem() (alice, when called, calls shares.transfer(bob, 1)), redeem()
-              Made one after the other, the same calls leave the attackers with 1 wei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
 }
@@ -173,7 +173,7 @@ fn another_contract_is_called_back_about_all_that_it_keeps() {
         &vault("1 gwei"),
         expect![[r#"
             error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 gwei}(), deposit{value: 1 gwei}(), redeem() (alice, when called, calls shares.transfer(bob, 1)), redeem()
-              Made one after the other, the same calls leave the attackers with 1 gwei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 1 gwei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
 }
@@ -190,7 +190,7 @@ fn a_payment_in_the_name_of_who_sent_the_transaction_needs_no_open_call() {
                 require(ok); } }",
         expect![[r#"
             warning[ether-theft] 6: anyone whose contract is called can take ether in the name of the caller: receive{value: 1 wei}(), a call of alice (alice, when called, calls pay(alice, 1))
-              If owner calls the contract of a user, for whatever reason, that contract makes the call and is paid 1 wei; if somebody else calls it, it is not paid: only `tx.origin` differs.
+              If owner calls an attacker's contract, that contract can make this call and receive 1 wei. With another `tx.origin` it receives nothing. Check `msg.sender` instead.
         "#]],
     );
 }
@@ -218,7 +218,7 @@ fn whoever_gets_a_token_asks_for_another_one() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: take() (alice, when called, calls it again)
-              No order of the same calls, with or without one of them, leaves whoever calls back as much ether and as much of all that is kept under their address: what they call back finds state that is not up to date yet.
+              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -267,7 +267,7 @@ fn whoever_is_paid_back_buys_another_one() {
         &sale("pay_back(); note();"),
         expect![[r#"
         error[reentrancy] 4: payment can be re-entered for a gain: mint{value: 101 wei}() (alice, when called, calls it again)
-          No order of the same calls, with or without one of them, leaves whoever calls back as much ether and as much of all that is kept under their address: what they call back finds state that is not up to date yet.
+          Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
     "#]],
     );
 }
@@ -294,7 +294,7 @@ fn a_visit_gets_lost_and_nobody_gains_by_it() {
         &visits("uint256 before = visits; pay_back(); visits = before + 1;"),
         expect![[r#"
         information[reentrancy] 4: call can be re-entered while state is not up to date: visit() (alice, when called, calls it again)
-          The call back leaves `visits` at 1; made one after the other, the same calls leave it at 2. Nobody gains anything by it here.
+          The reentrant call leaves `visits` at 1; without reentrancy, the same calls leave it at 2. No profit was found.
     "#]],
     );
 }
@@ -330,7 +330,7 @@ fn a_price_is_wrong_while_a_call_is_open_and_nobody_asks_for_it() {
         &reserve("total -= amount; pay(paid); reserve -= paid;"),
         expect![[r#"
         warning[reentrancy] 7: call can be re-entered while state is not up to date: enter{value: 2 wei}(), leave(1) (alice, when called, calls price())
-          While the call is open, `price` returns 200; it returns 100 before and after it. Nobody pays by it here; a contract that asks meanwhile would.
+          During the external call, `price` returns 200; it returns 100 before and after it. This is read-only reentrancy: no loss was found here, but another contract could rely on the stale value.
     "#]],
     );
 }
@@ -405,7 +405,7 @@ fn what_is_lent_is_paid_back_as_a_deposit() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}())
-              No order of the same calls, with or without one of them, leaves whoever calls back as much ether and as much of all that is kept under their address: what they call back finds state that is not up to date yet.
+              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -447,7 +447,7 @@ fn what_was_supplied_is_read_before_a_hook_and_written_after_it() {
         ),
         expect![[r#"
             error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), supply(1), supply(1) (alice, when called, calls redeem(1))
-              No order of the same calls, with or without one of them, leaves whoever calls back as much ether and as much of all that is kept under their address: what they call back finds state that is not up to date yet.
+              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -492,7 +492,7 @@ fn a_loan_is_taken_while_what_it_is_given_for_goes() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: mint{value: 1 gwei}(), give(pawnbroker, 0), pawnbroker.fund{value: 1000 wei}(), pawnbroker.take(0) (alice, when called, calls pawnbroker.borrow())
-              No order of the same calls, with or without one of them, leaves whoever calls back as much ether and as much of all that is kept under their address: what they call back finds state that is not up to date yet.
+              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -522,7 +522,7 @@ fn an_assertion_that_holds_only_if_nobody_calls_back() {
                 open--; } }",
         expect![[r#"
             error[assertion] 8: assertion can fail: visit{value: 1 wei}() (alice, when called, calls it again)
-              An assertion states what always holds, and this sequence breaks it. The same calls made one after the other do not show it: what is called back finds state that is not up to date yet.
+              An assertion states what always holds, and this sequence breaks it. The same calls are safe without reentrancy: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -546,7 +546,7 @@ fn the_words_of_a_call_back_are_searched() {
         &lender_with_a_code("assert(code == 0); lends = false;"),
         expect![[r#"
         error[assertion] 8: assertion can fail: lend() (alice, when called, calls settle(771109))
-          An assertion states what always holds, and this sequence breaks it. The same calls made one after the other do not show it: what is called back finds state that is not up to date yet.
+          An assertion states what always holds, and this sequence breaks it. The same calls are safe without reentrancy: the re-entered function reads stale state.
     "#]],
     );
 }
@@ -623,7 +623,7 @@ fn a_call_is_made_back_with_words_with_which_it_succeeded() {
     sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.0;\n{}", vouchers(close)));
     expect![[r#"
         error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice, when called, calls move(bob, 1, 2^160 + 29677)), close()
-          Made one after the other, the same calls leave the attackers with 1 wei less: what they call back finds state that is not up to date yet.
+          Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
     "#]].assert_eq(&told::findings_of_seed(&mut sandbox, 2));
 }
 
@@ -661,11 +661,11 @@ fn a_price_that_is_wrong_while_a_call_is_open() {
                 payable(msg.sender).transfer(paid); } }",
         expect![[r#"
             information[compiler-check] 7: division by zero: leave(0)
-              The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused.
+              The same call also fails right after setup, so no earlier call caused the failure.
             error[reentrancy] 10: call can be re-entered for a gain: pool.enter{value: 2 wei}(), receive{value: 4 wei}(), pool.approve(desk, 2), pool.leave(1) (alice, when called, calls sell(1))
-              Made one after the other, the same calls leave the attackers with 1 wei less: what they call back finds state that is not up to date yet.
+              Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
             information[compiler-check] 13: division by zero: price()
-              The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused.
+              The same call also fails right after setup, so no earlier call caused the failure.
         "#]],
     );
 }
@@ -708,7 +708,7 @@ fn a_borrower_answers_what_the_lender_wants_and_pays_back_as_a_deposit() {
         &lender(""),
         expect![[r#"
             error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}(), and answers 0x4391…8dd9)
-              No order of the same calls, with or without one of them, leaves whoever calls back as much ether and as much of all that is kept under their address: what they call back finds state that is not up to date yet.
+              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
         "#]],
     );
 }

@@ -20,9 +20,9 @@ use alloy_primitives::{Address, U256};
 pub(super) fn because(harness: &Harness, weight: &Weight, comparison: &Comparison) -> String {
     let told = told(harness, &weight.grounds, comparison);
     match weight.takes_call_back {
-        true => format!(
-            "{told} The same calls made one after the other do not show it: what is called back finds state that is not up to date yet."
-        ),
+        true => {
+            format!("{told} The same calls are safe without reentrancy: the re-entered function reads stale state.")
+        }
         false => told,
     }
 }
@@ -36,23 +36,23 @@ fn told(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String
         }
         Grounds::Compared(..) => "An assertion states what always holds.".to_owned(),
         Grounds::RefusesSender { accepted, .. } => format!(
-            "It only refuses some callers: a call by {} passes. Use `require` for that.",
+            "The assertion acts as access control: a call by {} passes. Use `require` for that.",
             story::name(harness, *accepted).unwrap_or_else(|| accepted.to_string())
         ),
         Grounds::Broken { expected, ended, .. } => broken(harness, *expected, ended),
         Grounds::Wraps(difference) => wrapped::because(harness, difference),
         Grounds::Overwrites(overwriting) => overwritten::because(harness, overwriting),
-        Grounds::InSetup => "It fails while the contract is set up: nothing is deployed that way.".to_owned(),
+        Grounds::InSetup => "It fails during setup, so the contract cannot be deployed this way.".to_owned(),
         Grounds::OtherArguments(other) => {
-            format!("The caller chose arguments that fail, and is refused: `{}` passes.", told_call(harness, other))
+            format!("The check only rejects invalid arguments: `{}` passes.", told_call(harness, other))
         }
         Grounds::FromTheStart => {
-            "The same call fails in the same way right after the setup: no earlier call led to it, and it is only refused."
+            "The same call also fails right after setup, so no earlier call caused the failure."
                 .to_owned()
         }
         Grounds::Reentered { gain } => format!(
-            "Made one after the other, the same calls leave the attackers with {} less: what they call back finds state that is not \
-             up to date yet.",
+            "Without reentrancy, the same calls leave the attackers with {} less: the re-entered function reads \
+             stale state. Update state before the external call, or add a reentrancy guard.",
             amount(*gain)
         ),
         Grounds::OutOfOrder(found) => out_of_order(harness, found),
@@ -66,58 +66,59 @@ fn told(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String
                 },
             };
             let what = match share {
-                Share::Chosen => "as much as they choose",
-                Share::All => "all that is there",
-                Share::OfAnother => "what is kept under the address of somebody else",
+                Share::Chosen => "an amount of its choice",
+                Share::All => "the whole balance",
+                Share::OfAnother => "another account's balance",
                 Share::EachTime => {
                     return format!(
-                        "Every user can do it without a role. The same call, made again at the same time, brings them {much} each time, and \
-                         nothing that is stored differs afterwards; in the end they have more than they began with."
+                        "Any unprivileged account can do this. Repeating the call at the same timestamp pays \
+                            {much} each time and leaves storage unchanged, so the attacker ends with a profit."
                     );
                 }
                 Share::EachRound => {
                     return format!(
-                        "Every user can do it without a role, and gets {much} more than they paid in. The same calls, made again at the same \
-                         time, bring them as much each time, and nothing that is stored differs afterwards: it is what others paid in."
+                        "Any unprivileged account can do this, and receives {much} more than it deposited. \
+                            Repeating the calls at the same timestamp takes as much from other accounts' deposits \
+                            each time and leaves storage unchanged."
                     );
                 }
                 Share::BeyondStake => {
                     return format!(
-                        "Every user can do it without a role, and each ends with more than they paid in, as much as they choose, \
-                         without any time passing and in each of the next blocks; in the end they are paid {much}.",
+                        "Any unprivileged account can do this, for a profit of its choice. The attack needs no \
+                            delay and works in each of the next blocks; the final payout is {much}.",
                     );
                 }
             };
-            let who = if *only_first { "Whichever user comes first can do it" } else { "Every user can do it" };
+            let who = if *only_first { "The first unprivileged account to call can do this" } else { "Any unprivileged account can do this" };
             let each = if *only_first { "and takes" } else { "and each takes" };
-            format!("{who} without a role, without paying anything in or giving anything up, {each} {what}, here {much}.")
+            format!("{who} at no cost, {each} {what}, here {much}.")
         }
         Grounds::Tricked { taken, tricked } => {
             let who = who(harness, *tricked);
             format!(
-                "If {who} calls the contract of a user, for whatever reason, that contract makes the call and is paid {}; if somebody \
-                 else calls it, it is not paid: only `tx.origin` differs.",
+                "If {who} calls an attacker's contract, that contract can make this call and receive {}. With \
+                 another `tx.origin` it receives nothing. Check `msg.sender` instead.",
                 amount(*taken)
             )
         }
         Grounds::Copied { taken, author } => {
             let who = who(harness, *author);
             format!(
-                "The passed value was known only by its hash until {who} passed it. Whoever sees that call before it is mined makes it \
-                 first and is paid {}; the same call of {who} right after it is paid nothing.",
+                "Only the hash of the argument was public until {who} sent it. An attacker who front-runs the \
+                 call receives {}, and {who} then receives nothing.",
                 amount(*taken)
             )
         }
         Grounds::Moved { mover, moved } => told_moved(harness, *mover, moved),
         Grounds::LedThere { tried: 0 } => {
-            "The earlier calls led to it: right after the setup the same call does not fail here, and no other arguments avoid it."
+            "Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it."
                 .to_owned()
         }
         Grounds::LedThere { tried } => {
             let plural = if *tried == 1 { "" } else { "s" };
             format!(
-                "The earlier calls led to it: right after the setup the same call does not fail here, and of {tried} call{plural} with \
-                 other arguments none passes now."
+                "Earlier calls caused the failure: the same call does not fail here right after setup, and of \
+                 {tried} call{plural} with other arguments none passes now."
             )
         }
     }
@@ -136,8 +137,8 @@ fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
                 (format!("slot {slot:#x}"), in_turn, left)
             });
             format!(
-                "The call back leaves `{variable}` at {left}; made one after the other, the same calls leave it at {in_turn}. Nobody \
-                 gains anything by it here."
+                "The reentrant call leaves `{variable}` at {left}; without reentrancy, the same calls leave it at \
+                 {in_turn}. No profit was found."
             )
         }
         OutOfOrder::Told { getter, told } => {
@@ -152,8 +153,9 @@ fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
                 false => format!("{before} before and {after} after it"),
             };
             format!(
-                "While the call is open, `{getter}` returns {meanwhile}; it returns {otherwise}. Nobody pays by it here; a contract that \
-                 asks meanwhile would."
+                "During the external call, `{getter}` returns {meanwhile}; it returns {otherwise}. This is \
+                 read-only reentrancy: no loss was found here, but another contract could rely on the stale \
+                 value."
             )
         }
     }
@@ -162,7 +164,7 @@ fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
 /// How a property says that it does not hold.
 fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
     match (&ended.status, expected) {
-        (Status::Success, Expected::Success) => "It records that something failed.".to_owned(),
+        (Status::Success, Expected::Success) => "It records a failed assertion.".to_owned(),
         (Status::Success, Expected::True) => "It returns false.".to_owned(),
         (Status::Success, Expected::Revert) => "It has to revert, but succeeds.".to_owned(),
         _ => format!("It ends with {}.", ending(harness, ended)),
@@ -187,9 +189,7 @@ fn told_moved(harness: &Harness, mover: Mover, moved: &Moved) -> String {
         Mover::Seconds => {
             (format!("In a block {count} second{plural} {when}"), "the proposer of a block chooses its time")
         }
-        Mover::Blocks => {
-            (format!("{count} block{plural} {when}"), "whoever sends the call can know the block's values beforehand")
-        }
+        Mover::Blocks => (format!("{count} block{plural} {when}"), "the sender can predict the block's values"),
     };
     let (here, there) = match (token, is_paid) {
         (None, true) => ("is paid", "is not"),

@@ -22,10 +22,10 @@ use crate::{
 
 const META: OracleMeta = oracle_meta! {
     id: "arbitrary-jump",
-    title: "Anyone chooses where the code goes on",
+    title: "Arbitrary jump",
     swc: "127",
     level: Level::Error,
-    description: "Anyone can make the contract jump to a place that the compiler never meant it to jump to",
+    description: "An unprivileged account can redirect a function pointer to an arbitrary jump destination",
 };
 
 #[derive(Debug)]
@@ -67,13 +67,13 @@ impl Oracle for ArbitraryJump {
             return None;
         }
         if trial.moves_jump(violation) && !trial.is_led_by_deployer(&attack, violation) {
-            let because = "Every user can make the call, and another word in it leads somewhere else in the code.";
+            let because = "Any unprivileged account can make the call, and its input controls the jump destination.";
             return Some(Weight::always(because));
         }
         // Whoever has a role may have overwritten it.
         let is_by_users = attack.iter().all(|transaction| !is_deployer(transaction.sender));
-        let because = "Every user can make the contract call a function where no function is: what the variable holds was \
-                       overwritten.";
+        let because = "Any unprivileged account can make the contract jump through an overwritten function \
+                       pointer.";
         is_by_users.then(|| Weight::at_most(Level::Warning, Grounds::Always(because)).shown_by(attack))
     }
 

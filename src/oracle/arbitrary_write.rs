@@ -23,7 +23,7 @@ use alloy_primitives::U256;
 
 const META: OracleMeta = oracle_meta! {
     id: "arbitrary-write",
-    title: "Any storage slot can be written",
+    title: "Arbitrary storage write",
     swc: "124",
     level: Level::Error,
     description: "A caller can write to any storage slot",
@@ -103,7 +103,7 @@ impl Oracle for ArbitraryWrite {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let because = "What the caller passes decides which slot is written, and here it is one that no code uses; every user can do it.";
+        let because = "The caller's input controls the slot, and here it writes one that no code uses. Any unprivileged account can do this.";
         // An owner who may write anything is meant to.
         (trial.strangers(violation).power != StrangerPower::None).then(|| Weight::always(because))
     }

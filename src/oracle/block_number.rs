@@ -16,10 +16,10 @@ use crate::{input::CallTable, project::Level};
 
 const META: OracleMeta = oracle_meta! {
     id: "block-number",
-    title: "The block decides who is paid",
+    title: "Block dependence",
     swc: "120",
     level: Level::Warning,
-    description: "Who is paid depends on values of the block, which are known or chosen beforehand",
+    description: "The recipient of a payout depends on predictable block values, such as `block.number` or `blockhash`",
 };
 
 /// What this oracle looks for.

@@ -17,7 +17,7 @@ use crate::{
 use alloy_primitives::U256;
 
 /// Why a check that fails is only worth knowing where a contract misbehaves that not everybody can put in its place.
-const APPOINTED: &str = "The earlier calls led to it, but they take somebody with a role, and a contract of theirs that does what it likes.";
+const APPOINTED: &str = "This failure requires a privileged account and a malicious contract that it controls.";
 
 /// Reports the checks that failed for a cause that `is_own`.
 pub(super) fn tell(execution: &Execution<'_>, violations: &mut Violations<'_>, is_own: impl Fn(Cause) -> bool) {

@@ -16,7 +16,7 @@ use crate::{compile::NodeKind, project::Level};
 
 const META: OracleMeta = oracle_meta! {
     id: "compiler-check",
-    title: "Check of the compiler fails",
+    title: "Compiler-inserted check fails",
     swc: "110",
     level: Level::Warning,
     description: "Division by zero, an index out of bounds, a bad enum value, `pop` on an empty array, a call of a null function",

@@ -19,7 +19,7 @@ use crate::{
 
 const META: OracleMeta = oracle_meta! {
     id: "delegatecall",
-    title: "Anyone chooses the code of a delegatecall",
+    title: "Controlled delegatecall",
     swc: "112",
     level: Level::Error,
     description: "Anyone can choose the code that a `delegatecall` runs on the contract's storage",
@@ -45,8 +45,8 @@ impl Oracle for Delegatecall {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let because = "The code that runs is what the caller passes: with another address the same calls run other code, and every user \
-                       can make them. That code can change each variable and take the ether.";
+        let because = "Any unprivileged account can choose the target of the `delegatecall`. The target's code \
+                       can overwrite all storage and take the ether.";
         let Strangers { power, attack } = trial.strangers(violation);
         (power == StrangerPower::Choose).then(|| Weight::always(because).shown_by(attack))
     }

@@ -23,10 +23,10 @@ use alloy_primitives::Address;
 
 const META: OracleMeta = oracle_meta! {
     id: "ether-theft",
-    title: "Anyone can take ether",
+    title: "Theft of ether or tokens",
     swc: "105",
     level: Level::Error,
-    description: "Anyone can take ether or tokens that they did not put in",
+    description: "An unprivileged account can take ether or tokens that it did not deposit",
 };
 
 /// What anyone can do.

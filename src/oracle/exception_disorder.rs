@@ -20,10 +20,10 @@ use crate::{
 
 const META: OracleMeta = oracle_meta! {
     id: "exception-disorder",
-    title: "A contract that fails goes unnoticed",
+    title: "Ignored revert of a callee",
     swc: "104",
     level: Level::Warning,
-    description: "A contract that is called fails, and its caller goes on as if it had not",
+    description: "A called contract reverts, and the caller continues as if it had succeeded",
 };
 
 #[derive(Debug)]
@@ -52,8 +52,8 @@ impl Oracle for ExceptionDisorder {
         // Whoever writes `try` says what happens if it fails.
         let text = &trial.harness().build.source(violation.place.source).text;
         let is_tried = text.get(..violation.place.span.start as usize)?.trim_end().ends_with("try");
-        let because = "The called contract fails; with one in its place that returns the same and succeeds, the transaction takes the same path \
-                       and ends in the same way.";
+        let because = "The callee reverts. With a callee that succeeds and returns the same data, the transaction \
+                       takes the same path and has the same result. Check the call's return value.";
         (!is_tried && trial.goes_unnoticed(violation))
             .then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
     }

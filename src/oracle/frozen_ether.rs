@@ -25,10 +25,10 @@ use std::sync::Arc;
 
 const META: OracleMeta = oracle_meta! {
     id: "frozen-ether",
-    title: "Ether is frozen",
+    title: "Locked ether",
     swc: "132",
     level: Level::Information,
-    description: "A contract takes ether, and no function of it sends any",
+    description: "A contract accepts ether but has no way to send it",
 };
 
 #[derive(Debug)]
@@ -67,8 +67,8 @@ impl Oracle for FrozenEther {
     }
 
     fn weigh(&self, _: &Violation, _: &mut Trial<'_>) -> Option<Weight> {
-        let because = "Anyone can pay ether in, and no way through the contract's code sends any out: none calls or creates a contract with \
-                       ether, delegates to another one, or destroys the contract.";
+        let because = "Anyone can deposit ether, but no reachable code can send it: there is no call or creation \
+                       with value, no `delegatecall` and no `selfdestruct`.";
         Some(Weight::at_most(Level::Information, Grounds::Always(because)))
     }
 

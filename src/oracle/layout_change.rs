@@ -15,10 +15,10 @@ use crate::{compile::SourceRange, project::Level};
 
 const META: OracleMeta = oracle_meta! {
     id: "layout-change",
-    title: "An upgrade reads what another variable wrote",
+    title: "Incompatible storage layout upgrade",
     swc: "124",
     level: Level::Error,
-    description: "The storage layout of an upgradeable contract changed so that stored words are read as another variable",
+    description: "The storage layout of an upgradeable contract changed so that existing data is read as another variable",
 };
 
 /// The name of the oracle, for those who judge builds.

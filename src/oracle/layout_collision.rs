@@ -28,10 +28,10 @@ const MAX_SLOTS: usize = 64;
 
 const META: OracleMeta = oracle_meta! {
     id: "layout-collision",
-    title: "A proxy's variable is written as another one",
+    title: "Proxy storage collision",
     swc: "124",
     level: Level::Error,
-    description: "An implementation writes a variable of its own where its proxy keeps another one",
+    description: "An implementation writes to a slot that its proxy uses for another variable",
 };
 
 #[derive(Debug)]
@@ -82,8 +82,9 @@ impl Oracle for LayoutCollision {
             let is_other = build.contract(id).is_deployable() && !is_proxy(build, programs, id);
             is_other && of(id).is_some_and(|layout| layout.fields.iter().any(|field| field.is_same(&variable)))
         };
-        let because = "A DELEGATECALL ran code that keeps another variable there: one is lost when the other is written. Keep the proxy's \
-                       variables in slots of ERC-1967, or declare them first in both.";
+        let because = "Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites \
+                       the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both \
+                       contracts.";
         (!build.contract_ids().any(is_meant)).then(|| Weight::always(because))
     }
 

@@ -31,7 +31,7 @@ const META: OracleMeta = oracle_meta! {
     title: "Unchecked arithmetic wraps around",
     swc: "101",
     level: Level::Error,
-    description: "The result of unchecked arithmetic, or of a conversion, does not fit its type and is used nevertheless",
+    description: "Unchecked arithmetic overflows, or a conversion truncates, and the result is used",
 };
 
 /// Bits of an amount that somebody may have: 5 · 10^15 units of a token with 18 decimals. Chosen by hand.

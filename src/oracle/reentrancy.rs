@@ -24,10 +24,10 @@ use alloy_primitives::{Address, U256};
 
 const META: OracleMeta = oracle_meta! {
     id: "reentrancy",
-    title: "A call can be re-entered for a gain",
+    title: "Reentrancy",
     swc: "107",
     level: Level::Error,
-    description: "A contract that is called can call back before its caller's state is up to date, and gain by it",
+    description: "A callee can re-enter its caller before state is updated, and profit from it",
 };
 
 #[derive(Debug)]
@@ -113,8 +113,8 @@ impl Oracle for Reentrancy {
             return Some(Weight::at_most(most, Grounds::OutOfOrder(Box::new(found))).shown_by(attack));
         }
         if is_of_books(violation) {
-            let because = "No order of the same calls, with or without one of them, leaves whoever calls back as much ether and as much of all \
-                           that is kept under their address: what they call back finds state that is not up to date yet.";
+            let because = "Without reentrancy, no order of the same calls, with or without one of them, leaves the \
+                attacker as much ether and internal balance: the re-entered function reads stale state.";
             let attack = trial.hooked(violation)?;
             return Some(Weight::at_most(Level::Error, Grounds::Always(because)).shown_by(attack));
         }

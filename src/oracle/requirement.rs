@@ -19,10 +19,10 @@ use crate::{
 
 const META: OracleMeta = oracle_meta! {
     id: "requirement",
-    title: "The called contract always refuses",
+    title: "Call that always reverts",
     swc: "123",
     level: Level::Warning,
-    description: "A contract calls another one of the project in a way that it always refuses",
+    description: "A call from one contract of the project to another always reverts",
 };
 
 #[derive(Debug)]
@@ -45,8 +45,8 @@ impl Oracle for Requirement {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let because = "Whatever is passed, and whoever sends it, the called contract refuses; it looks at nothing but the call itself, \
-                       so that no other state makes it accept.";
+        let because = "The callee reverted for every argument and sender tried. It depends only on the call \
+                       itself, so no other state can make it succeed.";
         trial.is_always_refused(violation).then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
     }
 

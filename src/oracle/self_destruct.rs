@@ -19,7 +19,7 @@ use crate::{
 
 const META: OracleMeta = oracle_meta! {
     id: "self-destruct",
-    title: "Anyone can destroy the contract",
+    title: "Unprotected selfdestruct",
     swc: "106",
     level: Level::Error,
     description: "Anyone can make the contract destroy itself",
@@ -47,11 +47,11 @@ impl Oracle for SelfDestruct {
         let weight = match power {
             StrangerPower::None => return None,
             StrangerPower::Reach => {
-                let because = "Every user can do it without a role; who gets the ether stays the same.";
+                let because = "Any unprivileged account can do this, but cannot choose the recipient of the ether.";
                 Weight::at_most(Level::Warning, Grounds::Always(because))
             }
             StrangerPower::Choose => {
-                Weight::always("Every user can do it without a role, and each chooses who gets the ether.")
+                Weight::always("Any unprivileged account can do this and choose the recipient of the ether.")
             }
         };
         Some(weight.shown_by(attack))

@@ -41,7 +41,7 @@ const META: OracleMeta = oracle_meta! {
     title: "Two variables share a storage slot",
     swc: "124",
     level: Level::Error,
-    description: "A write to a slot that the code chose by itself changes another variable that is kept there",
+    description: "A write to an explicit storage slot overwrites another variable",
 };
 
 #[derive(Debug)]

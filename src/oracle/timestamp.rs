@@ -16,10 +16,10 @@ use crate::{input::CallTable, project::Level};
 
 const META: OracleMeta = oracle_meta! {
     id: "timestamp",
-    title: "The time of a block decides who is paid",
+    title: "Timestamp dependence",
     swc: "116",
     level: Level::Warning,
-    description: "Whoever proposes a block decides by its time who is paid",
+    description: "The recipient of a payout depends on the exact `block.timestamp`",
 };
 
 /// What this oracle looks for.

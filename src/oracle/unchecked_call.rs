@@ -20,10 +20,10 @@ use crate::{
 
 const META: OracleMeta = oracle_meta! {
     id: "unchecked-call",
-    title: "A failing call goes unnoticed",
+    title: "Unchecked low-level call",
     swc: "104",
     level: Level::Warning,
-    description: "A call can fail without the contract noticing",
+    description: "The return value of `send` or of a low-level call is ignored",
 };
 
 #[derive(Debug)]
@@ -60,7 +60,7 @@ impl Oracle for UncheckedCall {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let attack = trial.refusal(violation)?;
-        let because = "If the called account refuses, the transaction takes the same path and ends in the same way as if it had not.";
+        let because = "If the recipient reverts, the transaction takes the same path and has the same result. Check the call's return value.";
         Some(Weight::at_most(Level::Warning, Grounds::Always(because)).shown_by(attack))
     }
 
