@@ -150,7 +150,7 @@ fn ether_moves_where_the_code_goes_on() {
             error[arbitrary-jump] 7: call can go on anywhere in the code: run{value: 1 wei}()
               Any unprivileged account can make the call, and its input controls the jump destination.
             error[ether-theft] 8: anyone can take ether: run{value: 21474836320 wei}(), take()
-              Every user can do it at no cost, and each takes all that is there, here 21474836320 wei.
+              Any unprivileged account can do this at no cost, and each takes the whole balance, here 21474836320 wei.
         "#]],
     );
 }

@@ -23,7 +23,7 @@ fn anyone_takes_all() {
             function sweep() external { payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[ether-theft] 3: anyone can take ether: deposit{value: 1 wei}(), sweep()
-              Every user can do it at no cost, and each takes all that is there, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
         "#]],
     );
 }
@@ -39,7 +39,7 @@ fn whoever_comes_first_becomes_the_owner() {
                 payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             warning[ether-theft] 7: anyone can take ether: receive{value: 1 wei}(), claim(), take()
-              The first unprivileged account to call can do this at no cost, and takes all that is there, here 1 wei.
+              The first unprivileged account to call can do this at no cost, and takes the whole balance, here 1 wei.
         "#]],
     );
 }
@@ -51,7 +51,7 @@ fn anyone_says_how_much() {
             function take(uint256 amount) external { payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 3: anyone can take ether: deposit{value: 1 wei}(), take(1)
-              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }
@@ -65,7 +65,7 @@ fn anyone_becomes_the_owner() {
             function sweep() external { require(msg.sender == owner); payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[ether-theft] 5: anyone can take ether: init(), sweep()
-              Every user can do it at no cost, and each takes all that is there, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
         "#]],
     );
 }
@@ -100,7 +100,7 @@ fn what_is_due_to_somebody_else_is_taken() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 8: anyone can take ether: assign{value: 1 wei}(owner), claimFor(owner)
-              Every user can do it at no cost, and each takes all that is there, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
         "#]],
     );
 }
@@ -129,7 +129,7 @@ fn how_much_was_said_before() {
             function execute() external { require(votes > 0); votes = 0; payable(to).transfer(value); } }",
         expect![[r#"
             error[ether-theft] 6: anyone can take ether: receive{value: 1 wei}(), submit(alice, 1), confirm(), execute()
-              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }
@@ -147,7 +147,7 @@ fn all_that_others_paid_in_is_taken() {
                 payable(owner).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 9: anyone can take ether: receive{value: 0.001 ether}(), init(), collect()
-              Every user can do it at no cost, and each takes all that is there, here 0.001 ether.
+              Any unprivileged account can do this at no cost, and each takes the whole balance, here 0.001 ether.
         "#]],
     );
 }
@@ -265,7 +265,7 @@ fn whoever_was_named_by_nobody_takes_what_another_one_was_named_for() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 13: anyone can take ether: fund{value: 1 wei}(alice), dispute(1), award(1, 1)
-              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }

@@ -29,7 +29,7 @@ fn a_price_that_is_cut_lets_many_be_had_for_nothing() {
             warning[overflow] 4: conversion can lose digits: craft(2^81)
               ≈2.417e39 does not fit into uint96, and 0 is left of it. With 2^96 − 1, the uint96 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 7: anyone can take ether: craft{value: 1 wei}(2^81), craft(2^81), leave(1)
-              Every user can do it at no cost, and each takes an amount of its choice, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
         "#]],
     );
 }

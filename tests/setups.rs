@@ -166,7 +166,7 @@ fn what_a_setup_makes_is_fuzzed_there_as_well() {
             Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), token.mint(VaultTest, 777), deposit(777)
               An assertion states what always holds, and this sequence breaks it.
             Vault in VaultTest, line 49: ether-theft: anyone can take ether: VaultTest.setUp(), collect{value: 1 wei}(), empty(alice)
-              Every user can do it at no cost, and each takes all that is there, here 1 wei.
+              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
         "#]],
     );
     assert_eq!(ended.errors, Vec::<String>::new());

@@ -233,7 +233,7 @@ fn what_a_mock_lets_others_do_is_for_information_but_what_it_states_counts() {
         error[assertion] 3: assertion can fail: pay(), pay(), pay()
           An assertion states what always holds.
         information[ether-theft] 4: anyone can take ether: take()
-          Every user can do it at no cost, and each takes all that is there, here 1 ether. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+          Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 ether. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
     "#]],
     );
 }
@@ -339,7 +339,7 @@ fn a_mock_with_no_product_beside_it_is_told_like_one() {
         error[assertion] 3: assertion can fail: pay(), pay(), pay()
           An assertion states what always holds.
         error[ether-theft] 4: anyone can take ether: take()
-          Every user can do it at no cost, and each takes all that is there, here 1 wei.
+          Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
     "#]],
     );
 }
@@ -353,7 +353,7 @@ fn a_mock_that_is_included_is_told_like_a_product() {
         error[assertion] 3: assertion can fail: pay(), pay(), pay()
           An assertion states what always holds.
         error[ether-theft] 4: anyone can take ether: take()
-          Every user can do it at no cost, and each takes all that is there, here 1 ether.
+          Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 ether.
     "#]],
     );
 }
