@@ -28,22 +28,22 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Copy both ways, so that each place has what either of them had
+    /// Copy missing records in both directions
     Sync {
         /// A folder, s3://BUCKET/PREFIX (gs://, az://), or nats://HOST:PORT/CAMPAIGN
         #[arg(value_name = "URL")]
         one: Address,
-        /// The other place
+        /// The other location
         #[arg(value_name = "URL")]
         other: Address,
     },
-    /// Copy what one or several places have into the last one
+    /// Merge one or more corpora into the last one
     Merge {
-        /// The places; the last one is written to
+        /// The locations; the last one is the destination
         #[arg(value_name = "URL", num_args = 2.., required = true)]
         places: Vec<Address>,
     },
-    /// Remove the sequences of a corpus that reach only what shorter ones reach
+    /// Remove sequences that add no coverage
     Minimise(minimise::Arguments),
     /// Write a corpus folder in the format of forge, Echidna or Medusa
     Export(export::Arguments),
@@ -60,7 +60,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
             tell(other, one, &fetched);
         }
         Command::Merge { places } => {
-            let Some((into, from)) = places.split_last() else { bail!("no places; give two or more") };
+            let Some((into, from)) = places.split_last() else { bail!("no locations; give two or more") };
             for from in from {
                 tell(from, into, &copy(from, into)?);
             }

@@ -18,12 +18,12 @@ use std::{io::IsTerminal, path::PathBuf, process::ExitCode};
 
 /// Options of `bellwether doctor`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Exit code: 0 nothing keeps Bellwether from working, 1 something does.")]
+#[command(after_help = "Exit code: 0 no errors (warnings are allowed), 1 at least one error.")]
 pub(crate) struct Arguments {
     /// The project: a folder, or a .sol file
     #[arg(value_name = "PATH", default_value = ".")]
     path: PathBuf,
-    /// Look at the project as `bellwether fuzz --trust` does
+    /// Check the project as trusted, like `bellwether fuzz --trust`
     #[arg(long)]
     trust: bool,
     /// Print the checks in this format

@@ -25,19 +25,19 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show which machines fuzz, how fast, and how far they are
+    /// Show a fleet's machines, throughput, coverage and findings
     Status(StatusArguments),
 }
 
 #[derive(Debug, clap::Args)]
 struct StatusArguments {
-    /// Where the machines meet, as given to `bellwether fuzz --join`
+    /// The shared location, as given to `bellwether fuzz --join`
     #[arg(value_name = "URL")]
     address: Address,
-    /// Write text for people, or one JSON object
+    /// The output format
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
-    /// Look again every two seconds, until Ctrl-C
+    /// Refresh every two seconds, until Ctrl-C
     #[arg(long, conflicts_with = "format")]
     live: bool,
 }
@@ -229,7 +229,7 @@ fn finding_line((finding, machines): (&SharedFinding, &BTreeSet<u32>)) -> String
         false => format!("{} {}:{line} ({})", shown(oracle), shown(file), shown(contract)),
     };
     let had = match machines.len() {
-        0 => "no machine that runs has it".to_owned(),
+        0 => "no running machine has it".to_owned(),
         count => {
             format!("{} it", if count == 1 { "1 machine has".to_owned() } else { format!("{count} machines have") })
         }
@@ -405,7 +405,7 @@ mod tests {
             "  src/Vault.sol:Vault · 50/64 branches · 6/9 blocks · 1,000,000 transactions · 2 machines",
             "  ▂▅▅▅▅▅▅▅▅▅▅▅▅███████ 50 branches in 10 s, the last after 7 s",
             "  assertion src/Vault.sol:12 (Vault) · 29a30643673cf355 · 2 machines have it",
-            "  assertion src/Vault.sol:20 (Vault) · 94760c5fd09d1a2b · no machine that runs has it",
+            "  assertion src/Vault.sol:20 (Vault) · 94760c5fd09d1a2b · no running machine has it",
         ];
         assert_eq!(text(&address, &fleet), lines.join("\n"));
         fleet.found.clear();

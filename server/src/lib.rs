@@ -36,15 +36,15 @@ enum Command {
     Lsp(lsp::Arguments),
     /// Fuzz a project, or a single file
     Fuzz(Box<fuzz::Arguments>),
-    /// Copy, minimise and translate corpora
+    /// Merge, minimise, import and export corpora
     Corpus(corpus::Arguments),
-    /// Show the machines that share what they find
+    /// Inspect a distributed fuzzing run
     Fleet(fleet::Arguments),
     /// Run a saved finding again: exit code 0 if it still fails as reported, 1 if it no longer does
     Replay(replay::Arguments),
     /// Write the regression test of a saved finding
     Test(replay::TestArguments),
-    /// Check whether everything that Bellwether needs is there, and say what to do about the rest
+    /// Check settings, compilers, cache and editors, and suggest fixes
     Doctor(doctor::Arguments),
     /// Print completions for a shell
     Completions(completions::Arguments),

@@ -12,9 +12,9 @@ use std::{
 /// How a command that tells how something is writes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// For people
+    /// Human-readable text
     Text,
-    /// One object, for programs
+    /// One JSON object
     Json,
 }
 

@@ -32,7 +32,7 @@ pub(crate) struct Arguments {
     /// Show every call, with the calls inside it: arguments, results, events, and what was read and written
     #[arg(long)]
     trace: bool,
-    /// Run and use what the project itself names: `solc` as a path, `cache`, and compilers inside the project
+    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
 }
@@ -49,7 +49,7 @@ pub(crate) struct TestArguments {
     /// The file that the test goes to; for a folder of findings, the folder that the tests go to [default: the project's test folder]
     #[arg(long, value_name = "FILE|DIR")]
     out: Option<PathBuf>,
-    /// Run and use what the project itself names: `solc` as a path, `cache`, and compilers inside the project
+    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
 }

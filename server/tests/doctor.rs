@@ -84,7 +84,7 @@ fn a_machine_on_which_all_is_well() {
     expect![[r#"
         ✓ bellwether: version 0.1.0
         ✓ project: $ROOT/project (Foundry), 1 file
-        ✓ trust: not needed: the project brings no program that would be run
+        ✓ trust: not needed: the project supplies no executables
         ✓ solc: 0.8.30 for src/A.sol: on PATH
         ✓ node: v20.11.0
         ✓ npm: 10.2.4
@@ -122,9 +122,9 @@ fn each_thing_that_is_wrong_is_told_with_what_to_do() {
         ! trust: $ROOT/project/tools/solc is on PATH and in the project, so it is not run
           → Give --trust to allow it.
         ! solc: 0.8.28 for src/C.sol: not installed
-          → with a network, do nothing: it is fetched when it is needed; without a network, install it with `svm install`, put it on PATH, or name an executable with `solc` in bellwether.toml
+          → it will be downloaded when needed; to work offline, install it with `svm install`, put it on PATH, or set `solc` in bellwether.toml
         ! solc: 0.8.30 for src/A.sol: not installed
-          → with a network, do nothing: it is fetched when it is needed; without a network, install it with `svm install`, put it on PATH, or name an executable with `solc` in bellwether.toml
+          → it will be downloaded when needed; to work offline, install it with `svm install`, put it on PATH, or set `solc` in bellwether.toml
         ✗ solc: for src/B.sol: no release from 0.4.11 on meets =0.8.28 and =0.8.29
           → widen one of the pragmas, or `solc` in the settings
         ! node: is not on PATH

@@ -107,7 +107,7 @@ fn what_another_machine_found_comes_through_a_server() {
     let project = Project::files(&[(FILE, LOCKED)]);
     let (mut client, file) = open(&project, json!({ "exchange": place("reader:r") }));
     let said = client.notification("window/showMessage")["message"].take();
-    let why = "no fleet left anything here; fuzzing continues alone, and joins again when it can";
+    let why = "no fleet data at this location; fuzzing continues alone, and joins again when it can";
     assert_eq!(said, format!("Bellwether: `bellwether.exchange`: nats://127.0.0.1:{}/night: {why}", server.port()));
     client.status("quiet");
     let streams = || files::files(store.path()).into_iter().filter(|file| file.ends_with("meta.inf")).count();
@@ -218,7 +218,7 @@ fn a_place_that_cannot_be_reached_is_told_and_fuzzing_goes_on() {
     for (exchange, told) in [
         ("nats://127.0.0.1:1/night", "fuzzing continues alone, and joins again when it can"),
         ("shared", "`exchange`: shared: give the whole path of the folder"),
-        ("ftp://example.org", "`exchange`: ftp://example.org: cannot share by `ftp`"),
+        ("ftp://example.org", "`exchange`: ftp://example.org: unsupported scheme `ftp`"),
     ] {
         let (mut client, file) = open(&project, json!({ "exchange": exchange }));
         let said = client.notification("window/showMessage")["message"].take();

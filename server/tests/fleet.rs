@@ -182,7 +182,7 @@ fn records_that_lie_are_refused_and_the_run_goes_on() {
     let report = read(&output);
     assert_eq!((ids(&report), &report["exchange"]["refused"]), (ids(&first), &json!(3)));
     let told = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(told.matches("it is left out, like all others with this fault").count(), 1, "{told}");
+    assert_eq!(told.matches("skipping this record and others like it").count(), 1, "{told}");
 }
 
 /// Records of another contract, and of another version of the form, are told and left out.
@@ -212,10 +212,10 @@ fn records_of_others_are_left_out() {
         own.parent().unwrap().file_name().unwrap().to_str().unwrap(),
         foreign.file_stem().unwrap().to_str().unwrap()
     );
-    let of_other_version = "has records in form 2, which another version of Bellwether wrote; they are left out; run the same version on all machines";
+    let of_other_version = "has records in format 2, which another version of Bellwether wrote; they are skipped; run the same version on all machines";
     let mut expected = [
         format!("warning: --join PLACE: {of_other_version}"),
-        format!("warning: --join PLACE: {refused}; it is left out, like all others with this fault"),
+        format!("warning: --join PLACE: {refused}; skipping this record and others like it"),
     ];
     expected.sort_unstable();
     let mut told: Vec<&str> = told.clone();
@@ -292,14 +292,14 @@ fn a_place_that_cannot_be_used_is_an_error_with_a_remedy() {
         ("file", "give a folder that can be written or created"),
         (
             "ftp://host/a",
-            "cannot share by `ftp`; give a folder, s3://BUCKET/PREFIX (gs://, az://), or nats://HOST:PORT/CAMPAIGN",
+            "unsupported scheme `ftp`; give a folder, s3://BUCKET/PREFIX (gs://, az://), or nats://HOST:PORT/CAMPAIGN",
         ),
         ("s3://", "give s3://BUCKET/PREFIX"),
         ("nats://host/a.b", "not a name for a campaign"),
     ] {
         for arguments in [&["fuzz", ".", "--join", place][..], &["fleet", "status", place]] {
             let reads_a_folder = arguments[0] == "fleet" && place == "file";
-            let words = if reads_a_folder { "no such folder; give one in which machines share" } else { words };
+            let words = if reads_a_folder { "no such folder; give a fleet's shared folder" } else { words };
             let output = bellwether(project.path(), arguments);
             let told = String::from_utf8(output.stderr).unwrap();
             assert_eq!(output.status.code(), Some(2), "{place}: {told}");
@@ -363,7 +363,7 @@ fn a_corpus_is_merged_synchronised_and_minimised() {
 fn who_only_looks_makes_nothing() {
     let (project, place) = (stages(), tempfile::tempdir().unwrap());
     let folder = place.path().to_str().unwrap();
-    let unused = "no fleet left anything here; check the address, or begin one with `bellwether fuzz --join`";
+    let unused = "no fleet data at this location; check the address, or begin one with `bellwether fuzz --join`";
     let output = bellwether(project.path(), &["fleet", "status", folder]);
     assert_eq!(output.status.code(), Some(2));
     assert_eq!(String::from_utf8(output.stderr).unwrap(), format!("error: {folder}: {unused}\n"));

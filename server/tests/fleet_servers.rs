@@ -36,7 +36,7 @@ fn who_only_looks_makes_no_stream() {
         return;
     }
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
-    let unused = "no fleet left anything here; check the address, or begin one with `bellwether fuzz --join`";
+    let unused = "no fleet data at this location; check the address, or begin one with `bellwether fuzz --join`";
     let server = servers::nats(store.path());
     let campaign = format!("nats://127.0.0.1:{}/nigth", server.port());
     let copy = tempfile::tempdir().unwrap();
@@ -320,15 +320,15 @@ fn messages_that_lie_are_refused_and_the_run_goes_on() {
         told.join("\n").replace(&server.port().to_string(), "PORT").replace(&topic, "TOPIC")
     };
     expect![[r#"
-        warning: --join nats://127.0.0.1:PORT/night: TOPIC/00000000000000000000000000000001 is not named by the hash of its content; it is left out, like all others with this fault
-        warning: --join nats://127.0.0.1:PORT/night: has records in form 2, which another version of Bellwether wrote; they are left out; run the same version on all machines"#]].assert_eq(&told(&output));
+        warning: --join nats://127.0.0.1:PORT/night: TOPIC/00000000000000000000000000000001 is not named by the hash of its content; skipping this record and others like it
+        warning: --join nats://127.0.0.1:PORT/night: has records in format 2, which another version of Bellwether wrote; they are skipped; run the same version on all machines"#]].assert_eq(&told(&output));
     let output = night.command(here.path(), &["fleet", "status", night.address]).output().unwrap();
     let status = String::from_utf8(output.stdout).unwrap();
-    expect![["  warning: has records in form 2, which another version of Bellwether wrote; they are left out; run the same version on all machines"]].assert_eq(status.lines().last().unwrap());
+    expect![["  warning: has records in format 2, which another version of Bellwether wrote; they are skipped; run the same version on all machines"]].assert_eq(status.lines().last().unwrap());
     let output = night.command(here.path(), &["corpus", "merge", night.address, "again"]).output().unwrap();
     expect![[r#"
         warning: nats://127.0.0.1:PORT/night: 3 records left out: damaged, or not written by Bellwether
-        warning: nats://127.0.0.1:PORT/night: has records in form 2, which another version of Bellwether wrote; they are left out; run the same version on all machines"#]].assert_eq(&told(&output));
+        warning: nats://127.0.0.1:PORT/night: has records in format 2, which another version of Bellwether wrote; they are skipped; run the same version on all machines"#]].assert_eq(&told(&output));
 }
 
 /// Files with a certificate of this machine, which signs itself, and with its key.
@@ -367,13 +367,13 @@ fn a_nats_server_may_ask_for_certificates_and_passwords() {
         String::from_utf8(output.stderr).unwrap().replace(&server.port().to_string(), "PORT")
     };
     expect![[r#"
-        error: --join: tls://127.0.0.1:PORT/night: invalid peer certificate: UnknownIssuer; check the certificates; NATS_CA names a file with those to trust, NATS_CERT and NATS_KEY one's own
+        error: --join: tls://127.0.0.1:PORT/night: invalid peer certificate: UnknownIssuer; check the certificates: NATS_CA names the CA file, NATS_CERT and NATS_KEY the client certificate and key
     "#]].assert_eq(&refused("fuzzer:secret@", &[]));
     expect![[r#"
-        error: --join: tls://127.0.0.1:PORT/night: the server does not let this machine in; give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS
+        error: --join: tls://127.0.0.1:PORT/night: the server rejected the credentials; give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS
     "#]].assert_eq(&refused("fuzzer:guess@", &trusted));
     expect![[r#"
-        error: --join: tls://127.0.0.1:PORT/night: the server does not let this machine in; give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS
+        error: --join: tls://127.0.0.1:PORT/night: the server rejected the credentials; give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS
     "#]].assert_eq(&refused("", &trusted));
     expect![[r#"
         error: --join: tls://127.0.0.1:PORT/night: NATS_CA /nowhere/ca.pem: No such file or directory (os error 2); name a file with certificates, or unset NATS_CA
@@ -392,7 +392,7 @@ fn a_nats_server_may_ask_for_a_token_or_for_a_certificate_of_each_machine() {
     let guess = format!("nats://guess@127.0.0.1:{}/night", server.port());
     let output = bellwether(project.path(), &["fuzz", ".", "--quiet", "--join", &guess]);
     let told = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.code() == Some(2) && told.contains("does not let this machine in"), "{told}");
+    assert!(output.status.code() == Some(2) && told.contains("rejected the credentials"), "{told}");
 
     let store = tempfile::tempdir().unwrap();
     let [certificate, key] = certificate_and_key(store.path());
@@ -410,9 +410,9 @@ fn a_nats_server_may_ask_for_a_token_or_for_a_certificate_of_each_machine() {
     for (environment, words) in [
         (
             &environment[..1],
-            "check the certificates; NATS_CA names a file with those to trust, NATS_CERT and NATS_KEY one's own",
+            "check the certificates: NATS_CA names the CA file, NATS_CERT and NATS_KEY the client certificate and key",
         ),
-        (&environment[..2], "NATS_CERT and NATS_KEY belong together; name a certificate and its key"),
+        (&environment[..2], "NATS_CERT and NATS_KEY must be set together; name a certificate and its key"),
     ] {
         let mut run = command(project.path(), &["fuzz", ".", "--quiet", "--join", &place]);
         let output = run.envs(environment.to_vec()).output().unwrap();
@@ -453,7 +453,7 @@ fn a_nats_server_may_ask_for_credentials_of_an_operator() {
     "#]].assert_eq(&refused("/nowhere/night.creds"));
     let (_other, forged) = servers::operator::nats_of_operator(tempfile::tempdir().unwrap().path());
     expect![[r#"
-        error: --join: nats://127.0.0.1:PORT/night: the server does not let this machine in; give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS
+        error: --join: nats://127.0.0.1:PORT/night: the server rejected the credentials; give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS
     "#]].assert_eq(&refused(&credentials(&forged)));
 }
 
@@ -478,7 +478,7 @@ fn a_full_disk_behind_the_server_stops_nobody() {
     let told: Vec<&str> = told.lines().filter(|line| line.contains("nats://")).collect();
     expect![[r#"
         warning: --join nats://127.0.0.1:PORT/night: timed out: didn't receive ack in time; fuzzing continues alone, and joins again when it can
-        warning: --join nats://127.0.0.1:PORT/night: no answer; what was found last is not shared"#]].assert_eq(&told.join("\n").replace(&server.port().to_string(), "PORT"));
+        warning: --join nats://127.0.0.1:PORT/night: no answer; the latest results were not shared"#]].assert_eq(&told.join("\n").replace(&server.port().to_string(), "PORT"));
 }
 
 /// The same for a folder on a disk that is full.
@@ -510,7 +510,7 @@ fn a_folder_on_a_full_disk_stops_nobody() {
             then.to_owned()
         })
         .collect();
-    assert_eq!(told, ["fuzzing continues alone, and joins again when it can", "what was found last is not shared"]);
+    assert_eq!(told, ["fuzzing continues alone, and joins again when it can", "the latest results were not shared"]);
 }
 
 /// Who may read alone sees what was found and takes it along; whoever fuzzes writes.

@@ -162,7 +162,7 @@ fn what_echidna_and_medusa_kept_is_where_a_run_starts() {
     assert_eq!(out, "kept: 1 sequence for Locked\n");
     let expected = "\
 warning: echidna/reproducers/1.txt: left out: [0]: no `delay`
-warning: echidna: 1 call left out of sequences: no contract here has the function that they call
+warning: echidna: 1 call dropped from sequences: no contract of this project has the function
 ";
     assert_eq!(error, expected);
     assert_eq!(found(project.path(), &["--corpus", "kept"]), is_found);

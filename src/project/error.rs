@@ -27,7 +27,7 @@ pub enum ProjectError {
         source: io::Error,
     },
     /// `foundry.toml` is not TOML.
-    #[error("{}:{line}: is not valid TOML: {message}; correct this line (`forge config` refuses it too)", file.display())]
+    #[error("{}:{line}: is not valid TOML: {message}; correct this line (`forge config` rejects it too)", file.display())]
     Syntax {
         /// The file, absolute.
         file: PathBuf,

@@ -20,7 +20,7 @@ use std::{
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Arguments {
-    /// The fuzzer that is to read the corpus
+    /// The fuzzer to export for
     #[arg(value_name = "FUZZER")]
     format: Format,
     /// The corpus folder, as given to `bellwether fuzz --corpus`
@@ -35,7 +35,7 @@ pub(super) struct Arguments {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Format {
-    /// Foundry's invariants and tests with arguments
+    /// Foundry's invariant and fuzz tests
     Forge,
     /// Echidna
     Echidna,

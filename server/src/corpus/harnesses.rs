@@ -8,13 +8,13 @@ use std::{path::PathBuf, sync::Arc};
 /// The projects whose corpus it is.
 #[derive(Debug, clap::Args)]
 pub(super) struct Subject {
-    /// The project whose corpus it is, or a folder of several [default: the current folder]
+    /// The project, or a folder of projects [default: the current folder]
     #[arg(value_name = "PATH", default_value = ".", hide_default_value = true)]
     project: PathBuf,
     /// Only these contracts: NAME or path.sol:NAME
     #[arg(long, value_name = "NAME")]
     contract: Vec<String>,
-    /// Run and use what the project itself names: `solc` as a path, `cache`, and compilers inside the project
+    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
 }
@@ -28,7 +28,7 @@ impl Subject {
             let build = project.compile(*trust);
             if let Some(problem) = build.diagnostics.iter().find(|_| build.has_errors()) {
                 let message = &problem.message;
-                bail!("{}: the project does not compile: {message}; repair that first", project.name);
+                bail!("{}: the project does not compile: {message}; fix that first", project.name);
             }
             let options = Options { contracts: contract.clone(), ..Options::default() };
             let contracts = options.contracts_of(&build);

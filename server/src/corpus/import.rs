@@ -102,13 +102,11 @@ impl Told {
         let warn = |words: String| output::note(&format!("warning: {}: {words}", from.display()));
         if self.nobodys > 0 {
             let sequences = counted(self.nobodys as u64, "sequence");
-            warn(format!(
-                "{sequences} left out: no contract here has a function that they call; name the project's folder"
-            ));
+            warn(format!("{sequences} skipped: they call no function of this project; name the project's folder"));
         }
         if self.left_out > 0 {
             let calls = counted(self.left_out as u64, "call");
-            warn(format!("{calls} left out of sequences: no contract here has the function that they call"));
+            warn(format!("{calls} dropped from sequences: no contract of this project has the function"));
         }
     }
 }

@@ -19,13 +19,13 @@ use std::{
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Arguments {
-    /// The folder, as given to `bellwether fuzz --corpus`, or a place, as given to `--join`
+    /// A folder as for `bellwether fuzz --corpus`, or a location as for `--join`
     #[arg(value_name = "URL")]
     corpus: Address,
-    /// The project whose corpus it is, or a folder of several [default: the current folder]
+    /// The project, or a folder of projects [default: the current folder]
     #[arg(value_name = "PATH", default_value = ".", hide_default_value = true)]
     project: PathBuf,
-    /// Run and use what the project itself names: `solc` as a path, `cache`, and compilers inside the project
+    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
 }
@@ -95,7 +95,7 @@ fn replay(corpus: &Path, project: &CorpusProject, build: &Arc<Build>) -> Result<
         Options { archive: Some(Arc::new(store)), until_quiet: true, replays_only: true, ..Options::default() };
     let (send, events) = mpsc::channel();
     let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))))
-        .context("cannot start the threads that fuzz")?;
+        .context("cannot start the fuzzing threads")?;
     campaign.rebase(build, &project.project.config, 1);
     while !matches!(events.recv(), Ok(Event::Quiet { .. }) | Err(_)) {}
     campaign.stop();

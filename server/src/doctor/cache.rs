@@ -12,9 +12,7 @@ pub(super) fn checks(project: &Project, checks: &mut Vec<Check>) {
         Ok(()) => Check::ok("cache", format!("{shown}, {}", told(size_of(&folder)))),
         Err(error) => Check::problem(
             "cache",
-            format!(
-                "{shown} cannot be written ({error}): compilers cannot be kept, and what is found is forgotten at the end"
-            ),
+            format!("{shown} cannot be written ({error}): compilers, corpus and findings will not be saved"),
             "make it writable, or name another folder with XDG_CACHE_HOME or `cache` in bellwether.toml",
         ),
     };

@@ -38,8 +38,8 @@ fn of_compiler(needed: &NeededCompiler, on_path: Option<&[u32]>, programs: &Prog
                     checks.push(Check::warning(
                         "solc",
                         format!("{version} for {files}: not installed"),
-                        "with a network, do nothing: it is fetched when it is needed; without a network, install it with `svm install`, put it on PATH, or name an \
-                         executable with `solc` in bellwether.toml",
+                        "it will be downloaded when needed; to work offline, install it with `svm install`, put \
+                            it on PATH, or set `solc` in bellwether.toml",
                     ));
                     return true;
                 }

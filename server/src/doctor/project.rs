@@ -41,11 +41,11 @@ pub(super) fn checks(mut project: Project, trusted: bool, checks: &mut Vec<Check
 fn trust(project: &mut Project, trusted: bool, checks: &mut Vec<Check>) {
     let programs = programs_in(&[&project.root]);
     if !project.needs_trust() && programs.is_empty() {
-        checks.push(Check::ok("trust", "not needed: the project brings no program that would be run"));
+        checks.push(Check::ok("trust", "not needed: the project supplies no executables"));
         return;
     }
     if trusted {
-        checks.push(Check::ok("trust", "given by --trust: what the project names is run"));
+        checks.push(Check::ok("trust", "granted by --trust: the project's executables may run"));
         return;
     }
     let before = project.warnings.len();
@@ -58,8 +58,8 @@ fn trust(project: &mut Project, trusted: bool, checks: &mut Vec<Check>) {
         checks.push(Check::warning("trust", said, REMEDY));
     }
     match remembered_trust(&project.root) {
-        Some(true) => checks.push(Check::note("trust", "in editors you said that you trust this folder", "")),
-        Some(false) => checks.push(Check::note("trust", "in editors you said that you do not trust this folder", "")),
+        Some(true) => checks.push(Check::note("trust", "this folder is trusted in editors", "")),
+        Some(false) => checks.push(Check::note("trust", "this folder is not trusted in editors", "")),
         None => {}
     }
 }

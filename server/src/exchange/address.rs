@@ -25,7 +25,7 @@ impl Address {
     pub(super) fn check_is_there(&self) -> Result<()> {
         match self {
             Self::Folder(folder) if !folder.is_dir() => {
-                bail!("{self}: no such folder; give one in which machines share, or a corpus folder")
+                bail!("{self}: no such folder; give a fleet's shared folder or a corpus folder")
             }
             _ => Ok(()),
         }
@@ -63,7 +63,7 @@ impl FromStr for Address {
                 Ok(Self::Nats { server: format!("{scheme}://{host}"), campaign: campaign.to_owned() })
             }
             _ => bail!(
-                "{}: cannot share by `{scheme}`; give a folder, s3://BUCKET/PREFIX (gs://, az://), or nats://HOST:PORT/CAMPAIGN",
+                "{}: unsupported scheme `{scheme}`; give a folder, s3://BUCKET/PREFIX (gs://, az://), or nats://HOST:PORT/CAMPAIGN",
                 without_password(text)
             ),
         }

@@ -118,7 +118,7 @@ impl Carrier {
             Ok(Err(why)) => why,
             Err(_) => "no answer".to_owned(),
         };
-        (self.tell)(&News::Trouble(format!("{}: {why}; what was found last is not shared", self.address)));
+        (self.tell)(&News::Trouble(format!("{}: {why}; the latest results were not shared", self.address)));
     }
 
     /// Does what is due.
@@ -175,7 +175,7 @@ impl Carrier {
     /// Tells of records that no fuzzer here takes.
     fn tell_refused(&self) {
         if let Some(refused) = self.mailbox.take_refusal() {
-            let words = format!("{}: {refused}; it is left out, like all others with this fault", self.address);
+            let words = format!("{}: {refused}; skipping this record and others like it", self.address);
             (self.tell)(&News::Trouble(words));
         }
     }

@@ -60,7 +60,7 @@ pub(crate) fn remove(from: &Address, files: &[PathBuf]) -> Result<()> {
     block_on(async {
         let link = Link::visit(from).await.map_err(|why| unusable(from, &why))?;
         for name in files.iter().filter_map(|file| name_of(file)) {
-            link.remove(&name).await.map_err(|why| anyhow!("{from}: {why}; allow to delete there, or try again"))?;
+            link.remove(&name).await.map_err(|why| anyhow!("{from}: {why}; grant delete permission, or try again"))?;
         }
         Ok(())
     })

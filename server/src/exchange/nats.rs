@@ -93,11 +93,11 @@ impl Nats {
             ..Config::default()
         };
         let stream = context.get_or_create_stream(config).await.map_err(|error| Unusable {
-            what: objection.because(format!("no stream can be made: {error}")),
+            what: objection.because(format!("cannot create the stream: {error}")),
             remedy: "start the server with JetStream (`nats-server -js`), and with room for 1 GiB",
         })?;
         let places = NatsPlaces::open(&context, campaign).await.map_err(|error| Unusable {
-            what: objection.because(format!("no bucket can be made: {error}")),
+            what: objection.because(format!("cannot create the key-value bucket: {error}")),
             remedy: "allow key-value buckets, or leave the option out",
         })?;
         Ok(Self::of((client, context, objection), campaign, stream, places))
@@ -110,12 +110,12 @@ impl Nats {
             GetStreamErrorKind::JetStream(error) if error.code() == NOT_FOUND => Unusable::unused(),
             _ => Unusable {
                 what: objection.because(format!("the stream cannot be read: {error}")),
-                remedy: "start the server with JetStream (`nats-server -js`), and allow to read",
+                remedy: "start the server with JetStream (`nats-server -js`), and grant read permission",
             },
         })?;
         let places = NatsPlaces::visit(&context, campaign).await.map_err(|error| Unusable {
             what: objection.because(format!("the bucket of machines cannot be read: {error}")),
-            remedy: "allow to read it, or try again",
+            remedy: "grant read permission, or try again",
         })?;
         Ok(Self::of((client, context, objection), campaign, stream, places))
     }
@@ -334,13 +334,13 @@ fn reading() -> pull::Config {
 fn unusable(error: &ConnectError) -> Unusable {
     match error.kind() {
         ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation => Unusable {
-            what: "the server does not let this machine in".to_owned(),
+            what: "the server rejected the credentials".to_owned(),
             remedy: "give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS",
         },
         _ => match certificates(error) {
             Some(why) => Unusable {
                 what: why.to_string(),
-                remedy: "check the certificates; NATS_CA names a file with those to trust, NATS_CERT and NATS_KEY one's own",
+                remedy: "check the certificates: NATS_CA names the CA file, NATS_CERT and NATS_KEY the client certificate and key",
             },
             None => {
                 Unusable { what: error.to_string(), remedy: "start it with `nats-server -js`, or check the address" }
@@ -413,7 +413,7 @@ async fn options(server: &str) -> Result<ConnectOptions, Unusable> {
     match (readable("NATS_CERT", remedy)?, readable("NATS_KEY", remedy)?) {
         (Some(certificate), Some(key)) => options = options.add_client_certificate(certificate, key),
         (None, None) => {}
-        _ => return Err(Unusable { what: "NATS_CERT and NATS_KEY belong together".to_owned(), remedy }),
+        _ => return Err(Unusable { what: "NATS_CERT and NATS_KEY must be set together".to_owned(), remedy }),
     }
     Ok(options)
 }

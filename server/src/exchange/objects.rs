@@ -69,7 +69,7 @@ impl Objects {
     /// Opens a folder that is there, to look into it.
     pub(super) fn visit_folder(folder: &std::path::Path) -> Result<Self, Unusable> {
         if !folder.is_dir() {
-            return Err(Unusable { what: "no such folder".to_owned(), remedy: "give one in which machines share" });
+            return Err(Unusable { what: "no such folder".to_owned(), remedy: "give a fleet's shared folder" });
         }
         let store = LocalFileSystem::new_with_prefix(folder)
             .map_err(|error| Unusable { what: error.to_string(), remedy: "give a folder that can be read" })?;

@@ -61,7 +61,7 @@ impl OtherForms {
         let form = self.first.as_ref()?;
         self.is_told = true;
         Some(Unusable {
-            what: format!("has records in form {form}, which another version of Bellwether wrote; they are left out"),
+            what: format!("has records in format {form}, which another version of Bellwether wrote; they are skipped"),
             remedy: "run the same version on all machines",
         })
     }
@@ -92,7 +92,7 @@ mod tests {
         assert!(forms.take().is_none());
         forms.see("2");
         forms.see("3");
-        assert!(forms.take().unwrap().what.starts_with("has records in form 2, "));
+        assert!(forms.take().unwrap().what.starts_with("has records in format 2, "));
         assert!(forms.take().is_none());
     }
 }

@@ -14,7 +14,7 @@ impl Unusable {
     /// Nothing is there of machines that shared.
     pub(super) fn unused() -> Self {
         Self {
-            what: "no fleet left anything here".to_owned(),
+            what: "no fleet data at this location".to_owned(),
             remedy: "check the address, or begin one with `bellwether fuzz --join`",
         }
     }

@@ -14,9 +14,9 @@ use std::{io::IsTerminal, path::PathBuf, thread::available_parallelism, time::Du
 /// How results are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// For people
+    /// Human-readable text
     Text,
-    /// One object, for programs
+    /// One JSON object
     Json,
     /// SARIF 2.1.0, for code hosts and editors
     Sarif,
@@ -80,7 +80,7 @@ pub(crate) struct Arguments {
     /// Reach these lines, or `changed`: what differs from git HEAD. Only contracts with code from such a line are fuzzed
     #[arg(long, value_name = "FILE:LINE[-LINE]|changed", help_heading = WHAT)]
     target: Vec<String>,
-    /// Give matching tests, mocks, examples and the like a full share of the time, as products have
+    /// Treat matching tests, mocks and examples as production contracts
     #[arg(long, value_name = "GLOB", help_heading = WHAT)]
     include: Vec<String>,
     /// Leave out the contracts of matching files and folders
@@ -94,11 +94,11 @@ pub(crate) struct Arguments {
     /// Stop after this many transactions in all (exact with --workers 1)
     #[arg(long, value_name = "N", help_heading = HOW_LONG)]
     pub(crate) executions: Option<u64>,
-    /// Stop when nothing new has been found for a while: when each contract showed nothing new in this many transactions in a row
+    /// Stop at a coverage plateau: when each contract has run this many transactions without new coverage
     /// [default: a million]
     #[arg(long, value_name = "N", num_args = 0..=1, require_equals = true, help_heading = HOW_LONG)]
     until_quiet: Option<Option<u64>>,
-    /// Stop when this machine, or all that share by --join together, have cost AMOUNT, at a PRICE per hour
+    /// Stop when this machine, or the whole fleet with --join, has cost AMOUNT at PRICE per machine hour
     #[arg(long, value_name = "AMOUNT@PRICE", help_heading = HOW_LONG)]
     pub(crate) max_cost: Option<CostLimit>,
     /// Stop at the first finding of level warning or above
@@ -125,7 +125,7 @@ pub(crate) struct Arguments {
     /// Compile for this EVM version
     #[arg(long, value_name = "NAME", help_heading = COMPILING)]
     evm_version: Option<String>,
-    /// Run and use what the project itself names: `solc` as a path, `cache`, and compilers inside the project
+    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long, help_heading = COMPILING)]
     pub(crate) trust: bool,
 
@@ -135,10 +135,10 @@ pub(crate) struct Arguments {
     /// Write the result to a file
     #[arg(long, value_name = "FILE", help_heading = RESULTS)]
     pub(crate) out: Option<PathBuf>,
-    /// Write which lines, functions and branches were reached to a file, in the format of lcov
+    /// Write line, function and branch coverage to an lcov file
     #[arg(long, value_name = "FILE", help_heading = RESULTS)]
     pub(crate) lcov: Option<PathBuf>,
-    /// Write an HTML page to a file: findings, contracts, and the sources with what was reached
+    /// Write an HTML report with findings and source coverage
     #[arg(long, value_name = "FILE", help_heading = RESULTS)]
     pub(crate) html: Option<PathBuf>,
     /// Write each finding to a FINDING.json in a folder, for `bellwether replay` and `bellwether test`
@@ -153,7 +153,7 @@ pub(crate) struct Arguments {
     /// Do not fail on the findings of an earlier run: a JSON report, or a folder of FINDING.json
     #[arg(long, value_name = "FILE|DIR", help_heading = RESULTS)]
     pub(crate) baseline: Option<PathBuf>,
-    /// Do not fail on findings whose place, and whose contract's code, did not change since this git revision
+    /// Do not fail on findings whose location and contract code are unchanged since this git revision
     #[arg(long, value_name = "REV", help_heading = RESULTS)]
     pub(crate) new_since: Option<String>,
 

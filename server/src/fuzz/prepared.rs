@@ -140,7 +140,7 @@ impl Prepared {
         }
         options.archive = self.archive(arguments)?;
         options.exchange = run.joined.map(Joined::begin_project);
-        let campaign = Campaign::start(options.clone(), listener).context("cannot start the threads that fuzz")?;
+        let campaign = Campaign::start(options.clone(), listener).context("cannot start the fuzzing threads")?;
         let mut progress = Progress::new(arguments, &self.name, self.alone);
         campaign.set_committed(self.committed(arguments.trust));
         let started = Instant::now();

@@ -58,7 +58,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("getChainId()", "uint256", get_chain_id, "`block.chainid`, whatever the optimizer assumes about it."),
         supported("getBlobBaseFee()", "uint256", get_blob_base_fee, "The excess blob gas."),
         supported("getBlobhashes()", "bytes32[]", get_blob_hashes, "What `blobhash` returns."),
-        unsupported("getRawBlockHeader(uint256)", "bytes", "there is no chain behind the state"),
+        unsupported("getRawBlockHeader(uint256)", "bytes", "the state is not forked from a chain"),
         unsupported("getEvmVersion()", "string", EVM_VERSION),
         unsupported("setEvmVersion(string)", "", EVM_VERSION),
     ],

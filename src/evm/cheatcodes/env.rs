@@ -80,9 +80,9 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 };
 
 const ONE: &str = "A variable that the test set.";
-const LIST: &str = "A list in a variable, between delimiters.";
+const LIST: &str = "An array in a variable, split at a delimiter.";
 const OR: &str = "A variable that the test set, or else the default.";
-const OR_LIST: &str = "A list in a variable, or else the default.";
+const OR_LIST: &str = "An array in a variable, or else the default.";
 
 fn set(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let (name, value) = (arguments.text(0)?, arguments.text(1)?);

@@ -13,7 +13,7 @@ const MAX_BYTES: usize = 1 << 20;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Random values",
-    about: "They follow from the seed and the earlier draws, so that a sequence draws the same whenever it is run.",
+    about: "Values depend on the seed and on earlier draws, so a replay gets the same ones.",
     cheatcodes: &[
         supported("randomUint()", "uint256", uint, "Any number."),
         supported(
@@ -31,7 +31,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("randomBytes4()", "bytes4", bytes4, "Four bytes."),
         supported("randomBytes8()", "bytes8", bytes8, "Eight bytes."),
         supported("setSeed(uint256)", "", set_seed, "Restarts the draws from a seed."),
-        supported("shuffle(uint256[])", "uint256[]", shuffle, "The numbers in any order."),
+        supported("shuffle(uint256[])", "uint256[]", shuffle, "The numbers, shuffled."),
         supported("sort(uint256[])", "uint256[]", sort, "The numbers in order, the smallest first."),
         supported(
             "bound(uint256,uint256,uint256)",

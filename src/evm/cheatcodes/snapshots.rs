@@ -21,14 +21,14 @@ use std::{collections::BTreeSet, sync::Arc};
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Snapshots of the state",
-    about: "Accounts and the block are kept, 64 times at most; mocks, pranks and labels are not. A failure that the test recorded before it \
-            goes back stays recorded.",
+    about: "A snapshot holds accounts and the block environment, but not mocks, pranks or labels. At most 64 \
+            exist at once. Reverting to one does not clear a recorded test failure.",
     cheatcodes: &[
-        supported("snapshotState()", "uint256", keep, "Keeps the state, and returns its number."),
-        supported("revertToState(uint256)", "bool", go_back, "Goes back to a state."),
+        supported("snapshotState()", "uint256", keep, "Takes a snapshot and returns its id."),
+        supported("revertToState(uint256)", "bool", go_back, "Reverts to a snapshot."),
         supported("revertToStateAndDelete(uint256)", "bool", go_back_and_forget, "The same, and deletes it."),
-        supported("deleteStateSnapshot(uint256)", "bool", forget, "Deletes a kept state."),
-        supported("deleteStateSnapshots()", "", forget_all, "Deletes all kept states."),
+        supported("deleteStateSnapshot(uint256)", "bool", forget, "Deletes a snapshot."),
+        supported("deleteStateSnapshots()", "", forget_all, "Deletes all snapshots."),
         supported("snapshot()", "uint256", keep, "The older name of `snapshotState`."),
         supported("revertTo(uint256)", "bool", go_back, "The older name of `revertToState`."),
         supported(
@@ -63,7 +63,7 @@ fn keep(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     let now = journal.database.with(journal.state.clone(), moment);
     let bytes = now.bytes_beside(Some(&journal.database));
     let id = call.cheats.state_mut().keep(KeptState { accounts: now.accounts().share(), moment, bytes });
-    let id = id.ok_or(CheatError::new("64 states are kept already; go back to one of them, or delete some"))?;
+    let id = id.ok_or(CheatError::new("there are already 64 snapshots; revert to one of them, or delete some"))?;
     Ok(returns::word(U256::from(id)))
 }
 

@@ -20,38 +20,33 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Texts",
     about: "",
     cheatcodes: &[
-        supported("toString(address)", "string", of_address, "A value as text."),
+        supported("toString(address)", "string", of_address, "Converts a value to a string."),
         supported("toString(bytes)", "string", of_bytes, ""),
         supported("toString(bytes32)", "string", of_b256, ""),
         supported("toString(bool)", "string", of_bool, ""),
         supported("toString(uint256)", "string", of_uint, ""),
         supported("toString(int256)", "string", of_int, ""),
-        supported("parseBytes(string)", "bytes", parse_bytes, "The value that a text denotes."),
+        supported("parseBytes(string)", "bytes", parse_bytes, "Parses a string."),
         supported("parseAddress(string)", "address", parse_address, ""),
         supported("parseUint(string)", "uint256", parse_uint, ""),
         supported("parseInt(string)", "int256", parse_int, ""),
         supported("parseBytes32(string)", "bytes32", parse_b256, ""),
         supported("parseBool(string)", "bool", parse_bool, ""),
-        supported("toLowercase(string)", "string", lower, "The text in lower case."),
-        supported("toUppercase(string)", "string", upper, "The text in upper case."),
-        supported("trim(string)", "string", trim, "The text without white space around it."),
-        supported(
-            "replace(string,string,string)",
-            "string",
-            replace,
-            "The text with one part replaced wherever it occurs.",
-        ),
-        supported("split(string,string)", "string[]", split, "The parts of a text between delimiters."),
+        supported("toLowercase(string)", "string", lower, "The string in lower case."),
+        supported("toUppercase(string)", "string", upper, "The string in upper case."),
+        supported("trim(string)", "string", trim, "Trims surrounding white space."),
+        supported("replace(string,string,string)", "string", replace, "Replaces every occurrence of a substring."),
+        supported("split(string,string)", "string[]", split, "Splits a string at a delimiter."),
         supported(
             "indexOf(string,string)",
             "uint256",
             index_of,
-            "The index where a part begins, or the largest number if the text does not have it.",
+            "The index of a substring, or `type(uint256).max` if it is absent.",
         ),
-        supported("contains(string,string)", "bool", contains, "Whether a text has a part."),
+        supported("contains(string,string)", "bool", contains, "Whether a string contains a substring."),
         supported("toBase64(bytes)", "string", base64, "Bytes in base 64."),
         supported("toBase64(string)", "string", base64, ""),
-        supported("toBase64URL(bytes)", "string", base64_url, "The same with letters that a URL may have."),
+        supported("toBase64URL(bytes)", "string", base64_url, "The same with the URL-safe alphabet."),
         supported("toBase64URL(string)", "string", base64_url, ""),
         supported("ensNamehash(string)", "bytes32", namehash, "The node of an ENS name."),
         unsupported("eip712HashType(string)", "bytes32", EIP712),
@@ -144,7 +139,7 @@ fn replace(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let count = text.matches(from.as_ref()).count();
     ensure(
         text.len().saturating_add(count.saturating_mul(to.len())) <= MAX_TEXT,
-        "the text would be longer than 1 MiB",
+        "the string would be longer than 1 MiB",
     )?;
     Ok(returns::text(&text.replace(from.as_ref(), &to)))
 }
@@ -152,7 +147,7 @@ fn replace(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 fn split(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let (text, delimiter) = (arguments.text(0)?, arguments.text(1)?);
     let parts: Vec<&[u8]> = text.split(delimiter.as_ref()).take(MAX_PARTS + 1).map(str::as_bytes).collect();
-    ensure(parts.len() <= MAX_PARTS, "the text has too many parts")?;
+    ensure(parts.len() <= MAX_PARTS, "the string has too many parts")?;
     Ok(returns::many(parts))
 }
 

@@ -11,14 +11,14 @@ use super::{
 const NETWORK: &str = "there is no network and no node";
 const FILES_REASON: &str = "files are not read or written";
 const PROGRAMS: &str = "programs are not run";
-const NOBODY: &str = "there is nobody to ask";
+const NOBODY: &str = "there is no interactive input";
 const TIME: &str = "the machine's time is not read; use block.timestamp and warp";
 const JSON_REASON: &str = "JSON is not read or written";
 const TOML_REASON: &str = "TOML is not read";
 
 pub(super) const FORKS: CheatFamily = CheatFamily {
     title: "Forks and nodes",
-    about: "There is no network: tests make their own states.",
+    about: "There is no network access: tests must set up their own state.",
     cheatcodes: &[
         unsupported("createFork(string)", "uint256", NETWORK),
         unsupported("createFork(string,uint256)", "uint256", NETWORK),

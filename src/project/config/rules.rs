@@ -54,7 +54,7 @@ impl Reading<'_> {
         let place = self.place_rule("levels", node, &["oracles"])?;
         if place == PlaceRule::default() {
             let remedy = "name a `file`, `contract` or `function`, or use `[oracles]` for the whole project";
-            self.warn(node.line, format!("a `levels` entry names no place: {remedy}; the entry is ignored"));
+            self.warn(node.line, format!("a `levels` entry names no location: {remedy}; the entry is ignored"));
             return None;
         }
         let mut oracles = BTreeMap::new();

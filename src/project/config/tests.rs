@@ -235,7 +235,7 @@ fn levels_say_where_and_which() {
     for (text, told) in [
         (
             "oracles.assertion = \"off\"",
-            "1: a `levels` entry names no place: name a `file`, `contract` or `function`, or use `[oracles]` for the whole project; the entry is ignored",
+            "1: a `levels` entry names no location: name a `file`, `contract` or `function`, or use `[oracles]` for the whole project; the entry is ignored",
         ),
         (
             "file = \"src\"",

@@ -170,7 +170,7 @@ fn a_broken_file_is_an_error_with_line_and_remedy() {
     assert!(message.starts_with("foundry.toml:"), "{message}");
     let message = error("# 😀\r\n[profile.default\r\nsrc = 'src'\r\n");
     assert!(message.starts_with("foundry.toml:2: is not valid TOML: "), "{message}");
-    assert!(message.ends_with("; correct this line (`forge config` refuses it too)"), "{message}");
+    assert!(message.ends_with("; correct this line (`forge config` rejects it too)"), "{message}");
 }
 
 #[test]

@@ -273,7 +273,7 @@ impl BuildLoop {
         let seed = project.config.seed;
         let no_threads = |error| {
             tracing::error!(
-                "cannot start the threads that fuzz: {error}; close other programs, or set `bellwether.workers` to less than {workers}"
+                "cannot start the fuzzing threads: {error}; close other programs, or set `bellwether.workers` to less than {workers}"
             );
         };
         let cache = compile::cache_folder(project);
