@@ -486,7 +486,7 @@ mod tests {
     fn the_page_lists_all_that_programs_read() {
         let json = json(&fleet());
         let mut listed = documented("With `--format json`");
-        listed.extend(documented("Besides, each machine that fuzzes sends"));
+        listed.extend(documented("Each fuzzing machine also sends"));
         assert_eq!(listed, fields(&json));
     }
 }

@@ -1,6 +1,6 @@
 //! An [`Oracle`] judges transactions: it reads the record of one and reports defects with their places. It sees facts, and does
 //! not know how they came about or what becomes of its verdicts. Each oracle has a file, and a line in the list below
-//! (CONTRIBUTING.md, "How to add an oracle").
+//! (CONTRIBUTING.md, "Adding an oracle").
 
 mod arbitrary_jump;
 pub(crate) mod arbitrary_write;

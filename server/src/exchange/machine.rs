@@ -227,7 +227,7 @@ mod tests {
         let mut machine = Machine { contracts: vec![MachineContract::default()], ..Machine::default() };
         machine.growth.add(GrowthPoint { seconds: 0, covered: 0, findings: 0 });
         let said = serde_json::to_value(machine).unwrap();
-        assert_eq!(documented("Besides, each machine that fuzzes sends"), fields(&said));
+        assert_eq!(documented("Each fuzzing machine also sends"), fields(&said));
     }
 
     #[test]
