@@ -46,9 +46,9 @@ impl Tests {
         Self { sandbox: Mutex::new(sandbox), programs: Arc::new(Programs::of(&build)), build }
     }
 
-    /// Of `tests/cheatcodes/`.
+    /// Of `tests/execution/cheatcodes/`.
     pub fn ours() -> Self {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cheatcodes");
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/execution/cheatcodes");
         let mut files: Vec<PathBuf> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
         files.retain(|path| path.is_file());
         files.sort();

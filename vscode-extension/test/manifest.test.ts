@@ -39,7 +39,7 @@ test("the walkthrough's pictures and pages are there, and so are the icon and wh
   }
 });
 
-// That they are the engine's own list is compared on the engine's side, in tests/settings.rs.
+// That they are the engine's own list is compared on the engine's side, in tests/repository/settings.rs.
 test("every oracle can be set to every level", () => {
   const oracles = settings.filter(([key]) => key.startsWith("bellwether.oracles."));
   assert.notEqual(oracles.length, 0);

@@ -8,7 +8,7 @@
 //!                                               └── orders ─▶ builder of each project: compiles, turns the campaign to the new build
 //! ```
 //!
-//! No two files here import each other, not even by way of others; `tests/layers.rs` reads the imports. From the bottom up: what the client
+//! No two files here import each other, not even by way of others; `tests/cli/layers.rs` reads the imports. From the bottom up: what the client
 //! is and what is said to it (`client/`, `documents`); a project and all of them (`project/`, `projects`); what is shown of them
 //! (`diagnostics`, `publish`, `lenses`, `view`, `requests/`); what changes all that (`state`, `event_loop`); the protocol (`server`).
 

@@ -1,0 +1,17 @@
+//! The command line and its reports.
+
+#![allow(clippy::duplicate_mod, reason = "helpers that benchmarks also use include their own dependencies")]
+
+#[path = "../support/mod.rs"]
+mod support;
+
+mod changed;
+mod ci;
+mod doctor;
+mod fuzz;
+mod ignores;
+mod known;
+mod layers;
+mod other_fuzzers;
+mod replay;
+mod reports;

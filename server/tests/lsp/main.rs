@@ -1,0 +1,32 @@
+//! The language server, driven by a test client and by real editors.
+
+#![allow(clippy::duplicate_mod, reason = "helpers that benchmarks also use include their own dependencies")]
+
+#[path = "../client/mod.rs"]
+mod client;
+#[cfg(target_os = "linux")]
+mod raw;
+#[path = "../support/mod.rs"]
+mod support;
+
+mod clients;
+mod compilers;
+mod coverage;
+mod edits;
+mod hints;
+mod ignore_action;
+mod kills;
+mod lenses;
+mod neovim;
+mod properties;
+mod protocol;
+mod restart;
+mod settings;
+mod soak;
+mod traces;
+mod trust;
+mod unreached;
+mod upgrades;
+mod views;
+mod vscode;
+mod wire;

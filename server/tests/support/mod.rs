@@ -1,0 +1,25 @@
+//! Helpers shared with the tests of the engine.
+
+#![allow(dead_code, unreachable_pub, reason = "each test executable uses a part")]
+
+#[path = "../../../tests/support/cache.rs"]
+pub mod cache;
+#[path = "../../../tests/support/files.rs"]
+pub mod files;
+#[cfg(unix)]
+#[path = "../../../tests/support/forge.rs"]
+pub mod forge;
+#[cfg(unix)]
+#[path = "../../../tests/support/neovim.rs"]
+pub mod neovim;
+#[cfg(unix)]
+#[path = "../../../tests/support/npm.rs"]
+pub mod npm;
+#[path = "../../../tests/support/poll.rs"]
+pub mod poll;
+#[path = "../../../tests/support/pypi.rs"]
+pub mod pypi;
+#[path = "../../../tests/support/redact.rs"]
+pub mod redact;
+#[path = "../../../tests/support/slow.rs"]
+pub mod slow;

@@ -1,0 +1,19 @@
+//! Campaigns: the search, shrinking, the stored corpus and what survives an edit.
+
+#[path = "../support/mod.rs"]
+mod support;
+
+mod archive;
+mod exchange;
+mod findings;
+mod fixtures;
+mod golden;
+mod lookahead;
+mod pool;
+mod rebase;
+mod session;
+mod shrinking;
+mod targets;
+mod techniques;
+mod traces;
+mod unreached;

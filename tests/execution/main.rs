@@ -1,0 +1,16 @@
+//! Running contracts: the EVM, cheatcodes, deployment and `setUp()`.
+
+#[path = "../support/mod.rs"]
+mod support;
+
+mod attacker;
+mod cheatcodes;
+mod hostile_contracts;
+mod instruments;
+mod operands;
+mod properties;
+mod refusals;
+mod setups;
+mod snapshots;
+mod stand_in;
+mod worlds;

@@ -1,0 +1,21 @@
+//! What each oracle reports, and the near misses that it must not report.
+
+#[path = "../support/mod.rs"]
+mod support;
+
+mod attacks;
+mod blocks;
+mod callees;
+mod checks;
+mod collisions;
+mod ether_theft;
+mod oracle_pages;
+mod overflow;
+mod paid_again;
+mod payments;
+mod reentrancy;
+mod releases;
+mod slots;
+mod token_theft;
+mod upgrades;
+mod weights;

@@ -1,0 +1,6 @@
+//! The repository itself: module layers, generated documents, JavaScript and benchmark statistics.
+
+mod javascript;
+mod layers;
+mod settings;
+mod statistics;
