@@ -1,9 +1,10 @@
 //! The engine of Bellwether: a fuzzer for Solidity that knows no editor. Its modules form layers, and each imports only
-//! from lower ones (see `ARCHITECTURE.md`).
+//! from lower ones (see `ARCHITECTURE.md`). `examples/fuzz_project.rs` compiles and fuzzes a project.
 
 pub mod code;
 pub mod compile;
 pub mod corpus;
+mod deprecated;
 pub mod evm;
 pub mod finding;
 pub mod fuzz;
@@ -17,3 +18,5 @@ mod search;
 pub mod solve;
 pub mod tuning;
 pub mod world;
+
+pub use deprecated::{archive, subject};

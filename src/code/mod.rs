@@ -20,6 +20,8 @@ mod programs;
 mod recognition;
 mod sides;
 
+pub use crate::deprecated::code::*;
+
 pub use arithmetic::{Arithmetic, ArithmeticSite, ProgramArithmetic};
 pub use block::{Block, BlockId, Exit};
 pub use change::{CodeChange, ContractLineage};

@@ -24,6 +24,8 @@ mod shared_map;
 mod snapshot;
 mod wrap;
 
+pub use crate::deprecated::evm::*;
+
 pub use account_code::AccountCode;
 pub use account_state::AccountState;
 pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};

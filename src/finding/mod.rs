@@ -24,7 +24,9 @@ mod turning_point;
 mod upgrade;
 mod wrapped;
 
+pub use crate::deprecated::finding::*;
 pub(crate) use compared::Compared;
+
 pub use compared::{ComparedValue, Comparison};
 pub use confirm::{Unproven, describe, last_violations, shows, shows_while};
 pub use distinct::distinct;

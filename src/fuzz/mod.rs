@@ -69,6 +69,8 @@ mod withdrawals;
 mod worker;
 mod worlds;
 
+pub use crate::deprecated::fuzz::*;
+
 pub use crate::corpus::Share;
 pub use branch_survey::{BranchSurvey, BranchSurveys, add_branches};
 pub use campaign::Campaign;

@@ -37,6 +37,8 @@ pub mod words;
 #[cfg(test)]
 mod properties;
 
+pub use crate::deprecated::input::*;
+
 pub use adapt::Adaptation;
 pub use calls::{CallId, CallRules, CallTable, Delays, Instance, InstanceId, Origin, Property};
 pub use dictionary::Dictionary;

@@ -1,6 +1,8 @@
 //! A [`Sequence`] is what the fuzzer runs and what a finding shows: a setup, then transactions one after another.
 
-use super::{setup::Setup, transaction::Transaction};
+pub use crate::deprecated::sequence::*;
+
+use super::{setup::Setup, transaction};
 
 /// A setup and the transactions after it.
 #[derive(Clone, Debug, PartialEq)]
@@ -8,7 +10,7 @@ pub struct Sequence {
     /// How the world came to be.
     pub setup: Setup,
     /// The calls after it, in order.
-    pub transactions: Vec<Transaction>,
+    pub transactions: Vec<transaction::Transaction>,
 }
 
 impl Sequence {

@@ -1,6 +1,9 @@
 //! A [`Value`] is a typed ABI value. This module draws fresh ones: numbers that contracts compare with, accounts that exist,
 //! short arrays, text that people write. It does not change values (that is `mutate`) and knows no calls.
 
+#[allow(deprecated)]
+pub use crate::deprecated::input::Source;
+
 use std::collections::BTreeMap;
 
 use alloy_primitives::{Address, B256, Function, I256, U256};

@@ -1,6 +1,9 @@
 //! Words: a view of a value as the 256-bit words that make it up, each with its position, so that a prediction or a shrinker
 //! can read one and set it without knowing types. Setting a word does exactly that, or refuses.
 
+#[allow(deprecated)]
+pub use crate::deprecated::input::Part;
+
 use alloy_primitives::{Address, B256, Function, I256, U256};
 
 use super::leaves::text;

@@ -22,6 +22,8 @@ mod targets;
 #[cfg(test)]
 mod tests;
 
+pub use crate::deprecated::lookahead::*;
+
 use crate::{
     code::{BlockId, Exit, ProgramId, Programs, Stage},
     evm::{Observation, TraceStep, spread},

@@ -38,6 +38,8 @@ mod violation;
 mod violations;
 mod weight;
 
+pub use crate::deprecated::oracle::*;
+
 pub use self::{
     arbitrary_write::SENTINEL_SLOT,
     evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},

@@ -41,6 +41,8 @@ mod trust;
 mod warning;
 mod world;
 
+pub use crate::deprecated::project::*;
+
 use std::path::{Path, PathBuf};
 
 pub use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};

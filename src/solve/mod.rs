@@ -12,6 +12,8 @@ mod repair;
 mod secant;
 mod work_budget;
 
+pub use crate::deprecated::solve::*;
+
 pub use curve::curve;
 pub use difference::{Difference, Relation};
 pub use integer::Integer;

@@ -2,5 +2,6 @@
 
 mod javascript;
 mod layers;
+mod released_paths;
 mod settings;
 mod statistics;

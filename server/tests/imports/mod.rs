@@ -63,6 +63,13 @@ impl Imports {
         Self { all: files.iter().flat_map(read).collect() }
     }
 
+    /// Leaves out the imports from and of a top-level module.
+    #[allow(dead_code, reason = "only the engine has such a module")]
+    pub(crate) fn without(mut self, module: &str) -> Self {
+        self.all.retain(|import| import.from != [module] && import.to != [module]);
+        self
+    }
+
     /// All imports, file by file.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Import> {
         self.all.iter()
