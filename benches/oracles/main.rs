@@ -16,6 +16,10 @@
 #[allow(dead_code, reason = "the tests use it too")]
 #[path = "../../tests/support/campaign.rs"]
 mod campaign;
+#[path = "../../tests/support/compilers.rs"]
+mod compilers;
+#[path = "../../tests/support/files.rs"]
+mod files;
 mod fixtures;
 #[allow(dead_code, reason = "the bench on packages uses the rest")]
 #[path = "../packages/install.rs"]

@@ -80,9 +80,8 @@ fn where_nobody_trusts_the_workspace_no_import_leads_out_of_it() {
 fn a_changed_digit_in_a_cached_contract_hides_nothing() {
     let mut sandbox = Sandbox::single("contract A { function f() external pure { assert(false); } }");
     let first = sandbox.build();
-    let folder = sandbox.cache();
     let mut changed = 0;
-    for entry in walk(&folder.join("projects")) {
+    for entry in walk(&sandbox.compiled_files()) {
         let text = std::fs::read_to_string(&entry).unwrap();
         // INVALID and REVERT become STOP: whatever failed before now succeeds.
         let other = text.replace("fd5b", "005b").replace("fdfe", "0000");

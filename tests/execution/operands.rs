@@ -26,7 +26,7 @@ use crate::support::{sandbox::Sandbox, slow};
 use alloy_primitives::{Bytes, U256};
 use bellwether::{
     code::{Program, Programs},
-    compile::{Build, Compiler, Severity, default_cache},
+    compile::{Build, Severity},
     evm::{Branch, Call, CallTarget, Executor, MAX_BRANCHES, Operator, Snapshot, Status},
     harness::Harness,
     input::{Deployment, InstanceId, Setup},
@@ -315,14 +315,17 @@ fn is_written(program: &Program, pc: u32) -> bool {
 
 /// Compiles the table, in a folder that stays, so that compiled code is kept.
 fn build(table: &Table, solc: &str, via_ir: bool, optimizer: bool) -> Arc<Build> {
-    let root = default_cache().join("tests").join("operands").join(format!("{solc}-{via_ir}-{optimizer}"));
+    let root = bellwether::compile::default_cache()
+        .join("tests")
+        .join("operands")
+        .join(format!("{solc}-{via_ir}-{optimizer}"));
     std::fs::create_dir_all(&root).unwrap();
     let config =
         format!("[profile.default]\nsrc = \".\"\nsolc = \"{solc}\"\nvia_ir = {via_ir}\noptimizer = {optimizer}\n");
     write(&root.join("foundry.toml"), &config);
     write(&root.join("Table.sol"), &table.source(solc));
     let project = Project::load(&root).unwrap();
-    Arc::new(Compiler::new(&default_cache(), &root, true).build(&project))
+    Arc::new(crate::support::compilers::compiler(&root, true).build(&project))
 }
 
 fn write(path: &Path, text: &str) {

@@ -10,7 +10,6 @@ use crate::support::{
     sandbox::Sandbox,
 };
 use bellwether::{
-    compile::{Compiler, default_cache},
     finding::{Finding, TestChange, regression_path, regression_test},
     fuzz::Event,
     project::Project,
@@ -305,7 +304,7 @@ fn a_test_of_an_item_of_a_list() {
 #[test]
 fn notes_of_upgrades() {
     let project = Project::load(&fixture("upgrades")).unwrap();
-    let mut compiler = Compiler::new(&default_cache(), &project.root, true);
+    let mut compiler = crate::support::compilers::compiler(&project.root, true);
     let (mut texts, mut expected) = (BTreeMap::new(), Vec::new());
     for file in project.files() {
         let deployed = project.root.join("deployed").join(file.file_name().unwrap());

@@ -1,7 +1,7 @@
 //! A campaign with one worker, run until its budget is spent.
 
 use bellwether::{
-    compile::{Build, Compiler, Severity, default_cache},
+    compile::{Build, Severity},
     finding::Finding,
     fuzz::{Campaign, Event, Options, Progress},
     project::{Config, Project},
@@ -32,7 +32,7 @@ pub fn median<T: Ord + Copy>(of_seed: impl FnMut(u64) -> T) -> T {
 
 /// Compiles the project.
 pub fn build(project: &Project) -> Arc<Build> {
-    Arc::new(Compiler::new(&default_cache(), &project.root, true).build(project))
+    Arc::new(super::compilers::compiler(&project.root, true).build(project))
 }
 
 /// Fuzzes the project, with at most `executions` transactions for each of its contracts.
@@ -48,23 +48,25 @@ pub fn fuzz_build(build: &Arc<Build>, config: &Config, seed: u64, executions: u6
 /// The same for contracts of these names only; for all, if there are none.
 pub fn fuzz_contracts(build: &Arc<Build>, config: &Config, seed: u64, executions: u64, contracts: &[&str]) -> Ended {
     let names = contracts.iter().map(|name| (*name).to_owned()).collect();
+    run(build, config, Options { contracts: names, ..options(build, seed, executions) })
+}
+
+/// Options for one worker and at most `executions` transactions per contract.
+pub fn options(build: &Build, seed: u64, executions: u64) -> Options {
+    let deployable = build.contracts.iter().filter(|contract| contract.is_deployable()).count() as u64;
+    let executions = Some(executions * deployable);
+    Options { workers: 1, seed, executions, until_quiet: true, quiet_after: QUIET_AFTER, ..Options::default() }
+}
+
+/// Runs a campaign to its end.
+pub fn run(build: &Arc<Build>, config: &Config, options: Options) -> Ended {
     let mut errors: Vec<String> = build
         .diagnostics
         .iter()
         .filter(|diagnostic| diagnostic.severity == Severity::Error)
         .map(|diagnostic| diagnostic.message.clone())
         .collect();
-    let contracts = build.contracts.iter().filter(|contract| contract.is_deployable()).count() as u64;
     let (send, events) = mpsc::channel();
-    let options = Options {
-        workers: 1,
-        seed,
-        executions: Some(executions * contracts),
-        until_quiet: true,
-        quiet_after: QUIET_AFTER,
-        contracts: names,
-        ..Options::default()
-    };
     let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
     campaign.rebase(build, config, 1);
     for event in &events {

@@ -5,6 +5,7 @@
 //! <cache>/
 //!   forge-1.7.1/                     the npm package
 //!   home-0.8.37/.svm/0.8.37/         a home folder for forge, with an executable for each compiler
+//!   solc-answers/0.8.37/             solc's output for forge, by a hash of the input
 //! ```
 
 use bellwether::{
@@ -66,8 +67,12 @@ pub fn forge_fmt(file: &Path) -> String {
 /// Forge in a project, offline, with these releases of solc and no other.
 pub fn forge_command(root: &Path, solc: &[&str]) -> Command {
     let home = cache().join(format!("home-{}", solc.join("-")));
+    let cached = cache().join("cached_solc.sh");
+    provide_script(&cached, include_str!("cached_solc.sh"));
     for version in solc {
-        let text = format!("#!/bin/sh\nexec '{}' \"$@\"\n", solc_executable(version).display());
+        let (answers, solc) = (cache().join("solc-answers").join(version), solc_executable(version));
+        let text =
+            format!("#!/bin/sh\nexec '{}' '{}' '{}' \"$@\"\n", cached.display(), answers.display(), solc.display());
         provide_script(&home.join(".svm").join(version).join(format!("solc-{version}")), &text);
     }
     let mut command = Command::new(forge());

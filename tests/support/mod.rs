@@ -3,6 +3,8 @@
 #![allow(dead_code, reason = "each test uses a part")]
 
 pub mod campaign;
+pub mod compilers;
+pub mod counterexamples;
 pub mod edit;
 pub mod files;
 pub mod forge;

@@ -95,7 +95,7 @@ fn fetch(folder: &Path) {
 fn archives() -> BTreeSet<String> {
     let format = "$(REPO_URI)|$(RELEASE)|$(ORIGIN)|$(SIGNED_BY)";
     let output = Command::new("apt-get")
-        .args(["indextargets", "--format", format, "Created-By: Packages", "Component: main"])
+        .args(["indextargets", "--no-release-info", "--format", format, "Created-By: Packages", "Component: main"])
         .output()
         .unwrap_or_else(|error| panic!("apt-get cannot be started ({error}): {REMEDY}"));
     let text = String::from_utf8_lossy(&output.stdout);

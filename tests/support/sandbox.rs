@@ -1,7 +1,8 @@
-//! A project made of text, in a folder of its own, with a cache of its own; compilers are shared with the user's cache.
+//! A temporary project made of text. It shares solc processes with other tests, but no compiled files.
 
+use super::compilers::compiler;
 use bellwether::{
-    compile::{Build, Compiler, default_cache},
+    compile::{Build, Compiler, default_cache, project_folder},
     project::Project,
 };
 use std::{path::PathBuf, sync::Arc};
@@ -10,6 +11,13 @@ use std::{path::PathBuf, sync::Arc};
 pub struct Sandbox {
     folder: tempfile::TempDir,
     compiler: Compiler,
+}
+
+impl Drop for Sandbox {
+    fn drop(&mut self) {
+        // Absent if nothing was compiled.
+        let _ = std::fs::remove_dir_all(self.compiled_files());
+    }
 }
 
 impl Sandbox {
@@ -23,7 +31,7 @@ impl Sandbox {
         std::os::unix::fs::symlink(solc, cache.join("solc")).unwrap();
         let root = folder.path().join("project");
         std::fs::create_dir_all(&root).unwrap();
-        let sandbox = Self { compiler: Compiler::new(&cache, &root, true), folder };
+        let sandbox = Self { compiler: compiler(&root, true), folder };
         for file in tree.split("//- ").skip(1) {
             let (path, text) = file.split_once('\n').unwrap();
             sandbox.write(path.trim(), text);
@@ -38,15 +46,20 @@ impl Sandbox {
 
     /// Another compiler on the same cache, as after a restart.
     pub fn restart(&mut self) {
-        self.compiler = Compiler::new(&self.cache(), &self.root(), true);
+        self.compiler = compiler(&self.root(), true);
     }
 
     /// As after a restart in a workspace that nobody trusts.
     pub fn distrust(&mut self) {
-        self.compiler = Compiler::new(&self.cache(), &self.root(), false);
+        self.compiler = compiler(&self.root(), false);
     }
 
-    /// The folder of compilers and compiled files.
+    /// The folder of the project's compiled files.
+    pub fn compiled_files(&self) -> PathBuf {
+        project_folder(&default_cache(), &self.root())
+    }
+
+    /// A private cache, for tests that start solc processes of their own.
     pub fn cache(&self) -> PathBuf {
         self.folder.path().join("cache")
     }

@@ -1,5 +1,6 @@
 //! The forms of a report as programs and people meet them: SARIF, JUnit, lcov and HTML of real runs, each read by what reads it elsewhere.
 
+use crate::support::debian;
 use crate::support::forge;
 use crate::support::npm;
 use crate::support::pypi;
@@ -8,7 +9,7 @@ use crate::support::slow;
 use expect_test::expect;
 use serde_json::Value;
 use std::{
-    path::{Path, PathBuf},
+    path::Path,
     process::{Command, Output},
 };
 
@@ -556,40 +557,12 @@ fn files_that_cannot_be_written_are_told_before_anything_is_run() {
     }
 }
 
-/// Unpacks packages of the distribution in the cache of tests; nothing is installed.
-fn debian(name: &str, packages: &[&str]) -> PathBuf {
-    let folder = forge::cache().join(name);
-    let _lock = forge::lock(name);
-    if !folder.is_dir() {
-        let staging = tempfile::tempdir_in(forge::cache()).unwrap();
-        let run = |program: &str, arguments: &[&str]| {
-            let output = Command::new(program).args(arguments).current_dir(staging.path()).output();
-            let output = output.unwrap_or_else(|error| panic!("{program}: {error}; put lcov on PATH"));
-            assert!(
-                output.status.success(),
-                "{program}: {}; put lcov on PATH",
-                String::from_utf8_lossy(&output.stderr)
-            );
-        };
-        run("apt-get", &[&["download"], packages].concat());
-        for file in std::fs::read_dir(staging.path()).unwrap() {
-            let file = file.unwrap().path();
-            if file.extension().is_some_and(|extension| extension == "deb") {
-                run("dpkg", &["-x", file.to_str().unwrap(), "."]);
-                std::fs::remove_file(file).unwrap();
-            }
-        }
-        std::fs::rename(staging.keep(), &folder).unwrap();
-    }
-    folder
-}
-
 /// A program of lcov: the one on PATH, or else Debian's.
 fn lcov(program: &str) -> Command {
     if Command::new(program).arg("--version").output().is_ok() {
         return Command::new(program);
     }
-    let folder = debian("lcov", &["lcov", "libjson-perl"]);
+    let folder = debian::unpacked("lcov", &["libjson-perl"]);
     let mut command = Command::new("perl");
     command.arg("-I").arg(folder.join("usr/share/perl5")).arg(folder.join("usr/bin").join(program));
     command

@@ -12,6 +12,9 @@
 #[allow(unreachable_pub, reason = "the engine's tests use it too")]
 #[path = "../../../tests/support/cache.rs"]
 mod cache;
+#[allow(unreachable_pub, reason = "other tests use it too")]
+#[path = "../../../tests/support/debian.rs"]
+mod debian;
 #[allow(unreachable_pub, reason = "the engine's tests use it too")]
 #[path = "../../../tests/support/poll.rs"]
 pub(crate) mod poll;
@@ -145,17 +148,7 @@ fn nats_server() -> PathBuf {
     if Command::new("nats-server").arg("--version").output().is_ok_and(|output| output.status.success()) {
         return "nats-server".into();
     }
-    let folder = cache().join("nats-server");
-    let _lock = lock("nats-server");
-    if !folder.is_dir() {
-        let staging = tempfile::tempdir_in(cache()).unwrap();
-        run(Command::new("apt-get").args(["--quiet=2", "download", "nats-server"]).current_dir(staging.path()));
-        let package = std::fs::read_dir(staging.path()).unwrap().next().unwrap().unwrap().path();
-        let root = staging.path().join("root");
-        run(Command::new("dpkg-deb").arg("-x").arg(package).arg(&root));
-        std::fs::rename(root, &folder).unwrap();
-    }
-    folder.join("usr/sbin/nats-server")
+    debian::unpacked("nats-server", &[]).join("usr/sbin/nats-server")
 }
 
 /// A server that speaks like S3, with an empty bucket of this name.

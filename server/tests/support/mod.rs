@@ -4,6 +4,8 @@
 
 #[path = "../../../tests/support/cache.rs"]
 pub mod cache;
+#[path = "../../../tests/support/debian.rs"]
+pub mod debian;
 #[path = "../../../tests/support/files.rs"]
 pub mod files;
 #[cfg(unix)]
