@@ -119,7 +119,8 @@ impl Session {
     }
 
     pub(super) fn release_finding(&self, id: &str) {
-        if let Some(part) = &self.part {
+        // While the setup fails, a replay cannot show that a finding is fixed.
+        if let Some(part) = self.part.as_ref().filter(|_| self.harness.world.setup_failure.is_none()) {
             part.archive.release_finding(&part.key, id);
         }
     }

@@ -415,7 +415,8 @@ impl Harness {
         for (action, left) in actions.iter().copied().zip((0..actions.len()).rev()) {
             let (outcome, after) = self.world.act(executor, &self.calls, action, &state);
             each(&Step { action, outcome: &outcome, before: &state, after: &after, executor, left })?;
-            if outcome.status != Status::Success && matches!(action, Action::Deploy(_)) {
+            let is_required = matches!(action, Action::Deploy(_)) || self.world.setup_failure.is_some();
+            if outcome.status != Status::Success && is_required {
                 return ControlFlow::Continue(None);
             }
             state = after;

@@ -3,16 +3,22 @@
 
 use super::{
     check,
-    evidence::{Evidence, Replay},
+    evidence::{Evidence, Expected, Replay},
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    property::{called_property, fails, is_assertion},
     trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::{Grounds, Weight},
 };
-use crate::{compile::NodeKind, project::Level};
+use crate::{
+    compile::NodeKind,
+    evm::Status,
+    harness::{Harness, HarnessKind},
+    project::Level,
+};
 
 const META: OracleMeta = oracle_meta! {
     id: "assertion",
@@ -35,6 +41,16 @@ impl Oracle for Assertion {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        if let Some(harness) = execution.harness.filter(|harness| harness.kind() == HarnessKind::Test) {
+            let property = called_property(harness, execution.call).map(|(.., kind)| kind);
+            if property.is_some() || !is_assertion(execution.outcome) {
+                let reverts = execution.outcome.status != Status::Success && !execution.outcome.is_given_up();
+                if property.map_or(reverts, |kind| fails(execution, kind)) {
+                    report_production_assert(harness, execution, violations);
+                }
+                return;
+            }
+        }
         check::tell(execution, violations, |cause| {
             let passed_on = || check::is_passed_on(cause, execution.outcome);
             matches!(cause, Cause::Panic(0x01) | Cause::Event | Cause::Invalid(Some(NodeKind::Assert)))
@@ -60,6 +76,29 @@ impl Oracle for Assertion {
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        if replay.harness.kind() == HarnessKind::Test && !check::is_panic(&replay.outcome, 0x01) {
+            // The test fails with another error, such as that of `expectRevert`.
+            return Ok(Evidence::Broken(Expected::Success));
+        }
         check::evidence(violation.cause, replay)
+    }
+}
+
+/// Reports the last `assert` that failed in a failing test or handler call, unless it is part of the tests: that one is the
+/// test's verdict, which the `property` oracle reports.
+fn report_production_assert(harness: &Harness, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+    let last = (0..execution.observation().failures.len()).rev().find_map(|failure| {
+        let (place, cause) = violations.check(execution, failure)?;
+        matches!(cause, Cause::Panic(0x01) | Cause::Invalid(Some(NodeKind::Assert))).then_some((failure, place, cause))
+    });
+    let Some((failure, place, cause)) = last else { return };
+    let (source, suite) = (harness.build.source(place.source), harness.compiled());
+    let runs_in_suite =
+        harness.programs.get(execution.observation().failures[failure].program).contract == harness.contract;
+    let is_test_code = source.is_test
+        || (source.foreign && runs_in_suite)
+        || (place.source == suite.source && suite.span.contains(place.span));
+    if !is_test_code {
+        violations.add_failure(failure, place, cause);
     }
 }

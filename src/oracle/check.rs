@@ -94,7 +94,7 @@ fn panics_again(replay: &Replay<'_>, code: u64) -> bool {
     })
 }
 
-fn is_panic(outcome: &Outcome, code: u64) -> bool {
+pub(super) fn is_panic(outcome: &Outcome, code: u64) -> bool {
     let data = [&PANIC_SELECTOR.to_be_bytes()[..], &U256::from(code).to_be_bytes::<32>()].concat();
     outcome.status == Status::Revert && outcome.output == data
 }

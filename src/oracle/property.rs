@@ -131,7 +131,7 @@ pub(super) fn is_assertion(outcome: &Outcome) -> bool {
 
 /// Whether a property says that it does not hold. A test that assumes something else, or skips itself, says nothing, and neither does one
 /// that is out of gas.
-fn fails(execution: &Execution<'_>, kind: PropertyKind) -> bool {
+pub(super) fn fails(execution: &Execution<'_>, kind: PropertyKind) -> bool {
     let Outcome { status, output, .. } = execution.outcome;
     let says_nothing = execution.outcome.is_given_up() || execution.observation().lacks_cheatcode();
     match (status, kind) {

@@ -5,7 +5,7 @@ use super::{
     execution::Execution,
     interface::{Oracle, WriteGoal},
     place::Places,
-    property::{PROPERTY, called_property, is_assertion},
+    property::{PROPERTY, called_property},
     trial::{LastCall, Trial},
     violation::Violation,
     violations::Violations,
@@ -111,8 +111,7 @@ impl OracleSet {
         let is_test = harness.is_some_and(|harness| harness.kind() == HarnessKind::Test);
         let mut violations = Violations::new(&mut self.places);
         for (oracle, _) in self.oracles.iter().filter(is_asked) {
-            // In tests, as in forge, a failure counts that nobody catches.
-            if oracle.meta().id != PROPERTY && (is_property || (is_test && !is_assertion(execution.outcome))) {
+            if oracle.meta().id != PROPERTY && is_property && !is_test {
                 continue;
             }
             violations.ask(oracle.meta().id);

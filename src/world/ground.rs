@@ -99,6 +99,8 @@ pub struct World {
     allows_internal_reverts: bool,
     /// Whether people's own calls cannot cheat, but only the test contract.
     only_tests_cheat: bool,
+    /// Why the setup of the test contract fails. No call can follow it then.
+    pub(crate) setup_failure: Option<String>,
 }
 
 impl World {
@@ -167,8 +169,17 @@ impl World {
         let version = main.map_or_else(EvmVersion::default, |main| build.contract(main).evm_version);
         let (people, artifacts) = (Vec::new(), None);
         let (allows_internal_reverts, only_tests_cheat) = (false, false);
-        let world =
-            Self { genesis, creations, people, names, version, artifacts, allows_internal_reverts, only_tests_cheat };
+        let world = Self {
+            genesis,
+            creations,
+            people,
+            names,
+            version,
+            artifacts,
+            allows_internal_reverts,
+            only_tests_cheat,
+            setup_failure: None,
+        };
         Ok((world, linker.addresses))
     }
 

@@ -143,6 +143,12 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         }
         return ended_with(call, InstructionResult::Return, Bytes::new(), left).into();
     }
+    if depth == 0 {
+        // As in forge, calling `setUp()` or a test does not use up a nonce: addresses under `startBroadcast()` depend on it.
+        let mut sender = account(machine, call.caller);
+        let nonce = sender.nonce().saturating_sub(1);
+        sender.set_nonce(nonce);
+    }
     // Also of calls that have no frame.
     closed::enter(cheats, depth);
     count_expected(cheats, call, input);

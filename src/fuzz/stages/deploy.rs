@@ -64,7 +64,8 @@ impl Fuzzer {
             }
         }
         if self.roots.is_empty() && !budget.is_stopped() {
-            self.session.give_up(refusals.explain(&self.session.harness));
+            let harness = &self.session.harness;
+            self.session.give_up(harness.world.setup_failure.clone().unwrap_or_else(|| refusals.explain(harness)));
         }
     }
 

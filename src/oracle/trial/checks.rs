@@ -113,7 +113,13 @@ impl Trial<'_> {
         let (failure, _) = self.run(state, call).into_iter().find(|(_, shown)| shown == violation)?;
         let observation = self.executor.observation();
         let failure = observation.failures.get(failure)?;
-        let is_own = |branch: &&Branch| failure.depth == 0 && branch.program == failure.program;
+        // Under a test, the failing contract is never the outermost frame.
+        let program = self.harness.programs.get(failure.program);
+        let mut blocks = failure.history.iter().rev().map(|block| program.block(*block));
+        let has_all = self.harness.has_fixed_setup() && observation.length == observation.branches.len() as u64;
+        let deciding = blocks.find(|block| has_all && block.exit == Exit::Branch).map(|block| block.last);
+        let is_own =
+            |branch: &&Branch| branch.program == failure.program && (failure.depth == 0 || Some(branch.pc) == deciding);
         let decided = observation.branches.iter().rfind(is_own);
         Some(FailedCheck {
             program: failure.program,

@@ -1,6 +1,7 @@
 //! The world of a test contract of Foundry: its `setUp()` is run, the contracts that it creates become instances, and the contract itself
 //! says what invariants call. What the calls of such a world find is not known here.
 
+mod failed_setup;
 mod made;
 mod plan;
 mod suite;

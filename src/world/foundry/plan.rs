@@ -51,7 +51,15 @@ pub(in crate::world) fn plan(
     let world = World::of_tests(build, programs, &blueprints, config)?;
     let table = CallTable::new(vec![test.clone()], Fitting::new(), BlockReads::default());
     let setup = setup(&test.interface);
-    let (mut executor, state) = set_up(&world, &table, &setup, build, programs)?;
+    let mut executor = world.executor(programs);
+    let state = match set_up(&mut executor, &world, &table, &setup, build, programs) {
+        Ok(state) => state,
+        Err(error) => {
+            let rules = CallRules { properties, allowed: Some(BTreeSet::new()), ..CallRules::default() };
+            let plan = Plan { world, calls: table.with_rules(rules), setup, configured_calls: 1, blueprints };
+            return super::failed_setup::plan(plan, error, &executor, build, programs);
+        }
+    };
 
     let mut instances = vec![test];
     let names = names_in_storage(build, programs, main, &state);
@@ -128,28 +136,28 @@ fn setup(interface: &Interface) -> Setup {
 
 /// Runs the setup. Returns the state after it.
 fn set_up(
+    executor: &mut Executor,
     world: &World,
     calls: &CallTable,
     setup: &Setup,
     build: &Build,
     programs: &Arc<Programs>,
-) -> Result<(Executor, Snapshot), WorldError> {
-    let mut executor = world.executor(programs);
+) -> Result<Snapshot, WorldError> {
     let mut state = world.genesis.clone();
     for step in setup.steps() {
         let action = Action::of(step);
-        let (outcome, after) = world.act(&mut executor, calls, action, &state);
+        let (outcome, after) = world.act(executor, calls, action, &state);
         if outcome.status != Status::Success {
             let what = if action.transaction().is_some() { "setUp()" } else { "its constructor" };
             executor.set_detailed(true);
             executor.run(&state, &world.call(calls, action, state.moment()));
             let told = told(&outcome, build);
-            let place = failing_place(&executor, build, programs);
+            let place = failing_place(executor, build, programs);
             return Err(WorldError::SetUp { what: what.to_owned(), told, place });
         }
         state = after;
     }
-    Ok((executor, state))
+    Ok(state)
 }
 
 /// How a setup that fails ends, for people.
