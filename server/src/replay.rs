@@ -6,7 +6,7 @@ use bellwether::{
     code::Programs,
     compile::{Compiler, cache_folder},
     finding::{
-        Finding, FindingError, LAST_COMMIT, Saved, TestChange, describe, last_violations, regression_path,
+        Finding, FindingError, LAST_COMMIT, Saved, TestChange, Verified, describe, last_violations, regression_path,
         regression_test, regression_test_at, trace, upgrade_findings,
     },
     harness::Harness,
@@ -189,7 +189,7 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
         let Some(finding) = &replayed.finding else {
             bail!("{}: the finding no longer fails, so there is nothing to write a test for", named.display());
         };
-        write_test_of(finding, &replayed.project, arguments.out.as_deref())?;
+        write_test_of(finding, &replayed.project, arguments.out.as_deref(), arguments.trust)?;
         return Ok(ExitCode::SUCCESS);
     }
     let files = findings_in(named).with_context(|| format!("{} cannot be read", named.display()))?;
@@ -208,7 +208,7 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
             };
             let name = regression_path(finding, &replayed.project);
             let out = arguments.out.as_ref().map(|folder| folder.join(name.file_name().unwrap_or_default()));
-            write_test_of(finding, &replayed.project, out.as_deref())
+            write_test_of(finding, &replayed.project, out.as_deref(), arguments.trust)
         });
         if let Err(error) = written {
             output::error(&error);
@@ -232,7 +232,7 @@ fn findings_in(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
 }
 
 /// Adds the test of a finding to a file: to this one, or else to that of the project's tests.
-fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>) -> Result<()> {
+fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, trusted: bool) -> Result<()> {
     let path = match out {
         Some(path) => std::path::absolute(path)?,
         None => regression_path(finding, project),
@@ -251,11 +251,17 @@ fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>) -> Re
         output::line(&format!("{} is already in {}", test.name, path.display()));
         return Ok(());
     }
+    let mut compiler = Compiler::new(&cache_folder(project), &project.root, trusted);
+    let verified = test.verify(finding, project, existing.as_deref(), &mut compiler);
+    let verified = verified.with_context(|| format!("finding {}", finding.id))?;
     if let Some(folder) = path.parent() {
         std::fs::create_dir_all(folder).with_context(|| format!("{} cannot be made", folder.display()))?;
     }
     user_file::write(&path, &test.change.apply(existing.as_deref().unwrap_or_default()))
         .with_context(|| format!("{} cannot be written", path.display()))?;
     output::line(&format!("{} written to {}", test.name, path.display()));
+    if let Verified::NotRun(why) = verified {
+        output::line(&format!("{} was not run: {why}; run `forge test` to see it fail", test.name));
+    }
     Ok(())
 }

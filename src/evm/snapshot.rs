@@ -193,6 +193,12 @@ impl Snapshot {
         self.with_code(CHEATCODE_ADDRESS, code.clone()).with_code(CONSOLE_ADDRESS, code)
     }
 
+    /// The cheatcode that ends a prank or a broadcast which a test function or `setUp()` left open.
+    pub(crate) fn stop_cheatcode(&self) -> Option<&'static str> {
+        let cheats = self.cheats.as_ref()?;
+        cheats.pranks.at(1).map(|_| "stopPrank").or(cheats.broadcast.map(|_| "stopBroadcast"))
+    }
+
     /// Whether a test noted that it failed.
     pub fn has_failed(&self) -> bool {
         !self.slot(CHEATCODE_ADDRESS, FAILED_SLOT).is_zero()

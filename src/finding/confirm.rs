@@ -2,12 +2,15 @@
 
 use super::{
     because::because,
+    call_site::call_site,
     compared::compared,
     identity,
     ignore::ignored,
     model::{Discovery, Finding, TextRange},
     overwritten::owner,
+    shrink::merged_repeats,
     story::tell_each,
+    summary::Summary,
     turning_point::turning_point,
 };
 use crate::{
@@ -105,6 +108,7 @@ pub fn describe(
     discovery: Discovery,
 ) -> Result<Finding, Unproven> {
     let (mut finding, mut attack) = describe_as_it_is(harness, oracles, sequence, violation, level, discovery)?;
+    let is_attack = attack.is_some();
     for _ in 0..MAX_ATTACKS {
         let Some(transactions) = attack.filter(|attack| *attack != finding.sequence.transactions) else { break };
         let shown_by = Sequence { transactions, ..finding.sequence.clone() };
@@ -112,7 +116,11 @@ pub fn describe(
         let Ok(attacked) = describe_as_it_is(harness, oracles, shown_by, violation, level, discovery) else { break };
         (finding, attack) = attacked;
     }
-    Ok(finding)
+    // The shrinker does not see the calls that an attack adds.
+    let merged = is_attack.then(|| merged_repeats(harness, &finding.sequence)).flatten();
+    let merged =
+        merged.and_then(|merged| describe_as_it_is(harness, oracles, merged, violation, level, discovery).ok());
+    Ok(merged.map(|(merged, _)| merged).filter(|merged| merged.most <= finding.most).unwrap_or(finding))
 }
 
 /// The finding that a sequence shows, with the transactions that show it best, if not its own.
@@ -128,7 +136,9 @@ fn describe_as_it_is(
     let (mut steps, mut start, mut before) = (0, None, None);
     let (mut passed, mut entered) = (Vec::new(), Vec::new());
     executor.set_instruments(oracles.instruments());
-    let story = tell_each(harness, &sequence, &mut executor, |step| {
+    let mut summary = Summary::default();
+    let story = tell_each(harness, &sequence, &mut executor, |step, slots, names| {
+        summary.record(harness, step, slots, names);
         is_shown |= step.left == 0 && oracles.judge(step.executor, step.outcome).contains(&violation);
         if steps == sequence.setup.steps().len() {
             start = Some(step.before.clone());
@@ -146,7 +156,9 @@ fn describe_as_it_is(
     let last = sequence.transactions.last().zip(before.zip(start));
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
     let weight = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
-    let source = harness.build.source(violation.place.source);
+    let call_site = call_site(harness, executor.observation(), violation.place);
+    let place = call_site.unwrap_or(violation.place);
+    let source = harness.build.source(place.source);
     let what = told_cause(harness, violation.cause);
     let comparison = compared(harness, &violation, &weight.grounds);
     let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &passed), &violation);
@@ -161,11 +173,13 @@ fn describe_as_it_is(
         contract: harness.compiled().name.clone(),
         file: source.name.clone(),
         path: source.path.clone(),
-        span: violation.place.span,
-        lines: text_range(harness, violation.place.source, violation.place.span),
+        span: place.span,
+        lines: text_range(harness, place.source, place.span),
         message: format!("{what}: {}{}", harness.suite().map(told_setup).unwrap_or_default(), story.calls(", ")),
         what,
         discovery,
+        summary: summary.of(harness, &sequence, &story),
+        call_site,
         sequence,
         passed: lines_of(harness, &entered),
         line_values: Arc::default(),

@@ -2,7 +2,8 @@
 
 use super::model::Finding;
 use crate::{
-    oracle::{Cause, PlaceKind},
+    harness::HarnessKind,
+    oracle::{Cause, PlaceKind, Violation},
     project::Level,
 };
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
@@ -15,17 +16,28 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec<&'a Arc<Finding>> {
     let mut places: BTreeMap<_, Vec<&Arc<Finding>>> = BTreeMap::new();
     for finding in findings.into_iter().filter(|finding| finding.level != Level::Off) {
-        let place = (&finding.file, finding.span, finding.violation.oracle);
+        // One line of a dependency is one finding, whichever contracts call it.
+        let Violation { place, oracle, .. } = finding.violation;
+        let place = (&finding.harness.build.source(place.source).name, place.span, oracle);
         places.entry(place).or_default().push(finding);
     }
-    fn owner(finding: &Finding) -> (Reverse<bool>, (&str, &str), bool) {
+    fn owner(finding: &Finding) -> (Reverse<bool>, bool, (&str, &str), bool) {
         let harness = &finding.harness;
-        (Reverse(is_declared_by(finding)), harness.build.qualified_name(harness.contract), harness.suite().is_some())
+        // A direct call says more than a test that happens to run the line, and its regression test is smaller.
+        let is_test = harness.kind() == HarnessKind::Test
+            && finding.sequence.transactions.last().is_none_or(|last| harness.calls.property(last.call).is_some());
+        (
+            Reverse(is_declared_by(finding)),
+            is_test,
+            harness.build.qualified_name(harness.contract),
+            harness.suite().is_some(),
+        )
     }
     let first = |same: Vec<&'a Arc<Finding>>| {
         same.into_iter().min_by(|one, other| (one.level, owner(one)).cmp(&(other.level, owner(other))))
     };
-    let all: Vec<&Arc<Finding>> = places.into_values().filter_map(first).collect();
+    let mut all: Vec<&Arc<Finding>> = places.into_values().filter_map(first).collect();
+    all.sort_by_key(|&finding| (&finding.file, finding.span));
     let precise: Vec<&Arc<Finding>> = all.iter().copied().filter(|finding| !is_vague(finding)).collect();
     let tells_more = |vague: &Finding| {
         precise.iter().any(|finding| {
@@ -41,7 +53,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
 /// Whether the failing line belongs to the contract that was fuzzed.
 fn is_declared_by(finding: &Finding) -> bool {
     let own = finding.harness.compiled();
-    own.source == finding.violation.place.source && own.span.contains(finding.span)
+    own.source == finding.violation.place.source && own.span.contains(finding.violation.place.span)
 }
 
 /// Whether the place is a whole function.

@@ -3,6 +3,7 @@
 //! found, and is replaced by a shorter one once that is known.
 
 mod because;
+mod call_site;
 mod compared;
 mod confirm;
 mod decided;
@@ -10,6 +11,7 @@ mod distinct;
 mod identity;
 mod ignore;
 mod line_values;
+mod mock_helpers;
 mod model;
 mod overwritten;
 mod pattern;
@@ -19,6 +21,7 @@ mod shrink;
 mod signatures;
 mod slots;
 mod story;
+mod summary;
 mod trace;
 mod turning_point;
 mod upgrade;
@@ -32,10 +35,12 @@ pub use confirm::{Unproven, describe, last_violations, shows, shows_while};
 pub use distinct::distinct;
 pub use ignore::{IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes};
 pub use line_values::LineValues;
+pub(crate) use mock_helpers::MockCalls;
 pub use model::{Discovery, Finding, TextRange};
 pub use pattern::{Pattern, patterns};
 pub use regression::{
-    RegressionError, RegressionTest, TestChange, regression_path, regression_test, regression_test_at,
+    RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
+    regression_test_at,
 };
 pub use saved::{FindingError, Saved};
 pub use shrink::{Shrinker, shrink};

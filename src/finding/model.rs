@@ -12,7 +12,7 @@ use crate::{
     compile::Span,
     harness::Harness,
     input::Sequence,
-    oracle::{OracleMeta, StoredRead, Violation, is_layout_change},
+    oracle::{OracleMeta, Place, StoredRead, Violation, is_layout_change},
     project::{Config, Level},
 };
 use std::{
@@ -88,6 +88,10 @@ pub struct Finding {
     pub shrunk: bool,
     /// The events of the sequence.
     pub story: Story,
+    /// The short form of the story.
+    pub(crate) summary: Story,
+    /// The project's own code that leads to a violation in a dependency. `file`, `path`, `span` and `lines` are then of this place.
+    pub(crate) call_site: Option<Place>,
     /// Where it began to be false, if it is a property of every state.
     pub turning_point: Option<TurningPoint>,
     /// What a test stores before the last call, where an older build wrote what is read.
@@ -97,6 +101,23 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// Where it is shown: the place of its violation, or the nearest frame in the project's own code if that is in a dependency.
+    pub fn place(&self) -> Place {
+        self.call_site.unwrap_or(self.violation.place)
+    }
+
+    /// The file and line in a dependency where it fails, if it is shown elsewhere.
+    pub fn dependency_line(&self) -> Option<(&str, u32)> {
+        let Place { source, span, .. } = self.call_site.and(Some(self.violation.place))?;
+        let source = self.harness.build.source(source);
+        Some((&source.name, source.lines.line(span.start)))
+    }
+
+    /// The story with its setup in one step, repeated calls once, and only the state that the last call uses.
+    pub fn summary(&self) -> &Story {
+        &self.summary
+    }
+
     /// The same finding with the level and the ignores of a configuration.
     #[must_use]
     pub fn under(self, config: &Config) -> Self {
@@ -114,7 +135,11 @@ impl Finding {
     fn judged_by(&self, config: &Config) -> (Level, Option<Ignored>) {
         let (build, violation) = (&self.harness.build, &self.violation);
         let level = config.level_at(violation.oracle, &violation.place.names(build)).max(self.most);
-        (level, ignore::ignored(build, violation, ignore::rules(config)))
+        let mut places = std::iter::once(violation.place).chain(self.call_site);
+        (
+            level,
+            places.find_map(|place| ignore::ignored(build, &Violation { place, ..*violation }, ignore::rules(config))),
+        )
     }
 
     /// The same finding at a place in support code, which this name tells: a folder, a file or a contract of tests, mocks or examples.
@@ -128,6 +153,13 @@ impl Finding {
     pub(crate) fn shown_by_support(self, support: &str) -> Self {
         let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
         self.for_information(&format!("{reason} `{support}` says"))
+    }
+
+    /// The same finding if it needs this call of a mock's helper.
+    #[must_use]
+    pub(crate) fn needing_helper(self, call: &str) -> Self {
+        let because = format!("{} Reported as information: it needs `{call}`, which only a mock has.", self.because);
+        Self { most: self.most.max(Level::Information), because, ..self }
     }
 
     fn for_information(self, reason: &str) -> Self {
@@ -147,7 +179,7 @@ impl Finding {
     pub fn told(&self, separator: &str) -> String {
         // What is seen without a call is told without one.
         let is_shown = !self.sequence.transactions.is_empty() || !is_layout_change(&self.violation);
-        let calls = if is_shown { format!(": {}", self.story.calls(separator)) } else { String::new() };
+        let calls = if is_shown { format!(": {}", self.summary.calls(separator)) } else { String::new() };
         format!("{}{calls}", self.what)
     }
 

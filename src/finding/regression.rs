@@ -1,6 +1,8 @@
 //! A [`RegressionTest`] is a finding as a Solidity test: it runs under `forge test` as it is, fails while the defect
 //! exists, and passes once it is gone. Changes to the test file are returned; no file is written.
 
+mod abi;
+mod calls;
 mod error;
 mod existing;
 mod inheriting;
@@ -8,16 +10,17 @@ mod layout;
 mod plan;
 mod replay;
 mod tokens;
+mod verify;
 mod write;
 
 use super::model::Finding;
-use crate::{harness::HarnessKind, project::Project};
+use crate::{compile::Compiler, project::Project};
 pub use error::RegressionError;
 use existing::Existing;
-use inheriting::InheritingTest;
 use plan::Plan;
-use replay::Replayed;
 use std::path::{Path, PathBuf};
+use tokens::renamed;
+pub use verify::{Verified, VerifyError};
 use write::{Suite, Test};
 
 /// A finding as a Solidity test.
@@ -29,6 +32,24 @@ pub struct RegressionTest {
     pub name: String,
     /// The change that the file needs.
     pub change: TestChange,
+}
+
+impl RegressionTest {
+    /// Compiles the file with this test added to its `existing` text, and runs the test in Bellwether's EVM. Writes nothing into the project.
+    ///
+    /// # Errors
+    ///
+    /// If the file does not compile, or the test does not fail because of the finding.
+    pub fn verify(
+        &self,
+        finding: &Finding,
+        project: &Project,
+        existing: Option<&str>,
+        compiler: &mut Compiler,
+    ) -> Result<Verified, VerifyError> {
+        let text = self.change.apply(existing.unwrap_or_default());
+        verify::verify(finding, project, compiler, (&self.path, &text), &self.name)
+    }
 }
 
 /// The change that adds a test to a file.
@@ -103,9 +124,6 @@ pub fn regression_test_at(
     project: &Project,
     existing: Option<&str>,
 ) -> Result<RegressionTest, RegressionError> {
-    if finding.harness.kind() == HarnessKind::Test {
-        return inheriting_test(path, finding, project, existing);
-    }
     let Plan { suite, mut test } = Plan::new(path, finding, project)?;
     let change = match existing.filter(|text| !text.trim().is_empty()) {
         None => TestChange::Create(suite.file(&test)),
@@ -116,39 +134,33 @@ pub fn regression_test_at(
     Ok(RegressionTest { path: path.to_owned(), name: test.name, change })
 }
 
-/// The test of a finding in a test contract.
-fn inheriting_test(
-    path: &Path,
-    finding: &Finding,
-    project: &Project,
-    existing: Option<&str>,
-) -> Result<RegressionTest, RegressionError> {
-    let evidence = Replayed::of(finding).ok_or(RegressionError::Gone)?.evidence()?;
-    let mut test = InheritingTest::new(path, finding, project, evidence);
-    let change = match existing.filter(|text| !text.trim().is_empty()) {
-        None => TestChange::Create(test.file()),
-        Some(text) => {
-            let appended = test.append(text);
-            let appended = appended.map_err(|why| RegressionError::Existing { path: path.to_owned(), why })?;
-            appended.map_or(TestChange::Present, |(offset, text)| TestChange::Insert { offset, text })
-        }
-    };
-    Ok(RegressionTest { path: path.to_owned(), name: test.name, change })
-}
-
 /// Adds a test to a file, under a name that is still free.
 fn append(text: &str, suite: &Suite, test: &mut Test) -> Result<TestChange, String> {
     let existing = Existing::read(text, &suite.name)?;
-    let function = suite.function(test);
+    // A declaration gets another name if the file has a different one of that name.
+    let (mut renames, mut declarations) = (Vec::new(), String::new());
+    let rename = |text: String, renames: &[(String, String)]| {
+        renames.iter().fold(text, |text, (from, to)| renamed(&text, from, to))
+    };
+    for mut declaration in test.abi.declarations() {
+        declaration.members = declaration.members.into_iter().map(|member| rename(member, &renames)).collect();
+        let name = existing.name_for(&declaration);
+        renames.push((std::mem::replace(&mut declaration.name, name.clone()), name));
+        if !existing.mentions(&declaration.name) {
+            declarations += &format!("\n{}", declaration.text());
+        }
+    }
+    let function = rename(suite.function(test), &renames);
     if let Some(twin) = existing.twin_test(&function) {
         test.name = twin;
         return Ok(TestChange::Present);
     }
-    if !existing.declares("vm") && !existing.inherits() {
-        return Err("has a contract without `vm`".to_owned());
+    let (interface, vm) = suite.vm();
+    if !existing.declares(vm) && (suite.parent.is_some() || !existing.inherits()) {
+        return Err(format!("has a contract without `{vm}`"));
     }
-    if let Some(cheatcode) = test.cheatcodes().find(|cheatcode| existing.lacks(cheatcode)) {
-        return Err(format!("has an interface Vm without `{cheatcode}`"));
+    if let Some(cheatcode) = test.cheatcodes().find(|cheatcode| existing.lacks(interface, cheatcode)) {
+        return Err(format!("has an interface {interface} without `{cheatcode}`"));
     }
     if let Some(import) = &suite.import
         && !existing.knows(&import.alias, &import.path)
@@ -156,7 +168,12 @@ fn append(text: &str, suite: &Suite, test: &mut Test) -> Result<TestChange, Stri
         return Err(format!("does not import {} from \"{}\"", import.alias, import.path));
     }
     test.name = existing.free_name(&test.name);
-    let (offset, text) = existing.insertion(&suite.members(test, |name| existing.declares(name)));
+    let mut members = rename(suite.members(test, |name| existing.declares(name)), &renames);
+    if let Some(open) = declarations.strip_suffix("}\n") {
+        // One insertion does both: it closes the contract, whose old brace then closes the last declaration.
+        members += &format!("}}\n{open}");
+    }
+    let (offset, text) = existing.insertion(&members);
     Ok(TestChange::Insert { offset, text })
 }
 

@@ -64,6 +64,8 @@ pub struct Saved {
     /// Whether shrinking has finished.
     pub shrunk: bool,
     sequence: Value,
+    /// The file and line of the violation, if it is in a dependency.
+    dependency: Option<(String, u32)>,
 }
 
 impl Finding {
@@ -98,6 +100,9 @@ impl Finding {
         if let Some(suite) = self.harness.suite() {
             finding["suite"] = json!(suite.name);
             finding["suite_file"] = json!(self.harness.build.source(suite.source).name);
+        }
+        if let Some((file, line)) = self.dependency_line() {
+            finding["dependency"] = json!({ "file": file, "line": line });
         }
         if let Some(ignored) = &self.ignored {
             let (file, line) = ignored.place().unzip();
@@ -154,6 +159,9 @@ impl Saved {
                 executions: number("executions")?,
                 elapsed: number("elapsed_ms").ok().map(Duration::from_millis),
             },
+            dependency: json
+                .get("dependency")
+                .and_then(|it| Some((it["file"].as_str()?.to_owned(), it["line"].as_u64()?.try_into().ok()?))),
             shrunk: json.get("shrunk").and_then(Value::as_bool).unwrap_or(true),
             sequence: json.get("sequence").cloned().ok_or(FindingError::Field { field: "sequence" })?,
         })
@@ -194,13 +202,14 @@ impl Saved {
     /// The violations that may be the saved one, the likeliest first: of the same oracle in the same file, by the distance of their
     /// lines, and those first that say the same.
     pub fn recognise(&self, build: &Build, violations: &[Violation]) -> Vec<Violation> {
+        let (file, saved_line) = self.dependency.clone().unwrap_or_else(|| (self.file.clone(), self.line));
         let alike = |violation: &&Violation| {
-            violation.oracle == self.oracle && build.source(violation.place.source).name == self.file
+            violation.oracle == self.oracle && build.source(violation.place.source).name == file
         };
         let line = |violation: &Violation| build.source(violation.place.source).lines.line(violation.place.span.start);
         let says_other = |violation: &Violation| !self.message.starts_with(violation.cause.describe());
         let mut alike: Vec<Violation> = violations.iter().filter(alike).copied().collect();
-        alike.sort_by_key(|violation| (line(violation).abs_diff(self.line), says_other(violation)));
+        alike.sort_by_key(|violation| (line(violation).abs_diff(saved_line), says_other(violation)));
         alike
     }
 }

@@ -11,6 +11,7 @@ mod caller;
 mod functions;
 mod hashed;
 mod large;
+mod repeats;
 mod together;
 
 use crate::{
@@ -23,6 +24,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use caller::Caller;
+pub(super) use repeats::merged_repeats;
 use std::collections::BTreeSet;
 
 /// Candidates that are tried at most; chosen by hand.

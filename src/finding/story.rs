@@ -1,15 +1,19 @@
 //! A [`Story`] is a sequence in readable form: the sender, call, time and ether of each step, the changes, and the failure
 //! of the last call.
 
-use super::slots::{Slots, number};
+use super::{
+    signatures::decoded_error,
+    slots::{Slots, number},
+};
 use crate::{
+    code::Stage,
     compile::{SourceId, Span},
-    evm::{Executor, Outcome, Preimage, Snapshot, Status},
+    evm::{Executor, Outcome, Preimage, SlotAccess, Snapshot, Status},
     harness::{self, Action, Harness},
     input::{
         BlockWords, Deed, Deployment, EnvStep, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
         brief::short,
-        print::{amount, brief, display_call, duration},
+        print::{Names, amount, brief, display_call, duration},
     },
     world::{Account, World},
 };
@@ -59,7 +63,7 @@ pub struct Story {
 }
 
 impl Step {
-    /// The changes that it made, a line each: `total: 0 → 1`, `until it failed, total: 1 → 0`.
+    /// The changes that it made, a line each: `total: 0 → 1`, `before the revert, total: 1 → 0`.
     pub fn told_changes(&self) -> impl Iterator<Item = String> {
         let told = |Change { name, before, after }: &Change| format!("{}{name}: {before} → {after}", self.until());
         self.changes.iter().map(told)
@@ -67,7 +71,7 @@ impl Step {
 
     /// What stands in front of a change that does not stay.
     fn until(&self) -> &'static str {
-        if self.failed { "until it failed, " } else { "" }
+        if self.failed { "before the revert, " } else { "" }
     }
 }
 
@@ -133,15 +137,15 @@ pub(crate) fn told_call(harness: &Harness, transaction: &Transaction) -> String 
 
 /// Replays the sequence from a clean world and describes each step.
 pub fn tell(harness: &Harness, sequence: &Sequence) -> Story {
-    tell_each(harness, sequence, &mut harness.executor(), |_| {})
+    tell_each(harness, sequence, &mut harness.executor(), |_, _, _| {})
 }
 
-/// Like [`tell`], with this executor, and passes each step to `each`.
+/// Like [`tell`], with this executor, and passes each step to `each`, with the slot of each of its changes and the names so far.
 pub(super) fn tell_each(
     harness: &Harness,
     sequence: &Sequence,
     executor: &mut Executor,
-    mut each: impl FnMut(&harness::Step<'_>),
+    mut each: impl FnMut(&harness::Step<'_>, Vec<Option<SlotAccess>>, Names<'_>),
 ) -> Story {
     executor.set_detailed(true);
     let mut story = Story::default();
@@ -149,8 +153,10 @@ pub(super) fn tell_each(
     let created = RefCell::new(CreatedNames::default());
     let name = |address: Address| created.borrow().account(harness, address);
     harness.run(executor, sequence, |step| {
-        each(step);
         preimages.extend(step.executor.observation().preimages.iter().cloned());
+        created.borrow_mut().note(harness, step.after);
+        let (slots, changes) = changes(harness, &preimages, step, &created.borrow(), &name).into_iter().unzip();
+        each(step, slots, &name);
         story.steps.push(Step {
             call: match step.action {
                 Action::Deploy(deployment) => creation(harness, deployment, &name),
@@ -159,10 +165,7 @@ pub(super) fn tell_each(
             is_setup: story.steps.len() < sequence.setup.steps().len(),
             sender: sender(&name, step.action.sender()),
             wait: step.action.transaction().map(wait).unwrap_or_default(),
-            changes: {
-                created.borrow_mut().note(harness, step.after);
-                changes(harness, &preimages, step, &created.borrow(), &name)
-            },
+            changes,
             result: result(harness, step.outcome),
             ending: ending(harness, step.outcome),
             failed: step.outcome.status != Status::Success,
@@ -195,7 +198,7 @@ fn changes(
     step: &harness::Step<'_>,
     created: &CreatedNames,
     name: &dyn Fn(Address) -> Option<String>,
-) -> Vec<Change> {
+) -> Vec<(Option<SlotAccess>, Change)> {
     let mut changes = Vec::new();
     let calls = &harness.calls;
     let owner = |address: Address| match calls.at(address) {
@@ -209,10 +212,8 @@ fn changes(
             continue;
         }
         let named = Slots { layout, preimages, name }.describe(slot, before, after);
-        changes.extend(named.into_iter().map(|(name, before, after)| Change {
-            name: format!("{}{name}", owner(address)),
-            before,
-            after,
+        changes.extend(named.into_iter().map(|(name, before, after)| {
+            (Some(SlotAccess { address, slot }), Change { name: format!("{}{name}", owner(address)), before, after })
         }));
     }
     for instance in calls.instances() {
@@ -220,7 +221,7 @@ fn changes(
         if before != after {
             let name = format!("{}balance", owner(instance.address));
             let [before, after] = [before, after].map(|wei| short(&amount(wei)));
-            changes.push(Change { name, before, after });
+            changes.push((None, Change { name, before, after }));
         }
     }
     changes
@@ -236,22 +237,35 @@ pub(super) struct ToldStorage<'a> {
 
 /// The contracts that the calls of a story created, each with the instance that stands for its kind, and its name.
 #[derive(Debug, Default)]
-pub(super) struct CreatedNames(BTreeMap<Address, (InstanceId, String)>);
+pub(super) struct CreatedNames {
+    created: BTreeMap<Address, (Option<InstanceId>, String)>,
+    /// The latest state, for the labels of `vm.label`.
+    state: Option<Snapshot>,
+}
 
 impl CreatedNames {
     /// Names the contracts that a state lists and that have no name yet.
     pub(super) fn note(&mut self, harness: &Harness, state: &Snapshot) {
-        let mut new: Vec<Address> = state.created().filter(|at| !self.0.contains_key(at)).collect();
+        let mut new: Vec<Address> = state.created().filter(|at| !self.created.contains_key(at)).collect();
         new.retain(|at| harness.calls.at(*at).is_none());
         new.reverse();
         for at in new {
-            if let Some(id) = harness.created_kind(&state.code(at)) {
-                let plain = &harness.calls.instance(id).name;
-                let number = self.0.values().filter(|(kind, _)| *kind == id).count() + 1;
-                let name = if number == 1 { plain.clone() } else { format!("{plain}{number}") };
-                self.0.insert(at, (id, name));
-            }
+            let code = state.code(at);
+            let kind = harness.created_kind(&code);
+            let recognised = || {
+                let program = *harness.programs.recognise(&code, Stage::Runtime).first()?;
+                Some(&harness.build.contract(harness.programs.get(program).contract).name)
+            };
+            let Some(plain) = kind.map(|id| &harness.calls.instance(id).name).or_else(recognised) else { continue };
+            let is_free = |name: &String| {
+                self.created.values().all(|(_, taken)| taken != name)
+                    && harness.calls.named(name).is_none_or(|id| Some(id) == kind)
+            };
+            let name =
+                std::iter::once(plain.clone()).chain((2..).map(|number| format!("{plain}{number}"))).find(is_free);
+            self.created.insert(at, (kind, name.unwrap_or_default()));
         }
+        self.state = Some(state.clone());
     }
 
     /// The name of an account, also of one that was created meanwhile.
@@ -270,27 +284,27 @@ impl CreatedNames {
     }
 
     fn name(&self, address: Address) -> Option<String> {
-        self.0.get(&address).map(|(_, name)| name.clone())
+        let label = || {
+            // Tests label accounts "alice" and "owner" too, and may use one label twice.
+            let label = self.state.as_ref()?.label(address)?;
+            Some(format!("{}@{}", label.escape_debug(), &address.to_string()[38..]))
+        };
+        self.created.get(&address).map(|(_, name)| name.clone()).or_else(label)
     }
 
     fn kind(&self, address: Address) -> Option<InstanceId> {
-        self.0.get(&address).map(|(id, _)| *id)
+        self.created.get(&address)?.0
     }
 }
 
 /// The result of a call, in the words of the JSON output: `ok`, `panic 0x01`, `revert Reason`, `halt ...`.
 fn result(harness: &Harness, outcome: &Outcome) -> String {
-    outcome.told(|selector| error(harness, selector))
+    outcome.told(|selector| harness.build.error_name(selector).map(str::to_owned))
 }
 
 /// The result of a call for people: what a panic means stands beside it.
 pub(crate) fn ending(harness: &Harness, outcome: &Outcome) -> String {
-    outcome.told_in_words(|selector| error(harness, selector))
-}
-
-fn error(harness: &Harness, selector: [u8; 4]) -> Option<String> {
-    let mut errors = harness.compiled().abi.errors();
-    errors.find(|error| error.selector() == selector).map(|error| error.name.clone())
+    outcome.told_in_words(|_| decoded_error(&harness.build, &outcome.output, &|address| name(harness, address)))
 }
 
 /// A call, and what somebody does who is called during it.
@@ -393,11 +407,13 @@ fn time(call: &Transaction) -> String {
     }
 }
 
-/// The name of an account of the world. The main instance is named like its contract, in lower case.
+/// The name of an account of the world. The main instance is named like its contract, in lower case, unless a test names it.
 pub(super) fn name(harness: &Harness, address: Address) -> Option<String> {
     match World::account(address, &harness.calls) {
         Account::Actor(actor) => Some(actor.name.to_owned()),
-        Account::Instance(InstanceId::MAIN) => Some(harness.compiled().name.to_lowercase()),
+        Account::Instance(InstanceId::MAIN) if !harness.has_fixed_setup() => {
+            Some(harness.compiled().name.to_lowercase())
+        }
         Account::Instance(id) => Some(harness.calls.instance(id).name.clone()),
         Account::Literal(address) => harness.world.name(address).map(str::to_owned),
     }

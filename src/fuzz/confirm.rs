@@ -5,7 +5,7 @@ use super::{event::Event, session::Session, sessions::is_product};
 use crate::{
     compile::{Build, ContractId, SourceRange},
     corpus::State,
-    finding::{self, Discovery, Finding, Shrinker, Unproven},
+    finding::{self, Discovery, Finding, MockCalls, Shrinker, Unproven},
     harness::Harness,
     input::{Adaptation, Sequence, Transaction},
     oracle::{self, LastCall, OracleSet, Violation},
@@ -80,9 +80,45 @@ impl Session {
     ) -> Result<Finding, Unproven> {
         let level = self.level(&violation);
         let described = finding::describe(&self.harness, oracles, sequence, violation, level, discovery);
-        self.shared.count_trial_runs(oracles.take_trial_runs());
         let config = self.config();
-        Ok(self.weigh_support(described?, &config.products()).under(&config))
+        let products = config.products();
+        let described = described.and_then(|finding| self.without_mock_helpers(oracles, finding, &products));
+        self.shared.count_trial_runs(oracles.take_trial_runs());
+        Ok(self.weigh_support(described?, &products).under(&config))
+    }
+
+    /// The finding without its calls of mocks' helpers. If it needs one that seizes tokens, nothing is claimed, so that other sequences
+    /// are tried. If it needs another one, such as a price setter, only the author's own assertion stays an error.
+    fn without_mock_helpers(
+        &self,
+        oracles: &mut OracleSet,
+        finding: Finding,
+        products: &Products,
+    ) -> Result<Finding, Unproven> {
+        if finding.most >= Level::Information || !is_product(&self.harness.build, products, self.harness.contract) {
+            return Ok(finding);
+        }
+        let helpers = |finding: &Finding| {
+            let MockCalls { seizing, mut steering } = MockCalls::of(finding, products);
+            if oracle::is_stated(finding.violation.oracle) {
+                steering.clear();
+            }
+            (!seizing.is_empty(), [seizing, steering].concat())
+        };
+        let (seizes, calls) = helpers(&finding);
+        let Some(first) = calls.first() else { return Ok(finding) };
+        let Finding { sequence, violation, discovery, .. } = &finding;
+        let kept = sequence.transactions.iter().enumerate().filter(|(index, _)| !calls.contains(index));
+        let without =
+            Sequence { setup: sequence.setup.clone(), transactions: kept.map(|(_, call)| call.clone()).collect() };
+        match finding::describe(&self.harness, oracles, without, *violation, self.level(violation), *discovery) {
+            Ok(other) if helpers(&other).1.is_empty() => Ok(other),
+            _ if seizes => Err(Unproven::NotClaimed),
+            _ => {
+                let call = finding::told_call(&self.harness, &sequence.transactions[*first]);
+                Ok(finding.needing_helper(&call))
+            }
+        }
     }
 
     /// A defect of a test, mock or example deceives nobody on a chain: it is for information where there are products beside it, and so is

@@ -24,6 +24,10 @@ pub fn short(text: &str) -> String {
     if text == NOBODY {
         return "address(0)".to_owned();
     }
+    // The first and last digits would not tell 0x10000 from 0x20000.
+    if text.len() == NOBODY.len() && text.starts_with(&NOBODY[..NOBODY.len() - 10]) {
+        return format!("address(0x{})", text[2..].trim_start_matches('0').to_lowercase());
+    }
     let (word, unit) = text.split_at(text.find(' ').unwrap_or(text.len()));
     if let Some(hex) = word.strip_prefix("0x") {
         let is_long = word.len() > MAX_HEX && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -105,6 +109,7 @@ mod tests {
             ("123456789012345678901234567890".to_owned(), "≈1.234e29"),
             (U256::from_be_bytes([0x5a; 32]).to_string(), "≈4.086e76"),
             (NOBODY.to_owned(), "address(0)"),
+            (format!("0x{:040x}", 0x20000), "address(0x20000)"),
             (format!("0x{}", "12ab".repeat(16)), "0x12ab…12ab"),
             ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".to_owned(), "0x5aAe…eAed"),
             (format!("0x50726963654665{}", "0".repeat(50)), "\"PriceFe\""),

@@ -87,13 +87,16 @@ fn finding(text: &mut String, paint: Paint, ReportedFinding { project, finding, 
     for copy in copies {
         let _ = writeln!(text, "  and {project}/{}:{}:{}", copy.file, copy.lines.line, copy.lines.column);
     }
-    let source = finding.harness.build.source(finding.violation.place.source);
+    let source = finding.harness.build.source(finding.place().source);
     let line = source.text.lines().nth(finding.lines.line as usize - 1).unwrap_or("").trim_end();
     let _ = writeln!(text, "   | {line}");
     if let Some(compared) = finding.comparison.told() {
         let _ = writeln!(text, "   = {}", compared.replace('`', ""));
     }
-    text.push_str(&finding.story.to_text());
+    if let Some((file, line)) = finding.dependency_line() {
+        let _ = writeln!(text, "   = fails in {file}:{line}");
+    }
+    text.push_str(&finding.summary().to_text());
     let _ = writeln!(text, "  {}", finding.because);
     let Discovery { executions, elapsed, .. } = finding.discovery;
     let when = elapsed.map_or(" of an earlier run".to_owned(), |time| format!(", {:.3} s", time.as_secs_f64()));

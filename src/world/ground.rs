@@ -94,7 +94,7 @@ pub struct World {
     /// The rules of the EVM.
     version: EvmVersion,
     /// What tests ask for by name; none where contracts cannot use cheatcodes.
-    artifacts: Option<Arc<BuildArtifacts>>,
+    pub(crate) artifacts: Option<Arc<BuildArtifacts>>,
     /// Whether a revert that tests expect may be one of the test itself.
     allows_internal_reverts: bool,
     /// Whether people's own calls cannot cheat, but only the test contract.

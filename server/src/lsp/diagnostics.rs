@@ -166,10 +166,11 @@ impl DiagnosticsContext<'_> {
             return Some(Diagnostic { severity: Some(DiagnosticSeverity::HINT), message, ..shared });
         }
         let related = || {
-            let steps = finding.story.steps.iter().enumerate();
+            let steps = finding.summary().steps.iter().enumerate();
             let steps = steps.filter_map(|(index, step)| self.related(finding, index, step));
             let steps =
                 steps.chain(finding.turning_point.as_ref().and_then(|point| self.related_write(finding, point)));
+            let steps = self.related_dependency(finding).into_iter().chain(steps);
             steps.chain(copies.iter().filter_map(|copy| self.related_copy(results, copy))).collect()
         };
         let compared = self.is_beside_hover.then(|| finding.comparison.told()).flatten();
@@ -248,6 +249,13 @@ impl DiagnosticsContext<'_> {
             message += &format!("\n     {change}");
         }
         Some(DiagnosticRelatedInformation { location, message })
+    }
+
+    /// The failing line, if it is in a dependency.
+    fn related_dependency(self, finding: &Finding) -> Option<DiagnosticRelatedInformation> {
+        let place = finding.dependency_line().and(Some(finding.violation.place))?;
+        let location = self.location(finding, (place.source, place.span))?;
+        Some(DiagnosticRelatedInformation { location, message: "fails here, in a dependency".to_owned() })
     }
 
     /// The write after which a property does not hold any more.

@@ -7,6 +7,7 @@ pub(super) mod builder;
 pub(super) mod event;
 pub(super) mod results;
 pub(super) mod targets;
+mod test_verifier;
 
 use super::client::{log::TOLD, settings::ClientSettings, status::Counts};
 use bellwether::{

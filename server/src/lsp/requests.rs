@@ -9,4 +9,4 @@ pub(super) mod finding;
 pub(super) mod hover;
 mod ignore;
 pub(super) mod inlay_hint;
-mod regression_test;
+pub(super) mod regression_test;

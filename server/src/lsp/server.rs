@@ -17,6 +17,7 @@ use super::{
         finding::{self, FindingParams, Trace},
         hover::hover,
         inlay_hint::inlay_hints,
+        regression_test,
     },
     uri::path_of,
     view::{View, Views},
@@ -32,7 +33,7 @@ use tower_lsp_server::{
     LanguageServer,
     jsonrpc::{Error, Result},
     ls_types::{
-        CodeActionParams, CodeActionResponse, CodeLens, CodeLensParams, DidChangeConfigurationParams,
+        CodeAction, CodeActionParams, CodeActionResponse, CodeLens, CodeLensParams, DidChangeConfigurationParams,
         DidChangeTextDocumentParams, DidChangeWatchedFilesParams, DidChangeWorkspaceFoldersParams,
         DidCloseTextDocumentParams, DidOpenTextDocumentParams, DidSaveTextDocumentParams, ExecuteCommandParams, Hover,
         HoverParams, InitializeParams, InitializeResult, InitializedParams, InlayHint, InlayHintParams, Uri,
@@ -187,6 +188,10 @@ impl LanguageServer for Server {
         let uri = params.text_document.uri;
         self.look(&uri);
         self.read(move |view| code_actions(view, &path_of(&uri)?, params.range, &params.context)).await
+    }
+
+    async fn code_action_resolve(&self, action: CodeAction) -> Result<CodeAction> {
+        self.read(move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)
     }
 
     async fn code_lens(&self, params: CodeLensParams) -> Result<Option<Vec<CodeLens>>> {

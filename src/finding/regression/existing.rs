@@ -1,7 +1,10 @@
 //! An [`Existing`] is the test file in its current form, perhaps edited by hand: the declarations of its contract, and the
 //! place for another test. It changes nothing.
 
-use super::tokens::{Token, tokens};
+use super::{
+    abi::Declaration,
+    tokens::{Token, tokens},
+};
 use std::ops::Range;
 
 /// A test file that exists.
@@ -70,15 +73,30 @@ impl<'a> Existing<'a> {
             || self.tokens.windows(2).any(|pair| whole(&pair))
     }
 
-    /// Whether the file declares an interface `Vm` of its own that does not have this cheatcode.
-    pub(super) fn lacks(&self, cheatcode: &str) -> bool {
-        let declares = |pair: &[Token<'_>]| pair[0].depth == 0 && pair[0].text == "interface" && pair[1].text == "Vm";
-        let Some(start) = self.tokens.windows(2).position(declares) else { return false };
-        let interface = self.tokens[start..].iter().take_while(|token| token.depth > 0 || token.text != "}");
-        !interface
-            .clone()
-            .zip(interface.skip(1))
-            .any(|(before, name)| before.text == "function" && name.text == cheatcode)
+    /// Whether the file declares this interface without this cheatcode.
+    pub(super) fn lacks(&self, interface: &str, cheatcode: &str) -> bool {
+        self.members_of("interface", interface)
+            .is_some_and(|body| !body.windows(2).any(|pair| pair == ["function", cheatcode]))
+    }
+
+    /// The name under which the file has this declaration, or else a free one.
+    pub(super) fn name_for(&self, Declaration { keyword, name, members }: &Declaration) -> String {
+        let members: Vec<Vec<&str>> =
+            members.iter().map(|member| tokens(member).iter().map(|token| token.text).collect()).collect();
+        let fits = |body: Vec<&str>| match *keyword {
+            "struct" => body == members.concat(),
+            _ => members.iter().all(|member| body.windows(member.len()).any(|window| window == member)),
+        };
+        let mut names = std::iter::once(name.clone()).chain((2..).map(|number| format!("{name}{number}")));
+        names.find(|name| !self.mentions(name) || self.members_of(keyword, name).is_some_and(fits)).unwrap_or_default()
+    }
+
+    /// The tokens between the braces of a declaration at file level.
+    fn members_of(&self, keyword: &str, name: &str) -> Option<Vec<&'a str>> {
+        let declares = |pair: &[Token<'_>]| pair[0].depth == 0 && pair[0].text == keyword && pair[1].text == name;
+        let start = self.tokens.windows(2).position(declares)?;
+        let body = self.tokens[start..].iter().skip_while(|token| token.text != "{").skip(1);
+        Some(body.take_while(|token| token.depth > 0).map(|token| token.text).collect())
     }
 
     /// Names of the contract's functions whose body is the same as that of `function`, apart from line numbers in messages.
@@ -189,8 +207,8 @@ library Last {}
     fn what_a_test_may_use() {
         let file = read(FILE);
         assert!(file.knows("A", "../src/A.sol") && file.knows("B", "../src/B.sol") && !file.knows("C", "../src/C.sol"));
-        assert!(!file.lacks("prank") && file.lacks("getCode"));
-        assert!(!read("contract ATest is Test {}").lacks("prank"));
+        assert!(!file.lacks("Vm", "prank") && file.lacks("Vm", "getCode"));
+        assert!(!read("contract ATest is Test {}").lacks("Vm", "prank"));
     }
 
     #[test]

@@ -1,112 +1,32 @@
-//! The test of a finding in a test contract: a contract that inherits that one, so that its `setUp()` makes the same world at the same
-//! addresses, makes the calls, and then asks the property.
+//! A generated test inherits the test contract whose `setUp()` makes the world. This module finds the expressions by which it refers
+//! to that world: addresses change whenever `setUp()` deploys one more contract.
 
-use super::{
-    existing::Existing,
-    layout::{Lines, comment_line, path_string},
-    plan::{data, import_path, name, own_pragmas},
-};
+use super::{abi::is_value_type, tokens::tokens};
 use crate::{
-    evm::TEST_ADDRESS,
-    finding::{confirm::shows, model::Finding, story::wait},
-    harness::Harness,
-    input::{PropertyKind, Transaction, print::solidity_literals},
-    oracle::{self, Evidence, OracleSet},
-    project::Project,
+    compile::{Build, Contract},
+    evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS},
+    finding::{confirm::shows, model::Finding},
+    harness::{Harness, HarnessKind},
+    input::{CallId, Sequence},
+    oracle::{self, OracleSet},
 };
-use std::{fmt::Write, path::Path};
+use alloy_primitives::{Address, U256};
+use std::collections::{BTreeMap, VecDeque};
 
-/// The cheatcodes of such a test, under names that no test contract has.
-const CHEATCODES: &str = "interface BellwetherVm {
-    function prank(address sender, address origin) external;
-    function roll(uint256 number) external;
-    function warp(uint256 timestamp) external;
-}
-";
-
-/// The declaration of the cheatcodes in the contract.
-const VM: &str =
-    "    BellwetherVm private constant BELLWETHER_VM = BellwetherVm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);\n";
-
-/// One test in a contract that inherits a test contract.
-pub(super) struct InheritingTest {
-    /// The contract that holds it.
-    pub(super) contract: String,
-    /// The name of its function.
-    pub(super) name: String,
-    parent: String,
-    pragmas: Vec<String>,
-    import: String,
-    comment: Vec<String>,
-    body: String,
+/// The test contract that the test of a finding inherits, if any.
+pub(super) fn parent(harness: &Harness) -> Option<&Contract> {
+    let own = (harness.kind() == HarnessKind::Test).then(|| harness.compiled());
+    harness.suite().or(own).map(|contract| &**contract)
 }
 
-impl InheritingTest {
-    /// The test of a finding in a test contract, for the file at `path`.
-    pub(super) fn new(path: &Path, finding: &Finding, project: &Project, evidence: Evidence) -> Self {
-        let harness = &*finding.harness;
-        let contract = harness.compiled();
-        let source = harness.build.source(contract.source);
-        let what = format!("{}: {}:{}", finding.what, project.relative(&source.path), finding.lines.line);
-        let comment = std::iter::once(format!("Finding {}: {what}.", finding.id));
-        Self {
-            contract: format!("{}BellwetherTest", contract.name),
-            name: name(finding),
-            parent: contract.name.clone(),
-            pragmas: own_pragmas(&source.text).into_iter().map(|pragma| format!("solidity {pragma}")).collect(),
-            import: import_path(path, &source.path),
-            comment: comment.chain(finding.story.to_text().lines().map(str::to_owned)).collect(),
-            body: body(harness, &called_by_the_test(finding), evidence, &what),
-        }
-    }
-
-    /// The whole file.
-    pub(super) fn file(&self) -> String {
-        let mut text = String::from("// SPDX-License-Identifier: UNLICENSED\n");
-        for pragma in &self.pragmas {
-            let _ = writeln!(text, "pragma {pragma};");
-        }
-        let _ = writeln!(text, "\nimport {{{}}} from {};\n\n{CHEATCODES}", self.parent, path_string(&self.import));
-        let _ = writeln!(
-            text,
-            "// What Bellwether found in {0}. A test fails as long as its defect is there; the tests of {0} run here once more.",
-            self.parent
-        );
-        let _ = writeln!(text, "contract {} is {} {{\n{VM}\n{}}}", self.contract, self.parent, self.function());
-        text
-    }
-
-    /// The function.
-    pub(super) fn function(&self) -> String {
-        let comment: String = self.comment.iter().map(|line| format!("    /// {}\n", comment_line(line))).collect();
-        format!(
-            "{}    function {}() public {{\n{}    }}\n",
-            comment.replace("    /// \n", "    ///\n"),
-            self.name,
-            self.body
-        )
-    }
-
-    /// Adds it to a file under a name that is free; none if the file has such a test already.
-    pub(super) fn append(&mut self, text: &str) -> Result<Option<(usize, String)>, String> {
-        let existing = Existing::read(text, &self.contract)?;
-        if let Some(twin) = existing.twin_test(&self.function()) {
-            self.name = twin;
-            return Ok(None);
-        }
-        if !existing.declares("BELLWETHER_VM") || !existing.knows(&self.parent, &self.import) {
-            return Err(format!("has no contract {} that inherits {}", self.contract, self.parent));
-        }
-        self.name = existing.free_name(&self.name);
-        Ok(Some(existing.insertion(&self.function())))
-    }
-}
-
-/// The calls of a finding, made by the test contract itself if they show the same: a handler that pretends to be somebody for several calls
-/// cannot do so where somebody pretends to be its caller.
-fn called_by_the_test(finding: &Finding) -> Vec<Transaction> {
+/// The sequence to write. The test contract calls handlers itself if that fails in the same way: a handler cannot start a prank while
+/// its caller is pranked.
+pub(super) fn sequence(finding: &Finding) -> Sequence {
     let harness = &*finding.harness;
     let mut sequence = finding.sequence.clone();
+    if harness.kind() != HarnessKind::Test {
+        return sequence;
+    }
     for transaction in &mut sequence.transactions {
         if harness.calls.property(transaction.call).is_none() {
             transaction.sender = TEST_ADDRESS;
@@ -114,82 +34,97 @@ fn called_by_the_test(finding: &Finding) -> Vec<Transaction> {
     }
     let mut oracles = OracleSet::of(&finding.harness, oracle::all());
     let is_shown = shows(harness, &mut harness.executor(), &mut oracles, &sequence, &finding.violation);
-    if is_shown { sequence.transactions } else { finding.sequence.transactions.clone() }
+    if is_shown { sequence } else { finding.sequence.clone() }
 }
 
-fn body(harness: &Harness, transactions: &[Transaction], evidence: Evidence, message: &str) -> String {
-    let mut body = Lines::default();
-    let is_property = |call: &Transaction| harness.calls.property(call.call).is_some();
-    let (last, before) = transactions.split_last().map_or((None, transactions), |(last, before)| (Some(last), before));
-    let calls = before.iter().chain(last.filter(|last| !is_property(last)));
-    let count = calls.clone().count();
-    let looks_at_result = matches!(evidence, Evidence::Reverts(_)) && last.is_some_and(|last| !is_property(last));
-    if count > 0 {
-        body.line("address target;");
-        body.line("bool success;");
-    }
-    if looks_at_result {
-        body.line("bytes memory result;");
-    }
-    for (index, call) in calls.enumerate() {
-        let instance = harness.calls.instance(call.call.target);
-        let at = call.at.unwrap_or(instance.address);
-        if index > 0 {
-            body.blank();
+/// Whether a derived contract can call this function internally, with literals as arguments.
+pub(super) fn is_callable(harness: &Harness, call: CallId) -> bool {
+    let Some((source, span)) = harness.definition(call) else { return false };
+    let tokens = tokens(span.text(&harness.build.source(source).text));
+    tokens.iter().take_while(|token| token.text != "{").any(|token| token.text == "public")
+        && harness.calls.function(call).inputs.iter().all(|input| is_value_type(&input.ty))
+}
+
+/// Expressions of type `address` for the parent and for the addresses in its visible state variables.
+pub(super) fn variables(
+    build: &Build,
+    parent: &Contract,
+    state: &Snapshot,
+    is_shadowed: impl Fn(&str) -> bool,
+) -> BTreeMap<Address, String> {
+    let mut names = BTreeMap::from([(TEST_ADDRESS, "address(this)".to_owned())]);
+    let Some(layout) = &parent.storage else { return names };
+    for variable in &layout.storage {
+        let (Some(ty), Ok(slot)) = (layout.types.get(&variable.storage_type), variable.slot.parse::<U256>()) else {
+            continue;
+        };
+        let name = &variable.label;
+        let expression = match ty.label.as_str() {
+            "address" | "address payable" => name.clone(),
+            label if label.starts_with("contract ") && !label.ends_with(']') => format!("address({name})"),
+            _ => continue,
+        };
+        let word: U256 = state.slot(TEST_ADDRESS, slot) >> (8 * variable.offset as usize);
+        let address = Address::from_word(word.into());
+        if !address.is_zero() && !is_shadowed(name) && !is_private(build, parent, name) {
+            names.entry(address).or_insert(expression);
         }
-        body.line(&format!("// {}{}.{}", waited(call), instance.name, harness.calls.function(call.call).name));
-        for (cheatcode, now, more) in
-            [("warp", "block.timestamp", call.env.seconds), ("roll", "block.number", call.env.blocks)]
-        {
-            if more > 0 {
-                body.line(&format!("BELLWETHER_VM.{cheatcode}({now} + {more});"));
+    }
+    names
+}
+
+/// Whether the parent or one of its bases declares a private variable of this name.
+fn is_private(build: &Build, parent: &Contract, name: &str) -> bool {
+    let mut bases = vec![parent.name.as_str()];
+    let mut next = 0;
+    while let Some(base) = bases.get(next).copied() {
+        next += 1;
+        for source in &build.sources {
+            for contract in source.ast.declarations.contracts.iter().filter(|contract| contract.name == base) {
+                let declared = contract.variables.iter().find(|variable| variable.name == name);
+                if declared
+                    .is_some_and(|it| tokens(it.span.text(&source.text)).iter().any(|token| token.text == "private"))
+                {
+                    return true;
+                }
+                let new: Vec<&str> =
+                    contract.bases.iter().map(String::as_str).filter(|it| !bases.contains(it)).collect();
+                bases.extend(new);
             }
         }
-        if call.sender != TEST_ADDRESS {
-            body.line(&format!("BELLWETHER_VM.prank({0}, {0});", call.sender));
-        }
-        let is_judged = looks_at_result && index + 1 == count;
-        let results = if is_judged { "(success, result) =" } else { "(success,) =" };
-        body.line(&format!("target = {at};"));
-        body.low_level_call(results, "target.call", &data(harness, call, &|_| None));
     }
-    match last {
-        Some(property) if is_property(property) => ask(harness, property, count > 0, &mut body),
-        Some(_) => match evidence {
-            Evidence::Reverts(code) => {
-                body.line(&format!("bytes memory panic = abi.encodeWithSignature(\"Panic(uint256)\", {code:#04x});"));
-                body.require("success || keccak256(result) != keccak256(panic)", message);
+    false
+}
+
+/// Expressions for the instances that no variable holds, but that getters of the `known` ones lead to.
+pub(super) fn getters(
+    harness: &Harness,
+    state: &Snapshot,
+    known: &BTreeMap<Address, String>,
+) -> BTreeMap<Address, String> {
+    let (mut executor, mut found) = (harness.executor(), BTreeMap::new());
+    let mut open: VecDeque<(Address, String)> = known.clone().into_iter().collect();
+    while let Some((owner, expression)) = open.pop_front() {
+        let Some(id) = harness.calls.at(owner) else { continue };
+        for function in &harness.calls.instance(id).interface.functions {
+            let is_getter = !function.can_change_state()
+                && function.inputs.is_empty()
+                && function.outputs.first().is_some_and(|output| output.ty.is_address());
+            let Some(selector) = function.selector.filter(|_| is_getter) else { continue };
+            let target = CallTarget::Account(owner, selector.into());
+            let call =
+                Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
+            let outcome = executor.run(state, &call);
+            let Some(word) = outcome.output.first_chunk::<32>().filter(|_| outcome.status == Status::Success) else {
+                continue;
+            };
+            let address = Address::from_word(word.into());
+            if harness.calls.at(address).is_some() && !known.contains_key(&address) && !found.contains_key(&address) {
+                let expression = format!("_addressFrom({expression}, \"{}\")", function.signature);
+                found.insert(address, expression.clone());
+                open.push_back((address, expression));
             }
-            _ => body.require("success", message),
-        },
-        None => {}
-    }
-    body.text
-}
-
-/// Calls the property, which reverts if it does not hold.
-fn ask(harness: &Harness, property: &Transaction, is_separate: bool, body: &mut Lines) {
-    let function = harness.calls.function(property.call);
-    if is_separate {
-        body.blank();
-    }
-    let fails = harness.calls.property(property.call).is_some_and(PropertyKind::is_of_failure);
-    let literals = solidity_literals(&property.arguments, &function.inputs, &|_| None);
-    match literals {
-        Some(literals) if !fails => body.call(&format!("this.{}", function.name), &literals, ";"),
-        _ => {
-            let call = data(harness, property, &|_| None);
-            let results = if is_separate { "(success,) =" } else { "(bool success,) =" };
-            body.low_level_call(results, "address(this).call", &call);
-            let holds = if fails { "!success" } else { "success" };
-            body.require(holds, &format!("{} does not hold", function.name));
         }
     }
-}
-
-fn waited(call: &Transaction) -> String {
-    match wait(call) {
-        time if time.is_empty() => time,
-        time => format!("{time} later: "),
-    }
+    found
 }

@@ -32,7 +32,7 @@ pub(super) struct Lines {
 impl Lines {
     /// A blank line, unless there is one.
     pub(super) fn blank(&mut self) {
-        if !self.text.ends_with("\n\n") {
+        if !self.text.is_empty() && !self.text.ends_with("\n\n") {
             self.text.push('\n');
         }
     }
@@ -64,7 +64,7 @@ impl Lines {
         self.call("require", &[condition.to_owned(), solidity_string(message)], ";");
     }
 
-    /// Declares a variable with creation code and the constructor arguments after it.
+    /// Assigns creation code and the constructor arguments after it.
     pub(super) fn code(&mut self, name: &str, creation: &str, arguments: &Data) {
         match arguments {
             Data::Encoded(_, none) if none.is_empty() => self.code_alone(name, creation),
@@ -72,7 +72,7 @@ impl Lines {
             _ => {
                 let arguments = [creation.to_owned(), arguments.expression()];
                 let expression = format!("abi.encodePacked({});", arguments.join(", "));
-                let head = format!("bytes memory {name} =");
+                let head = format!("{name} =");
                 if width(8, &head) + 1 + expression.len() > WIDTH && width(12, &expression) <= WIDTH {
                     self.line(&head);
                     self.line(&format!("    {expression}"));
@@ -84,9 +84,9 @@ impl Lines {
     }
 
     fn code_alone(&mut self, name: &str, creation: &str) {
-        let line = format!("bytes memory {name} = {creation};");
+        let line = format!("{name} = {creation};");
         if width(8, &line) > WIDTH {
-            self.line(&format!("bytes memory {name} ="));
+            self.line(&format!("{name} ="));
             self.line(&format!("    {creation};"));
         } else {
             self.line(&line);
@@ -100,15 +100,16 @@ impl Lines {
         }
     }
 
-    /// `head(arguments) returns (returned) {`, on as many lines as needed.
-    pub(super) fn try_call(&mut self, head: &str, arguments: &[String], returned: &str) {
-        let one_line = format!("{head}({}) returns ({returned}) {{", arguments.join(", "));
-        if width(8 + self.indent.len(), &one_line) <= WIDTH {
-            return self.line(&one_line);
+    /// `receiver.function(arguments)tail`, broken before the dot if it is too long and has no call options.
+    pub(super) fn member_call(&mut self, receiver: &str, function: &str, arguments: &[String], tail: &str) {
+        let head = format!("{receiver}.{function}");
+        if function.contains('{') || wrapped(8, &head, arguments, tail).len() == 1 {
+            return self.call(&head, arguments, tail);
         }
-        self.call(head, arguments, " returns (");
-        self.line(&format!("    {returned}"));
-        self.line(") {");
+        self.line(receiver);
+        for line in wrapped(12, &format!(".{function}"), arguments, tail) {
+            self.line(&format!("    {line}"));
+        }
     }
 
     pub(super) fn low_level_call(&mut self, results: &str, callee: &str, data: &Data) {
@@ -146,7 +147,7 @@ impl Data {
 }
 
 /// A call at this column: on one line, with its arguments on a line of their own, or with one line for each argument.
-fn wrapped(column: usize, head: &str, arguments: &[String], tail: &str) -> Vec<String> {
+pub(super) fn wrapped(column: usize, head: &str, arguments: &[String], tail: &str) -> Vec<String> {
     let joined = arguments.join(", ");
     let one_line = format!("{head}({joined}){tail}");
     if width(column, &one_line) <= WIDTH || arguments.is_empty() {

@@ -2,94 +2,37 @@
 //! calls with their times, and the failure that the last call must not show.
 
 use super::{
+    calls::{RESERVED, Writer, instance_name, source_arguments},
     error::RegressionError,
+    inheriting,
     layout::Data,
-    replay::{CreatedContract, Replayed},
+    replay::Replayed,
     tokens::pragmas,
     write::{
-        Account, Call, CallBack, Code, Creation, Does, Given, Import, Other, Place, Preparation, QUESTION, Reacting,
-        Suite, Test,
+        Account, Call, Code, Creation, Does, Expect, Given, Import, Other, Place, Preparation, QUESTION, Suite, Test,
     },
 };
 use crate::{
     compile::{Contract, Source},
-    evm::Moment,
-    finding::{model::Finding, story::wait},
-    harness::{Action, Harness},
+    evm::{Snapshot, TEST_ADDRESS},
+    finding::model::Finding,
+    harness::{Harness, HarnessKind},
     input::{
-        CallId, Deed, Deployment, FunctionKind, InstanceId, Origin, Reaction, SetupStep, Transaction,
-        print::{on_one_line, solidity_literals, solidity_string},
+        CallId, Deployment, FunctionKind, InstanceId, Origin, SetupStep, Transaction,
+        print::{on_one_line, solidity_string},
     },
-    oracle::{Evidence, Getter},
+    oracle::{Cause, Evidence, Getter, is_stated},
     project::{Layout, Project, SolcChoice},
     world::{ACTORS, Actor, World},
 };
-use alloy_json_abi::InternalType;
 use alloy_primitives::{Address, hex};
 use foundry_compilers::resolver::parse::SolData;
 use revm::bytecode::opcode;
 use semver::{Version, VersionReq};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::{Component, Path, PathBuf},
-};
+use std::path::{Component, Path};
 
 /// The oldest compiler that tests are written for: the first with both `abicoder v2` and `unicode` strings.
-const OLDEST: Version = Version::new(0, 7, 5);
-
-/// Names that the test file uses itself.
-const RESERVED: [&str; 50] = [
-    "Test",
-    "Vm",
-    "vm",
-    "setUp",
-    "target",
-    "deployed",
-    "success",
-    "result",
-    "panic",
-    "gas",
-    "code",
-    "abi",
-    "_create",
-    "_revertsInside",
-    "_recordLogs",
-    "_hasLoggedFailure",
-    "_isFailure",
-    "RecordedLog",
-    "_says",
-    "_sendingInstructions",
-    "_shares",
-    "RecordedSlot",
-    "RecordedSlots",
-    "_recordAccesses",
-    "_recordedAccesses",
-    "_delegatesTo",
-    "_destroys",
-    "RecordedAccess",
-    "chosen",
-    "slot",
-    "wrapped",
-    "kept",
-    "snapshot",
-    "balance",
-    "isPaid",
-    "_become",
-    "_refuses",
-    "_callsBack",
-    "_answers",
-    "_answersWith",
-    "_snapshot",
-    "_backTo",
-    "first",
-    "expected",
-    "before",
-    "afterwards",
-    "askMeanwhile",
-    "_told",
-    "isSame",
-    QUESTION,
-];
+pub(super) const OLDEST: Version = Version::new(0, 7, 5);
 
 /// A test, and the parts shared by all tests of the contract.
 pub(super) struct Plan {
@@ -103,34 +46,41 @@ impl Plan {
         let harness = &*finding.harness;
         let contract = &**harness.compiled();
         let source = &**harness.build.source(contract.source);
-        let replay = Replayed::of(finding).ok_or(RegressionError::Gone)?;
+        let sequence = inheriting::sequence(finding);
+        let replay = Replayed::of(finding, &sequence).ok_or(RegressionError::Gone)?;
         let evidence = match finding.stored {
             Some(stored) => Evidence::Reads(stored),
             None => replay.evidence()?,
         };
         let is_old = contract.solc < Version::new(0, 8, 0);
-        let suite = match harness.suite() {
+        let suite = match inheriting::parent(harness) {
             Some(parent) => inheriting(path, harness, parent),
             None if is_old => {
                 check_compiler(project)?;
                 of_code(harness, note(project, source))
             }
-            None => importing(path, harness, project),
+            // An import would compile the contract a second time, which is slow with via-IR.
+            None if project.compiler.via_ir && !source.foreign => {
+                Suite { pragmas: pragmas_of(source), ..of_code(harness, note(project, source)) }
+            }
+            None => importing(path, harness),
         };
         let alias = alias(&contract.name, &suite.accounts);
         let place = format!("{}:{}", finding.file, finding.lines.line);
         let what = &finding.what;
         let comment = std::iter::once(format!("Finding {}: {what}, {place}.", finding.id));
-        let mut writer = Writer { harness, suite: &suite, named: BTreeMap::new(), now: suite.start };
+        let mut writer = Writer::new(harness, &suite);
         let (mut before, mut creation, mut after) = (Vec::new(), None, Vec::new());
         let is_created = harness.calls.main().origin == Origin::Created;
-        let given = suite.parent.is_some().then(|| given(finding, &suite, evidence));
-        if let Some(given) = &given {
-            writer.now = moment_after_setup(finding);
-            writer.named.extend(given.instances.iter().map(|(name, address)| (*address, name.clone())));
+        let mut setup = sequence.setup.steps();
+        let mut transactions = &sequence.transactions[..];
+        if let ([earlier @ .., SetupStep::Call(failing)], [], None) = (setup, transactions, &suite.parent) {
+            (setup, transactions) = (earlier, std::slice::from_ref(failing));
         }
-        let made_here = finding.sequence.setup.steps().iter().zip(&replay.created);
-        for (step, created) in made_here.filter(|_| given.is_none()) {
+        let steps = &replay.steps[setup.len()..];
+        let start = steps.first().map_or(&replay.last.after, |step| &step.before);
+        let given = suite.parent.is_some().then(|| given(&mut writer, transactions, start));
+        for (step, replayed) in setup.iter().zip(&replay.steps).filter(|_| given.is_none()) {
             let prepared = match step {
                 SetupStep::Deploy(deployment) if deployment.instance == InstanceId::MAIN => {
                     creation = Some(self::creation(&writer, deployment, project, alias.clone()));
@@ -142,23 +92,26 @@ impl Plan {
                     writer.deployed(deployment.instance);
                     Preparation::Deploy(other)
                 }
-                SetupStep::Call(transaction) => Preparation::Call(writer.call(transaction, *created)),
+                SetupStep::Call(transaction) => Preparation::Call(writer.call(transaction, replayed, Expect::Success)),
             };
             if creation.is_some() || is_created { after.push(prepared) } else { before.push(prepared) }
         }
-        let transactions =
-            finding.sequence.transactions.iter().zip(&replay.created[finding.sequence.setup.steps().len()..]);
-        let mut calls: Vec<Call> =
-            transactions.map(|(transaction, created)| writer.call(transaction, *created)).collect();
+        let expects = expectations(finding, transactions, evidence);
+        let calls = transactions.iter().zip(steps).zip(expects);
+        let mut calls: Vec<Call> = calls.map(|((call, step), expect)| writer.call(call, step, expect)).collect();
         let question = question(&writer, evidence)?;
         if let (Evidence::Tells(_), Some(last), Some((whom, _))) = (evidence, calls.last_mut(), &question) {
             ask_meanwhile(last, whom);
         }
         let answers = |call: CallId| harness.calls.function(call).kind == FunctionKind::Answer;
         let reads_origin = replay.programs.iter().any(|id| harness.programs.get(*id).has_opcode(opcode::ORIGIN));
+        // Handlers start pranks of their own, which a prank of `tx.origin` would prevent.
+        let is_unpranked =
+            harness.kind() == HarnessKind::Test && transactions.iter().any(|call| call.sender == TEST_ADDRESS);
+        let reads_origin = reads_origin && !is_unpranked;
         let test = Test {
             name: name(finding),
-            comment: comment.chain(finding.story.to_text().lines().map(str::to_owned)).collect(),
+            comment: comment.chain(finding.summary().to_text().lines().map(str::to_owned)).collect(),
             before,
             creation,
             given,
@@ -167,7 +120,9 @@ impl Plan {
             subject: subject(&writer, evidence, calls.last())?,
             question,
             calls,
-            message: format!("{what}: {place}"),
+            message: message(finding),
+            variables: writer.variables,
+            abi: writer.abi.into_inner(),
             origin: reads_origin || harness.calls.calls().iter().any(|call| answers(*call)),
         };
         Ok(Self { suite, test })
@@ -175,14 +130,13 @@ impl Plan {
 }
 
 /// The parts of tests that import the contract.
-fn importing(path: &Path, harness: &Harness, project: &Project) -> Suite {
+fn importing(path: &Path, harness: &Harness) -> Suite {
     let contract = harness.compiled();
     let source = harness.build.source(contract.source);
     let alias = alias(&contract.name, &accounts(harness));
     Suite {
         pragmas: pragmas_of(source),
         import: Some(Import { alias, path: import_path(path, &source.path) }),
-        forge_std: has_forge_std(project, &contract.solc),
         ..of_code(harness, String::new())
     }
 }
@@ -196,7 +150,6 @@ fn of_code(harness: &Harness, note: String) -> Suite {
         pragmas: vec![format!("solidity >={OLDEST} <0.9.0"), "abicoder v2".to_owned()],
         import: None,
         parent: None,
-        forge_std: false,
         start: harness.world.genesis.moment(),
         note,
         accounts: accounts(harness),
@@ -208,9 +161,15 @@ fn of_code(harness: &Harness, note: String) -> Suite {
 fn inheriting(path: &Path, harness: &Harness, parent: &Contract) -> Suite {
     let source = harness.build.source(parent.source);
     let contract = &harness.compiled().name;
+    let world = harness.suite().map(|suite| format!("In{}", suite.name)).unwrap_or_default();
+    let Version { minor, patch, .. } = parent.solc;
     Suite {
-        name: format!("{contract}In{}BellwetherTest", parent.name),
-        pragmas: pragmas_of(source),
+        name: format!("{contract}{world}BellwetherTest"),
+        pragmas: if minor < 8 {
+            vec![format!("solidity ^0.{minor}.{patch}"), "experimental ABIEncoderV2".to_owned()]
+        } else {
+            pragmas_of(source)
+        },
         import: Some(Import { alias: parent.name.clone(), path: import_path(path, &source.path) }),
         parent: Some(parent.name.clone()),
         accounts: Vec::new(),
@@ -222,40 +181,50 @@ fn pragmas_of(source: &Source) -> Vec<String> {
     own_pragmas(&source.text).into_iter().map(|pragma| format!("solidity {pragma}")).collect()
 }
 
-/// What a test finds that inherits the setup: the contract with the others that are called, and actors without the ether that they have
-/// in the world.
-fn given(finding: &Finding, suite: &Suite, evidence: Evidence) -> Given {
-    let harness = &*finding.harness;
-    let transactions = &finding.sequence.transactions;
-    let called_back = |transaction: &Transaction| match transaction.reaction.as_ref().map(|reaction| &reaction.deed) {
-        Some(Deed::Call(call)) => Some(call.call.target),
-        _ => None,
-    };
-    let called = transactions.iter().flat_map(|transaction| [Some(transaction.call.target), called_back(transaction)]);
-    let called: BTreeSet<InstanceId> =
-        called.flatten().chain([InstanceId::MAIN]).chain(instance_of(evidence)).collect();
-    let instance = |id: InstanceId| {
-        let name = instance_name(suite, harness, id);
-        // The test contract may have a variable of the instance's own name.
-        let name = if id == InstanceId::MAIN || name.ends_with("Instance") { name } else { format!("{name}Instance") };
-        (name, harness.calls.instance(id).address)
-    };
-    let reacts = |transaction: &Transaction| transaction.reaction.as_ref().map(|reaction| reaction.account);
-    let acts = |account: Address| {
-        transactions.iter().any(|transaction| transaction.sender == account || reacts(transaction) == Some(account))
-    };
-    let actors = ACTORS.iter().map(|actor| actor.address).filter(|account| acts(*account));
-    Given {
-        instances: called.into_iter().map(instance).collect(),
-        balances: actors.map(|actor| (actor, harness.world.genesis.balance(actor))).collect(),
-    }
+/// The message with which the test of a finding fails.
+pub(super) fn message(finding: &Finding) -> String {
+    format!("{}: {}:{}", finding.what, finding.file, finding.lines.line)
 }
 
-/// The moment at which the setup of a finding ends.
-fn moment_after_setup(finding: &Finding) -> Moment {
-    let harness = &*finding.harness;
-    let (_, state) = harness.set_up(&mut harness.executor(), &finding.sequence.setup, |_| ());
-    state.map_or_else(|| harness.world.genesis.moment(), |state| state.moment())
+/// How each call must end. Preparing calls must succeed, except the attacker's calls in an exploit: rejecting one of those is a fix.
+fn expectations(finding: &Finding, transactions: &[Transaction], evidence: Evidence) -> Vec<Expect> {
+    let Some((last, preparing)) = transactions.split_last() else { return Vec::new() };
+    let is_exploit = matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle);
+    let expect = |call: &Transaction| {
+        let is_test = finding.harness.calls.instance(call.call.target).address == TEST_ADDRESS;
+        let is_attack = is_exploit && !is_test && (call.sender == last.sender || call.reaction.is_some());
+        if is_attack { Expect::Any } else { Expect::Success }
+    };
+    preparing.iter().map(expect).chain([Expect::Finding(evidence)]).collect()
+}
+
+/// Names the contracts of an inherited `setUp()` that no variable holds, and funds the fuzzer's accounts.
+fn given(writer: &mut Writer<'_>, transactions: &[Transaction], start: &Snapshot) -> Given {
+    let harness = writer.harness;
+    let known = writer.inherit(start).clone();
+    let mut getters = inheriting::getters(harness, start, &known);
+    let mut instances = Vec::new();
+    for (id, instance) in (0..).map(InstanceId).zip(harness.calls.instances()) {
+        if start.has_code(instance.address) && !known.contains_key(&instance.address) {
+            let name = instance_name(writer.suite, harness, id);
+            writer.named.insert(instance.address, name.clone());
+            instances.push((name, getters.remove(&instance.address).unwrap_or_else(|| instance.address.to_string())));
+        }
+    }
+    let reacts = |transaction: &Transaction| transaction.reaction.as_ref().map(|reaction| reaction.account);
+    let acts =
+        |account: Address| transactions.iter().any(|call| call.sender == account || reacts(call) == Some(account));
+    let mut balances = Vec::new();
+    for Actor { name, address, .. } in ACTORS {
+        if !known.contains_key(&address) {
+            writer.named.insert(address, format!("{name}Account"));
+            instances.push((format!("{name}Account"), address.to_string()));
+        }
+        if acts(address) {
+            balances.push((writer.address(address), start.balance(address)));
+        }
+    }
+    Given { instances, balances }
 }
 
 /// The call that asks for the variable which the evidence is about.
@@ -281,6 +250,7 @@ fn subject(writer: &Writer<'_>, evidence: Evidence, last: Option<&Call>) -> Resu
     let at = match evidence {
         Evidence::Freezes(_) => return Ok(last.map_or_else(|| "target".to_owned(), |call| call.target.clone())),
         Evidence::Leaves(account, _) => return Ok(writer.name(account).unwrap_or_else(|| account.to_string())),
+        Evidence::Reverts(_) | Evidence::Burns | Evidence::Broken(_) => return Ok(String::new()),
         _ => instance_of(evidence).unwrap_or(InstanceId::MAIN),
     };
     writer.name(writer.harness.calls.instance(at).address).ok_or(UNKNOWN)
@@ -322,8 +292,9 @@ fn ask_meanwhile(open: &mut Call, whom: &str) {
 }
 
 /// `test_regression_`, the oracle, and the function of the last call.
-pub(super) fn name(finding: &Finding) -> String {
-    let last = finding.sequence.transactions.last();
+fn name(finding: &Finding) -> String {
+    let setup = &finding.sequence.setup;
+    let last = finding.sequence.transactions.last().or_else(|| setup.call(setup.steps().len() - 1));
     let function = last.map_or("constructor", |call| &finding.harness.calls.function(call.call).name);
     format!("test_regression_{}_{function}", finding.violation.oracle.replace('-', "_"))
 }
@@ -343,23 +314,13 @@ fn alias(name: &str, accounts: &[Account]) -> String {
     if taken { format!("{name}Subject") } else { name.to_owned() }
 }
 
-/// The variable that holds the address of an instance.
-fn instance_name(suite: &Suite, harness: &Harness, id: InstanceId) -> String {
-    if id == InstanceId::MAIN {
-        return "target".to_owned();
-    }
-    let name = &harness.calls.instance(id).name;
-    let taken = RESERVED.contains(&name.as_str()) || suite.accounts.iter().any(|account| account.name == *name);
-    if taken { format!("{name}Instance") } else { name.clone() }
-}
-
 /// The deployment of another instance. Each has the same address as in the world, so that instances that refer to each other
 /// still do.
 fn other(writer: &Writer<'_>, deployment: &Deployment, project: &Project) -> Other {
     let Writer { harness, suite, .. } = writer;
     let names = |address| writer.name(address);
     let instance = harness.calls.instance(deployment.instance);
-    let literals = solidity_literals(&deployment.arguments, &instance.interface.constructor.inputs, &names);
+    let literals = writer.literals(&deployment.arguments, &instance.interface.constructor.inputs);
     let sender = names(deployment.sender).unwrap_or_else(|| deployment.sender.to_string());
     let code = Code::Bytes {
         creation: creation_code(harness, deployment.instance, project),
@@ -367,9 +328,7 @@ fn other(writer: &Writer<'_>, deployment: &Deployment, project: &Project) -> Oth
     };
     let note = match instance.origin {
         Origin::Deployed | Origin::Created | Origin::SetUp => None,
-        Origin::StandIn => {
-            Some(format!("A stand-in for {}. A direct call says what it answers from then on.", instance.contract))
-        }
+        Origin::StandIn => Some(format!("A stub of {}. A direct call sets its return value.", instance.contract)),
         Origin::Proxy(implementation) => {
             Some(format!("A proxy (ERC-1967) of {}.", instance_name(suite, harness, implementation)))
         }
@@ -411,8 +370,9 @@ fn creation(writer: &Writer<'_>, deployment: &Deployment, project: &Project, ali
     let contract = harness.compiled();
     let names = |address| writer.name(address);
     let sender = names(deployment.sender).unwrap_or_else(|| deployment.sender.to_string());
-    let literals = solidity_literals(&deployment.arguments, &harness.interface().constructor.inputs, &names);
-    let typed = literals.as_ref().and_then(|literals| constructor_arguments(contract, literals));
+    let literals = writer.literals(&deployment.arguments, &harness.interface().constructor.inputs);
+    let inputs = contract.abi.constructor.as_ref().map_or(&[][..], |constructor| &constructor.inputs);
+    let typed = literals.as_ref().and_then(|literals| source_arguments(inputs, literals));
     let is_proxy = harness.calls.main().origin != Origin::Deployed;
     let code = match (&suite.import, typed) {
         (Some(_), Some(arguments)) if !is_proxy => Code::New { alias, arguments },
@@ -425,135 +385,6 @@ fn creation(writer: &Writer<'_>, deployment: &Deployment, project: &Project, ali
         }
     };
     Creation { sender, value: deployment.value, code }
-}
-
-/// The arguments as `new` takes them; none if a type cannot be converted from a literal.
-fn constructor_arguments(contract: &Contract, literals: &[String]) -> Option<Vec<String>> {
-    let inputs = contract.abi.constructor.as_ref().map_or(&[][..], |constructor| &constructor.inputs);
-    let pairs = inputs.iter().zip(literals);
-    pairs
-        .map(|(input, literal)| match input.internal_type.as_ref()? {
-            InternalType::AddressPayable(_) => Some(format!("payable({literal})")),
-            InternalType::Other { contract: None, ty } if *ty == input.ty => Some(literal.clone()),
-            _ => None,
-        })
-        .collect()
-}
-
-/// A test that is being written: which addresses have names by now, and the moment.
-struct Writer<'a> {
-    harness: &'a Harness,
-    suite: &'a Suite,
-    named: BTreeMap<Address, String>,
-    now: Moment,
-}
-
-impl Writer<'_> {
-    /// An address as an expression: an account, or an instance that is there by now.
-    fn name(&self, address: Address) -> Option<String> {
-        let account = || self.suite.accounts.iter().find(|account| account.address == address);
-        self.named.get(&address).cloned().or_else(|| account().map(|account| account.name.clone()))
-    }
-
-    /// An instance as an expression: its variable, or where a test contract made it, its address.
-    fn instance(&self, id: InstanceId) -> String {
-        let address = self.harness.calls.instance(id).address;
-        match self.named.get(&address) {
-            Some(name) => name.clone(),
-            None if self.suite.parent.is_some() => address.to_string(),
-            None => instance_name(self.suite, self.harness, id),
-        }
-    }
-
-    /// Names an instance that was deployed.
-    fn deployed(&mut self, id: InstanceId) {
-        let address = self.harness.calls.instance(id).address;
-        self.named.insert(address, instance_name(self.suite, self.harness, id));
-    }
-
-    /// A call, which may create and return a contract.
-    fn call(&mut self, transaction: &Transaction, created: Option<CreatedContract>) -> Call {
-        let names = |address| self.name(address);
-        let then = self.harness.call(Action::Call(transaction), self.now).moment;
-        let target = match transaction.at {
-            Some(at) => names(at).unwrap_or_else(|| at.to_string()),
-            None => self.instance(transaction.call.target),
-        };
-        let call = Call {
-            target,
-            sender: names(transaction.sender).unwrap_or_else(|| transaction.sender.to_string()),
-            value: transaction.value,
-            data: data(self.harness, transaction, &names),
-            moment: (then != self.now).then(|| (then, wait(transaction))),
-            creates: created.map(|created| self.name_of_created(created)),
-            reaction: transaction.reaction.as_deref().map(|reaction| Box::new(self.reacting(reaction, transaction))),
-        };
-        self.now = then;
-        if let (Some(created), Some(name)) = (created, &call.creates) {
-            self.named.insert(created.address, name.clone());
-        }
-        call
-    }
-
-    /// What somebody does who is called during a transaction.
-    fn reacting(&self, reaction: &Reaction, transaction: &Transaction) -> Reacting {
-        let names = |address| self.name(address);
-        let call = match &reaction.deed {
-            Deed::Refuse => Err(Does::Refuse),
-            Deed::BurnGas => Err(Does::BurnGas),
-            Deed::Bomb => Err(Does::Bomb),
-            Deed::Answer => Err(Does::Answer),
-            Deed::Repeat => Ok(transaction),
-            Deed::Call(call) => Ok(&**call),
-        };
-        let target = |call: &Transaction| match call.at {
-            Some(at) => names(at).unwrap_or_else(|| at.to_string()),
-            None => self.instance(call.call.target),
-        };
-        Reacting {
-            answer: reaction.answer,
-            account: names(reaction.account).unwrap_or_else(|| reaction.account.to_string()),
-            does: call.map_or_else(
-                |does| does,
-                |call| {
-                    let data = data(self.harness, call, &names);
-                    Does::CallBack(CallBack { target: target(call), value: call.value, data })
-                },
-            ),
-        }
-    }
-
-    /// The variable for a contract that a call creates.
-    fn name_of_created(&self, created: CreatedContract) -> String {
-        if created.address == self.harness.calls.main().address {
-            return instance_name(self.suite, self.harness, InstanceId::MAIN);
-        }
-        let kind = created.kind.map(|id| instance_name(self.suite, self.harness, id));
-        let plain = kind.unwrap_or_else(|| "created".to_owned());
-        let numbered = (2..).map(|number| format!("{plain}{number}"));
-        let mut names = std::iter::once(plain.clone()).chain(numbered);
-        names.find(|name| !self.named.values().any(|taken| taken == name)).unwrap_or(plain)
-    }
-}
-
-/// The calldata, readable where the arguments can be written as literals.
-pub(super) fn data(harness: &Harness, transaction: &Transaction, names: &dyn Fn(Address) -> Option<String>) -> Data {
-    let function = harness.calls.function(transaction.call);
-    let literals = solidity_literals(&transaction.arguments, &function.inputs, names);
-    match literals {
-        Some(literals) if function.kind == FunctionKind::Answer => {
-            let selector = function.selector.map(hex::encode_prefixed).unwrap_or_default();
-            Data::Encoded(
-                "abi.encodeWithSelector",
-                std::iter::once(format!("bytes4({selector})")).chain(literals).collect(),
-            )
-        }
-        Some(literals) if function.kind == FunctionKind::Function => {
-            let signature = format!("\"{}\"", function.signature);
-            Data::Encoded("abi.encodeWithSignature", std::iter::once(signature).chain(literals).collect())
-        }
-        _ => Data::Raw(transaction.calldata(&harness.calls)),
-    }
 }
 
 /// Checks that the compiler is new enough for tests; a contract for an older compiler needs a newer one installed beside
@@ -569,7 +400,7 @@ fn check_compiler(project: &Project) -> Result<(), RegressionError> {
 }
 
 /// The source's own pragmas, if they require 0.8 or newer.
-pub(super) fn own_pragmas(text: &str) -> Vec<String> {
+fn own_pragmas(text: &str) -> Vec<String> {
     let pragmas: Vec<String> = pragmas(text).into_iter().map(on_one_line).collect();
     let requirements: Vec<VersionReq> =
         pragmas.iter().filter_map(|pragma| SolData::parse_version_req(pragma).ok()).collect();
@@ -579,20 +410,6 @@ pub(super) fn own_pragmas(text: &str) -> Vec<String> {
         return vec!["^0.8.0".to_owned()];
     }
     pragmas
-}
-
-/// Whether `forge-std/Test.sol` can be imported beside a contract for this compiler.
-fn has_forge_std(project: &Project, solc: &Version) -> bool {
-    const IMPORT: &str = "forge-std/Test.sol";
-    if project.layout == Layout::Hardhat {
-        return false;
-    }
-    let applies = project.remappings.iter().find(|it| it.context.is_none() && IMPORT.starts_with(&it.name));
-    let Some(remapping) = applies else { return false };
-    let file = PathBuf::from(format!("{}{}", remapping.path, &IMPORT[remapping.name.len()..]));
-    let Ok(text) = std::fs::read_to_string(file) else { return false };
-    let release = Version::new(solc.major, solc.minor, solc.patch);
-    pragmas(&text).iter().all(|pragma| SolData::parse_version_req(pragma).is_ok_and(|it| it.matches(&release)))
 }
 
 /// A note for projects without a `foundry.toml`, where forge compiles the imports of tests, and `src` or else `contracts`.
@@ -606,7 +423,7 @@ fn note(project: &Project, source: &Source) -> String {
 }
 
 /// The import path from the file at `from` to the file at `to`.
-pub(super) fn import_path(from: &Path, to: &Path) -> String {
+fn import_path(from: &Path, to: &Path) -> String {
     let (from, to): (Vec<_>, Vec<_>) =
         (from.parent().unwrap_or(from).components().collect(), to.components().collect());
     let shared = from.iter().zip(&to).take_while(|(from, to)| from == to).count();
@@ -649,23 +466,6 @@ mod tests {
             [Account { name: "alice".to_owned(), address: Address::ZERO, balance: alloy_primitives::U256::ZERO }];
         let aliases = ["Vault", "Test", "alice", "result"].map(|name| alias(name, &accounts));
         assert_eq!(aliases, ["Vault", "TestSubject", "aliceSubject", "resultSubject"]);
-    }
-
-    #[test]
-    fn forge_std_is_taken_where_it_compiles_beside_the_contract() {
-        let root = tempfile::tempdir().unwrap();
-        let file = root.path().join("lib/forge-std/src/Test.sol");
-        let load = || Project::load(root.path()).unwrap();
-        std::fs::write(root.path().join("foundry.toml"), "").unwrap();
-        assert!(!has_forge_std(&load(), &Version::new(0, 8, 37)));
-        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-        std::fs::write(&file, "pragma solidity >=0.8.13 <0.9.0;\nabstract contract Test {}\n").unwrap();
-        let solc = Version::parse("0.8.37+commit.f401782d").unwrap();
-        assert!(has_forge_std(&load(), &solc));
-        assert!(!has_forge_std(&load(), &Version::new(0, 8, 10)));
-        std::fs::write(root.path().join("foundry.toml"), "[profile.default]\nauto_detect_remappings = false\n")
-            .unwrap();
-        assert!(!has_forge_std(&load(), &solc), "it cannot be imported");
     }
 
     #[test]

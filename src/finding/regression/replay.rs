@@ -3,9 +3,9 @@
 use super::error::RegressionError;
 use crate::{
     code::ProgramId,
-    evm::{CallEvent, CallKind, CallTree, Instruments},
+    evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status},
     finding::model::Finding,
-    input::InstanceId,
+    input::{InstanceId, Sequence},
     oracle::{self, Evidence, Replay},
 };
 use alloy_primitives::{Address, U256};
@@ -16,10 +16,17 @@ pub(super) struct Replayed<'a> {
     finding: &'a Finding,
     /// The programs that ran.
     pub(super) programs: BTreeSet<ProgramId>,
-    /// For each step, the contract that it created and returned.
-    pub(super) created: Vec<Option<CreatedContract>>,
+    /// Each step, those of the setup first.
+    pub(super) steps: Vec<ReplayedStep>,
     /// The last call.
     pub(super) last: Replay<'a>,
+}
+
+/// One replayed step.
+pub(super) struct ReplayedStep {
+    pub(super) before: Snapshot,
+    pub(super) succeeded: bool,
+    pub(super) created: Option<CreatedContract>,
 }
 
 /// A contract that a call created and returned.
@@ -32,7 +39,7 @@ pub(super) struct CreatedContract {
 
 impl<'a> Replayed<'a> {
     /// Replays the finding's sequence from a clean world; none if its last call is not reached.
-    pub(super) fn of(finding: &'a Finding) -> Option<Self> {
+    pub(super) fn of(finding: &'a Finding, sequence: &Sequence) -> Option<Self> {
         let mut executor = finding.harness.executor();
         executor.set_detailed(true);
         let (build, programs) = (&finding.harness.build, &finding.harness.programs);
@@ -42,11 +49,11 @@ impl<'a> Replayed<'a> {
             instruments.add(oracle.needs_on(build, programs).instruments);
         }
         executor.set_instruments(&instruments);
-        let (mut programs, mut created, mut last) = (BTreeSet::new(), Vec::new(), None);
+        let (mut programs, mut steps, mut last) = (BTreeSet::new(), Vec::new(), None);
         let mut own_slots = BTreeSet::new();
         // What `setUp()` of a test contract does is done before a test records anything.
-        let recorded = finding.harness.suite().map_or(usize::MAX, |_| finding.sequence.transactions.len());
-        finding.harness.run(&mut executor, &finding.sequence, |step| {
+        let recorded = finding.harness.suite().map_or(usize::MAX, |_| sequence.transactions.len());
+        finding.harness.run(&mut executor, sequence, |step| {
             let observation = step.executor.observation();
             programs.extend(observation.blocks.iter().map(|visit| visit.program));
             if step.left < recorded {
@@ -55,10 +62,15 @@ impl<'a> Replayed<'a> {
             let returned = step.outcome.output.first_chunk::<32>().map(|word| Address::from_word((*word).into()));
             let is_new = |at: &Address| step.after.created().any(|new| new == *at) && !step.before.has_code(*at);
             let returned = returned.filter(|at| step.action.transaction().is_some() && is_new(at));
-            created.push(returned.map(|address| CreatedContract {
+            let created = returned.map(|address| CreatedContract {
                 address,
                 kind: finding.harness.created_kind(&step.after.code(address)),
-            }));
+            });
+            steps.push(ReplayedStep {
+                before: step.before.clone(),
+                succeeded: step.outcome.status == Status::Success,
+                created,
+            });
             if step.left == 0 {
                 last = Some(Replay {
                     harness: &finding.harness,
@@ -75,7 +87,7 @@ impl<'a> Replayed<'a> {
                 });
             }
         });
-        Some(Self { finding, programs, created, last: last? })
+        Some(Self { finding, programs, steps, last: last? })
     }
 
     /// The way in which a test detects the defect.

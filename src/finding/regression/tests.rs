@@ -1,6 +1,6 @@
 use super::{
     layout::Data,
-    write::{Account, Call, Code, Creation, Import},
+    write::{Account, Call, Code, Creation, Expect, Form, Import},
     *,
 };
 use crate::{evm::Moment, oracle::Evidence};
@@ -18,7 +18,6 @@ fn suite() -> Suite {
         pragmas: vec!["solidity ^0.8.20".to_owned()],
         import: Some(Import { alias: "Vault".to_owned(), path: "../src/Vault.sol".to_owned() }),
         parent: None,
-        forge_std: false,
         accounts: vec![account("owner", 1), account("alice", 2)],
         start: Moment::new(1_700_000_000, 18_500_000),
         note: String::new(),
@@ -43,7 +42,9 @@ fn test(function: &str, line: u32) -> Test {
             target: "target".to_owned(),
             sender: "alice".to_owned(),
             value: U256::ZERO,
-            data,
+            form: Form::LowLevel(data),
+            expect: Expect::Finding(Evidence::Reverts(1)),
+            stop: None,
             moment: None,
             creates: None,
             reaction: None,
@@ -53,6 +54,8 @@ fn test(function: &str, line: u32) -> Test {
         question: None,
         message: format!("assertion can fail: src/Vault.sol:{line}"),
         origin: false,
+        variables: vec!["target".to_owned()],
+        abi: Default::default(),
     }
 }
 
@@ -131,6 +134,7 @@ fn a_file_that_cannot_take_a_test_says_why() {
         value: U256::ZERO,
         code: Code::Bytes { creation: "vm.getCode(\"Vault.sol:Vault\")".to_owned(), arguments: Data::Raw(Vec::new()) },
     };
+    let whole = whole.replace("function getCode(", "function other(");
     assert_eq!(why(&whole, Test { creation: Some(old), ..sweep() }), "has an interface Vm without `getCode`");
 }
 

@@ -1,16 +1,18 @@
 //! Writes tests as Solidity, formatted like `forge fmt`: a whole file, or the members that one test adds to a contract. The
 //! content of the test is decided before, in its plan.
 
+mod body;
 mod evidence;
 
 use super::{
+    abi::{Abi, TypedCall},
     layout::{Data, Lines, comment_line, grouped, path_string},
-    tokens::renamed,
+    tokens::{renamed, tokens},
 };
 use crate::{
-    evm::Moment,
+    evm::{CHEATCODE_ADDRESS, Moment},
     input::print::amount,
-    oracle::{Evidence, Expected},
+    oracle::Evidence,
 };
 use alloy_primitives::{Address, U256};
 use std::fmt::Write;
@@ -20,12 +22,6 @@ const GAS: (&str, &str) = ("10_000_000", "9_000_000");
 
 /// The variable with what is asked before a call, while it is open, and afterwards.
 pub(super) const QUESTION: &str = "question";
-
-/// The statement for a constructor that fails now and did not before: there is nothing to test.
-const REFUSED: &str = "return; // The constructor refuses this now.";
-
-/// The statement for a call of the setup that fails now and did not before.
-const FAILED: &str = "if (!success) return; // The call fails now.";
 
 /// The parts shared by all tests of one contract.
 #[derive(Debug)]
@@ -40,8 +36,6 @@ pub(super) struct Suite {
     pub(super) import: Option<Import>,
     /// The test contract that sets the world up, and is inherited for that.
     pub(super) parent: Option<String>,
-    /// Whether forge-std is available.
-    pub(super) forge_std: bool,
     /// All named accounts.
     pub(super) accounts: Vec<Account>,
     /// The block in which the session starts.
@@ -91,15 +85,18 @@ pub(super) struct Test {
     pub(super) message: String,
     /// Whether `tx.origin` matters.
     pub(super) origin: bool,
+    /// State variables for the contracts that it deploys. As locals, those of a large world would not fit the stack.
+    pub(super) variables: Vec<String>,
+    pub(super) abi: Abi,
 }
 
 /// What a test finds that inherits the setup of a test contract.
 #[derive(Debug)]
 pub(super) struct Given {
-    /// The contract and the other ones that are called, each as a variable with its address.
-    pub(super) instances: Vec<(String, Address)>,
+    /// Local variables with their expressions, for addresses that the test contract has no variable for.
+    pub(super) instances: Vec<(String, String)>,
     /// Whom the test contract does not give ether, and how much they have.
-    pub(super) balances: Vec<(Address, U256)>,
+    pub(super) balances: Vec<(String, U256)>,
 }
 
 /// A step that makes the world of a test.
@@ -118,12 +115,6 @@ pub(super) struct Other {
     pub(super) note: Option<String>,
     pub(super) place: Place,
     pub(super) creation: Creation,
-}
-
-impl Other {
-    fn is_fixed(&self) -> bool {
-        matches!(self.place, Place::Fixed(_))
-    }
 }
 
 /// Where another instance is.
@@ -161,13 +152,36 @@ pub(super) struct Call {
     /// The variable that holds the called address.
     pub(super) target: String,
     pub(super) value: U256,
-    pub(super) data: Data,
+    pub(super) form: Form,
+    pub(super) expect: Expect,
+    /// The cheatcode that ends an open prank or broadcast before it.
+    pub(super) stop: Option<&'static str>,
     /// The moment of the call, and the time since the call before in words, if any time passed.
     pub(super) moment: Option<(Moment, String)>,
     /// The variable for the address of the contract that it creates and returns.
     pub(super) creates: Option<String>,
     /// What somebody does who is called during it.
     pub(super) reaction: Option<Box<Reacting>>,
+}
+
+/// The syntax of a call.
+#[derive(Debug)]
+pub(super) enum Form {
+    Typed(TypedCall),
+    LowLevel(Data),
+    /// An inherited test function with its arguments.
+    Internal(String, Vec<String>),
+    /// An inherited test function whose revert is caught. A delegatecall keeps `msg.sender`.
+    Delegated(Data),
+}
+
+/// How a call must end.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Expect {
+    Success,
+    Any,
+    /// It is the last call, and must not show this evidence.
+    Finding(Evidence),
 }
 
 /// What somebody does who is called during a call.
@@ -209,6 +223,8 @@ pub(super) struct CallBack {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Support {
     Create,
+    Deploy,
+    AddressFrom,
     Refuses,
     BurnsGas,
     Bombs,
@@ -237,53 +253,39 @@ impl Suite {
             let _ = writeln!(text, "pragma {pragma};");
         }
         text.push('\n');
-        if self.forge_std {
-            text.push_str("import {Test} from \"forge-std/Test.sol\";\n");
-        }
         if let Some(Import { alias, path }) = &self.import {
             let imported = self.parent.as_ref().unwrap_or(&self.contract);
             let name = if alias == imported { alias.clone() } else { format!("{imported} as {alias}") };
             let _ = writeln!(text, "import {{{name}}} from {};", path_string(path));
         }
-        if self.forge_std || self.import.is_some() {
+        if self.import.is_some() {
             text.push('\n');
         }
-        let (interface, vm) = if self.parent.is_some() { OWN_VM } else { ("Vm", "vm") };
-        if !self.forge_std {
-            let _ = writeln!(text, "interface {interface} {{");
-            let is_rare = |it: &&&str| ["etch", "getCode", "setNonceUnsafe", "store"].contains(&name_of(it));
-            let is_declared = |it: &&&str| self.parent.is_some() || test.uses(name_of(it)) || !is_rare(it);
-            for cheatcode in CHEATCODES.iter().filter(is_declared) {
-                let _ = writeln!(text, "    function {cheatcode};");
-            }
-            text.push_str("}\n\n");
+        let (interface, vm) = self.vm();
+        let _ = writeln!(text, "interface {interface} {{");
+        for cheatcode in CHEATCODES {
+            let _ = writeln!(text, "    function {cheatcode};");
         }
-        text.push_str(&self.comment());
-        let base = match &self.parent {
-            Some(parent) => format!(" is {parent}"),
-            None if self.forge_std => " is Test".to_owned(),
-            None => String::new(),
-        };
-        let _ = writeln!(text, "contract {}{base} {{", self.name);
-        if !self.forge_std {
-            let private = if self.parent.is_some() { "private " } else { "" };
-            let address = "0x7109709ECfa91a80626fF3989D68f67F5b1DD12D";
-            let _ = writeln!(text, "    {interface} {private}constant {vm} = {interface}({address});\n");
-        }
-        text + &self.members(test, |_| false) + "}\n"
+        let base = self.parent.as_ref().map(|parent| format!(" is {parent}")).unwrap_or_default();
+        let _ = writeln!(text, "}}\n\n{}contract {}{base} {{", self.comment(), self.name);
+        let private = if self.parent.is_some() { "private " } else { "" };
+        let _ = writeln!(text, "    {interface} {private}constant {vm} = {interface}({CHEATCODE_ADDRESS});\n");
+        let declarations: String = test.abi.declarations().iter().map(|it| format!("\n{}", it.text())).collect();
+        text + &self.members(test, |_| false) + "}\n" + &declarations
+    }
+
+    /// The names of the cheatcode interface and of its instance.
+    pub(super) fn vm(&self) -> (&'static str, &'static str) {
+        if self.parent.is_some() { OWN_VM } else { ("Vm", "vm") }
     }
 
     /// What the contract is for.
     fn comment(&self) -> String {
-        let mut text = match &self.parent {
-            Some(parent) => format!(
-                "// What Bellwether found in {0} in the world of {parent}. A test fails as long as its defect is there; the tests of {parent} run here once more.\n",
-                self.contract
-            ),
-            None => {
-                format!("// What Bellwether found in {}. A test fails as long as its defect is there.\n", self.contract)
-            }
-        };
+        let mut text =
+            format!("// Bellwether's regression tests for {}. Each fails until its bug is fixed.\n", self.contract);
+        if let Some(parent) = &self.parent {
+            let _ = writeln!(text, "// The contract inherits {parent} for its setUp(), so those tests run here too.");
+        }
         if !self.note.is_empty() {
             let _ = writeln!(text, "// {}", self.note);
         }
@@ -293,13 +295,15 @@ impl Suite {
     /// The members of the contract for a test, as far as it does not declare them; `declares` tells whether it has a name.
     pub(super) fn members(&self, test: &Test, declares: impl Fn(&str) -> bool) -> String {
         let constants: String = self.accounts.iter().filter(|account| !declares(&account.name)).map(constant).collect();
-        let mut members = vec![constants];
+        let variables = test.variables.iter().filter(|name| !declares(name));
+        let mut members = vec![constants, variables.map(|name| format!("    address {name};\n")).collect()];
         if self.parent.is_none() && !declares("setUp") {
             members.push(self.set_up());
         }
         members.push(self.function(test));
         let support = test.support().into_iter().filter(|it| !declares(it.name()));
         members.extend(support.map(|it| self.with_own_cheatcodes(it.text().to_owned())));
+        members.extend(test.abi.helpers.iter().filter(|(name, _)| !declares(name)).map(|(_, text)| text.clone()));
         members.retain(|text| !text.is_empty());
         members.join("\n")
     }
@@ -328,9 +332,9 @@ impl Suite {
 /// The interface of the cheatcodes and its instance, in a contract that inherits a test contract.
 const OWN_VM: (&str, &str) = ("BellwetherVm", "BELLWETHER_VM");
 
-/// Cheatcodes of every test; `getCode` and `setNonceUnsafe` only where they are needed. Tests are added to a file only if
-/// it declares the cheatcodes they use.
-const CHEATCODES: [&str; 13] = [
+/// The cheatcodes that a test file declares, for its first test and for later ones. It does not import forge-std: that is slow to
+/// compile, and older versions lack some of these.
+const CHEATCODES: [&str; 15] = [
     "chainId(uint256 id) external",
     "coinbase(address account) external",
     "deal(address account, uint256 balance) external",
@@ -342,6 +346,8 @@ const CHEATCODES: [&str; 13] = [
     "prevrandao(uint256 word) external",
     "roll(uint256 number) external",
     "setNonceUnsafe(address account, uint64 nonce) external",
+    "stopBroadcast() external",
+    "stopPrank() external",
     "store(address account, bytes32 slot, bytes32 value) external",
     "warp(uint256 timestamp) external",
 ];
@@ -357,37 +363,15 @@ fn constant(account: &Account) -> String {
 impl Test {
     /// The cheatcodes that it needs, among those that its file declares.
     pub(super) fn cheatcodes(&self) -> impl Iterator<Item = &'static str> {
-        CHEATCODES.into_iter().map(name_of).filter(|name| self.uses(name))
-    }
-
-    fn uses(&self, cheatcode: &str) -> bool {
-        match cheatcode {
-            "prank" => true,
-            "getCode" => {
-                let takes_code = |creation: &Creation| matches!(&creation.code, Code::Bytes { creation, .. } if creation.starts_with("vm.getCode"));
-                self.others().map(|other| &other.creation).chain(&self.creation).any(takes_code)
-            }
-            "setNonceUnsafe" => self.others().any(|other| !other.is_fixed()),
-            "etch" => self.others().any(Other::is_fixed),
-            "roll" | "warp" => self.calls.iter().any(|call| call.moment.is_some()),
-            "store" => matches!(self.evidence, Evidence::Reads(_)),
-            "coinbase" => self.says(|moment| !moment.coinbase.is_zero()),
-            "fee" => self.says(|moment| moment.base_fee > 0),
-            "prevrandao" => self.says(|moment| !moment.prevrandao.is_zero()),
-            _ => false,
-        }
-    }
-
-    /// Whether a call is made in a block with this property.
-    fn says(&self, is_such: impl Fn(&Moment) -> bool) -> bool {
-        self.calls.iter().filter_map(|call| call.moment.as_ref()).any(|(moment, _)| is_such(moment))
+        let body = self.body();
+        CHEATCODES.into_iter().map(name_of).filter(move |name| body.contains(&format!("vm.{name}(")))
     }
 
     /// The support functions that it calls.
     pub(super) fn support(&self) -> Vec<Support> {
-        let is_code = |creation: &Creation| matches!(creation.code, Code::Bytes { .. });
-        let by_code = self.creation.as_ref().is_some_and(is_code) || self.others().any(|other| !other.is_fixed());
-        let create = by_code.then_some(Support::Create);
+        let body = self.body();
+        let create =
+            [Support::Create, Support::Deploy, Support::AddressFrom].into_iter().filter(|it| uses(&body, it.name()));
         let reactions = || self.calls.iter().filter_map(|call| call.reaction.as_deref());
         let mut reacts: Vec<Support> = Vec::new();
         for reaction in reactions() {
@@ -406,7 +390,7 @@ impl Test {
             }
         }
         let store = reactions().next().map(|_| Support::Store);
-        let needed = create.into_iter().chain(reacts).chain(store);
+        let needed = create.chain(reacts).chain(store);
         needed.chain(self.evidence_support().iter().copied()).collect()
     }
 
@@ -416,226 +400,14 @@ impl Test {
         for line in &self.comment {
             let _ = writeln!(text, "    //{}", comment_line(line));
         }
-        let mut body = Lines::default();
-        if self.records_all() {
-            body.line("_recordAccesses();");
-        }
-        if self.prepares_by_calls() {
-            body.line("bool success;");
-            body.blank();
-        }
-        if let Some(Given { instances, balances }) = &self.given {
-            for (account, balance) in balances {
-                body.line(&format!("vm.deal({account}, {});", grouped(&amount(*balance))));
-            }
-            for (name, address) in instances {
-                body.line(&format!("address {name} = {address};"));
-            }
-        }
-        self.prepare(&self.before, &mut body);
-        if let Some(creation) = &self.creation {
-            if self.uses("setNonceUnsafe") {
-                body.line(&format!("vm.setNonceUnsafe({}, 0);", creation.sender));
-            }
-            if self.calls.is_empty() && self.after.is_empty() {
-                self.create_only(creation, &mut body);
-            } else {
-                self.create(creation, &mut body);
-            }
-        }
-        if !self.after.is_empty() {
-            body.blank();
-            self.prepare(&self.after, &mut body);
-        }
-        if !self.calls.is_empty() {
-            self.call(&mut body);
-        }
-        let _ = write!(text, "    function {}() public {{\n{}    }}\n", self.name, body.text);
+        let _ = write!(text, "    function {}() public {{\n{}    }}\n", self.name, self.body());
         text
     }
+}
 
-    /// The other instances.
-    fn others(&self) -> impl Iterator<Item = &Other> {
-        self.before.iter().chain(&self.after).filter_map(|step| match step {
-            Preparation::Deploy(other) => Some(other),
-            Preparation::Call(_) => None,
-        })
-    }
-
-    /// Whether the setup makes calls.
-    fn prepares_by_calls(&self) -> bool {
-        self.before.iter().chain(&self.after).any(|step| match step {
-            Preparation::Call(_) => true,
-            Preparation::Deploy(other) => other.is_fixed(),
-        })
-    }
-
-    /// Makes steps of the setup. Each other instance is a variable of its name.
-    fn prepare(&self, steps: &[Preparation], body: &mut Lines) {
-        for step in steps {
-            let Other { name, note, place, creation: Creation { sender, value, code } } = match step {
-                Preparation::Deploy(other) => other,
-                Preparation::Call(call) => {
-                    self.one_call(call, "success,", "", body);
-                    if call.creates.is_none() {
-                        body.line(FAILED);
-                    }
-                    body.blank();
-                    continue;
-                }
-            };
-            let Code::Bytes { creation, arguments } = code else { continue };
-            if let Some(note) = note {
-                body.line(&format!("// {note}"));
-            }
-            body.code(&format!("{name}Code"), creation, arguments);
-            match place {
-                Place::Nonce(nonce) => {
-                    body.line(&format!("vm.setNonceUnsafe({sender}, {nonce});"));
-                    body.line(&self.prank(sender));
-                    body.line(&format!("(address {name},) = _create({name}Code, {});", amount(*value)));
-                    body.line(&format!("if ({name} == address(0)) {REFUSED}"));
-                }
-                Place::Fixed(address) => {
-                    body.line(&format!("address {name} = {address};"));
-                    body.line(&format!("vm.etch({name}, {name}Code);"));
-                    body.line(&self.prank(sender));
-                    body.line(&format!("(success, {name}Code) = {name}.call{}(\"\");", value_option(*value)));
-                    body.line(&format!("if (!success) {REFUSED}"));
-                    body.line(&format!("vm.etch({name}, {name}Code);"));
-                }
-            }
-            body.blank();
-        }
-    }
-
-    /// Makes one call. What it creates is a variable from then on.
-    fn one_call(&self, call: &Call, results: &str, gas: &str, body: &mut Lines) {
-        if let Some(Reacting { account, does, answer }) = call.reaction.as_deref() {
-            match does {
-                Does::Refuse => body.line(&format!("_refuses({account});")),
-                Does::BurnGas => body.line(&format!("_burnsGas({account});")),
-                Does::Bomb => body.line(&format!("_bombs({account});")),
-                Does::Answer => body.line(&format!("_answers({account});")),
-                Does::CallBack(CallBack { target, value, data }) => {
-                    let arguments = [account.clone(), target.clone(), amount(*value), data.expression()];
-                    body.call("_callsBack", &arguments, ";");
-                }
-            }
-            if let Some(answer) = answer {
-                body.line(&format!("_answersWith({account}, {answer:#066x});"));
-            }
-        }
-        body.line(&self.prank(&call.sender));
-        let value = if call.value.is_zero() { String::new() } else { format!("value: {}", amount(call.value)) };
-        let options =
-            [value.as_str(), gas].into_iter().filter(|option| !option.is_empty()).collect::<Vec<_>>().join(", ");
-        let options = if options.is_empty() { options } else { format!("{{{options}}}") };
-        let Some(created) = &call.creates else {
-            body.low_level_call(&format!("({results}) ="), &format!("{}.call{options}", call.target), &call.data);
-            return;
-        };
-        body.line(&format!("bytes memory {created}Result;"));
-        let results = format!("(success, {created}Result) =");
-        body.low_level_call(&results, &format!("{}.call{options}", call.target), &call.data);
-        body.line(FAILED);
-        body.line(&format!("address {created} = abi.decode({created}Result, (address));"));
-    }
-
-    fn prank(&self, sender: &str) -> String {
-        if self.origin { format!("vm.prank({sender}, {sender});") } else { format!("vm.prank({sender});") }
-    }
-
-    /// Deploys the contract as `target`.
-    fn create(&self, Creation { sender, value, code }: &Creation, body: &mut Lines) {
-        match code {
-            Code::New { alias, arguments } if arguments.is_empty() && value.is_zero() => {
-                body.line(&self.prank(sender));
-                body.line(&format!("address target = address(new {alias}());"));
-            }
-            Code::New { alias, arguments } => {
-                body.line("address target;");
-                body.line(&self.prank(sender));
-                let head = format!("try new {alias}{}", value_option(*value));
-                body.try_call(&head, arguments, &format!("{alias} deployed"));
-                body.line("    target = address(deployed);");
-                body.line("} catch {");
-                body.line(&format!("    {REFUSED}"));
-                body.line("}");
-            }
-            Code::Bytes { creation, arguments } => {
-                body.code("code", creation, arguments);
-                body.line(&self.prank(sender));
-                body.line(&format!("(address target,) = _create(code, {});", amount(*value)));
-                body.line(&format!("if (target == address(0)) {REFUSED}"));
-            }
-        }
-    }
-
-    /// Deploys the contract and checks how the deployment ends.
-    fn create_only(&self, Creation { sender, value, code }: &Creation, body: &mut Lines) {
-        let looks_at_result = matches!(self.evidence, Evidence::Reverts(_));
-        self.before(body);
-        match code {
-            Code::New { alias, arguments } => {
-                body.line(&self.prank(sender));
-                let head = format!("try new {alias}{}", value_option(*value));
-                if looks_at_result {
-                    body.call(&head, arguments, " {}");
-                    body.line("catch (bytes memory result) {");
-                    body.indent = "    ";
-                    body.require("keccak256(result) != keccak256(panic)", &self.message);
-                    body.indent = "";
-                    body.line("}");
-                } else {
-                    body.call(&head, arguments, " {} catch {}");
-                }
-            }
-            Code::Bytes { creation, arguments } => {
-                body.code("code", creation, arguments);
-                body.line(&self.prank(sender));
-                let result = if looks_at_result { "(address target, bytes memory result) = " } else { "" };
-                body.line(&format!("{result}_create(code, {});", amount(*value)));
-                if looks_at_result {
-                    body.require("target != address(0) || keccak256(result) != keccak256(panic)", &self.message);
-                }
-            }
-        }
-        self.check_creation(body);
-    }
-
-    /// Makes the calls, and checks how the last one ends.
-    fn call(&self, body: &mut Lines) {
-        if !self.prepares_by_calls() {
-            body.line("bool success;");
-        }
-        let looks_at_result =
-            matches!(self.evidence, Evidence::Reverts(_) | Evidence::Reads(_) | Evidence::Broken(Expected::True));
-        if looks_at_result {
-            body.line("bytes memory result;");
-        }
-        let mut block = None;
-        for (index, call) in self.calls.iter().enumerate() {
-            let is_last = index + 1 == self.calls.len();
-            body.blank();
-            if let Some((moment, wait)) = &call.moment {
-                body.line(&format!("// {} later", one_or_more(wait)));
-                body.moment(*moment);
-                body.block(*moment, block.replace(*moment));
-            }
-            if is_last {
-                self.before(body);
-            }
-            let results = if is_last && looks_at_result { "success, result" } else { "success," };
-            let gas =
-                if is_last && self.evidence == Evidence::Burns { format!("gas: {}", GAS.0) } else { String::new() };
-            self.one_call(call, results, &gas, body);
-            if is_last && self.stores_again(body) {
-                self.one_call(call, results, &gas, body);
-            }
-        }
-        self.check_call(body);
-    }
+/// Whether code uses this identifier, other than as a member of something.
+fn uses(code: &str, name: &str) -> bool {
+    tokens(code).iter().any(|token| token.text == name && !code[..token.start].ends_with('.'))
 }
 
 impl Support {
@@ -643,6 +415,8 @@ impl Support {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Create => "_create",
+            Self::Deploy => "_deploy",
+            Self::AddressFrom => "_addressFrom",
             Self::Refuses => "_refuses",
             Self::BurnsGas => "_burnsGas",
             Self::Bombs => "_bombs",
@@ -667,6 +441,8 @@ impl Support {
     fn text(self) -> &'static str {
         match self {
             Self::Create => include_str!("support/create.sol"),
+            Self::Deploy => include_str!("support/deploy.sol"),
+            Self::AddressFrom => include_str!("support/address_from.sol"),
             Self::Refuses => include_str!("support/refuses.sol"),
             Self::BurnsGas => include_str!("support/burns_gas.sol"),
             Self::Bombs => include_str!("support/bombs.sol"),
@@ -687,15 +463,6 @@ impl Support {
             Self::Asks => include_str!("support/asks.sol"),
         }
     }
-}
-
-/// `1 day`, `2 days`.
-fn one_or_more(duration: &str) -> &str {
-    if duration.starts_with("1 ") { duration.trim_end_matches('s') } else { duration }
-}
-
-fn value_option(value: U256) -> String {
-    if value.is_zero() { String::new() } else { format!("{{value: {}}}", amount(value)) }
 }
 
 #[cfg(test)]

@@ -121,6 +121,8 @@ impl Teller<'_> {
             passed: Vec::new(),
             line_values: Arc::default(),
             shrunk: true,
+            summary: story.clone(),
+            call_site: None,
             story,
             turning_point: None,
             stored: read,

@@ -120,7 +120,7 @@ fn step(page: &mut String, step: &Step) {
 
 /// The lines of the source around the finding.
 fn excerpt(page: &mut String, finding: &Finding) {
-    let source = finding.harness.build.source(finding.violation.place.source);
+    let source = finding.harness.build.source(finding.place().source);
     let (first, last) = (finding.lines.line, finding.lines.end_line.min(finding.lines.line + AROUND));
     page.push_str("<div class=\"code\">\n");
     for (number, line) in (1..).zip(source.text.lines()) {

@@ -29,7 +29,7 @@ pub(super) fn of_line(project: &str, file: &str, line: u32) -> Value {
 pub(super) fn of_finding(project: &str, finding: &Finding) -> Value {
     let lines = finding.lines;
     let build = &finding.harness.build;
-    let text = finding.violation.place.span.text(&build.source(finding.violation.place.source).text);
+    let text = finding.place().span.text(&build.source(finding.place().source).text);
     let mut region = json!({
         "startLine": lines.line,
         "startColumn": lines.column,
@@ -42,7 +42,7 @@ pub(super) fn of_finding(project: &str, finding: &Finding) -> Value {
     let mut location = json!({
         "physicalLocation": { "artifactLocation": artifact(project, &finding.file), "region": region },
     });
-    let names = finding.violation.place.names(build);
+    let names = finding.place().names(build);
     let logical = match (names.contract, names.function) {
         ("", "") => None,
         (contract, "") => Some(json!({ "name": contract, "fullyQualifiedName": contract, "kind": "type" })),

@@ -28,6 +28,8 @@ pub(crate) struct Capabilities {
     pub(crate) code_action_literals: bool,
     /// Shows a code action that cannot be taken now, with why.
     pub(crate) disabled_actions: bool,
+    /// Asks for the edit of a code action when the action is chosen.
+    pub(crate) resolve_edits: bool,
     /// Applies an edit that the server sends by itself.
     pub(crate) apply_edit: bool,
     /// Takes edits of versioned documents.
@@ -74,6 +76,10 @@ impl Capabilities {
             hover_markdown: hover.is_some_and(|formats| formats.contains(&MarkupKind::Markdown)),
             code_action_literals: action.is_some_and(|action| action.code_action_literal_support.is_some()),
             disabled_actions: action.and_then(|action| action.disabled_support).unwrap_or(false),
+            resolve_edits: action
+                .filter(|action| action.data_support == Some(true))
+                .and_then(|action| action.resolve_support.as_ref())
+                .is_some_and(|support| support.properties.iter().any(|property| property == "edit")),
             apply_edit: workspace.and_then(|workspace| workspace.apply_edit).unwrap_or(false),
             document_changes: edit.and_then(|edit| edit.document_changes).unwrap_or(false),
             create_file: operations.contains(&ResourceOperationKind::Create),
@@ -128,7 +134,7 @@ impl Capabilities {
             code_action_provider: Some(CodeActionProviderCapability::Options(CodeActionOptions {
                 code_action_kinds: Some(vec![CodeActionKind::QUICKFIX]),
                 work_done_progress_options: WorkDoneProgressOptions::default(),
-                resolve_provider: None,
+                resolve_provider: self.resolve_edits.then_some(true),
             })),
             code_lens_provider: self.code_lens.then_some(CodeLensOptions { resolve_provider: Some(false) }),
             inlay_hint_provider: self.inlay_hints.then_some(OneOf::Left(true)),

@@ -1,6 +1,7 @@
 //! The messages between the thread that makes builds and the thread that owns the state: a [`BuildOrder`] goes to the former, a
 //! [`Built`] comes back.
 
+use super::test_verifier::TestVerifier;
 use crate::lsp::client::settings::ClientSettings;
 use bellwether::{
     compile::Build,
@@ -90,6 +91,8 @@ pub(crate) struct Compiled {
     pub(crate) texts: BTreeMap<PathBuf, String>,
     /// Programs and folders that were not used because the workspace is not trusted, each with how to allow it.
     pub(crate) held_back: Vec<String>,
+    /// Runs generated tests on it.
+    pub(crate) verifier: TestVerifier,
 }
 
 /// The reason why there is no build.

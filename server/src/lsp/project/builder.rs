@@ -4,6 +4,7 @@
 use super::{
     build::{BuildFailure, BuildOrder, Built, Compiled, Enclosing, Extent, Success},
     event::{EventSink, ProjectEvent, ProjectId},
+    test_verifier::TestVerifier,
 };
 use crate::{
     committed::Committed,
@@ -206,7 +207,8 @@ impl BuildLoop {
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
             campaign.set_committed(self.committed(&project, &build, order.trusted));
         }
-        let compiled = Compiled { project: Arc::new(project), build, texts, held_back };
+        let verifier = TestVerifier::new(self.enclosing.trusted_as.clone(), order.trusted);
+        let compiled = Compiled { project: Arc::new(project), build, texts, held_back, verifier };
         Ok(Success { compiled, campaign, rebases })
     }
 

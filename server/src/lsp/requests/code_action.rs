@@ -3,7 +3,7 @@
 
 use super::{
     ignore::ignore,
-    regression_test::{WrittenTest, write_test},
+    regression_test::{WrittenTest, draft_test, write_test},
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
@@ -73,7 +73,10 @@ fn generate_test(
 ) -> Option<CodeActionOrCommand> {
     let capabilities = view.capabilities;
     let title = "Generate regression test".to_owned();
-    let (written, disabled) = match write_test(&view.documents, capabilities, finding, project) {
+    // The test is compiled and run when the action is chosen, if the client asks again then.
+    let is_lazy = capabilities.resolve_edits || capabilities.actions_are_commands();
+    let written = if is_lazy { draft_test(view, finding, project) } else { write_test(view, &finding.id) };
+    let (written, disabled) = match written {
         Ok(_) if capabilities.actions_are_commands() => {
             let arguments = Some(vec![Value::String(finding.id.clone())]);
             let command = WRITE_TEST.to_owned();
@@ -94,7 +97,8 @@ fn generate_test(
         title,
         kind: Some(CodeActionKind::QUICKFIX),
         diagnostics: diagnostics.clone(),
-        edit: written.map(|written| written.edit),
+        data: written.as_ref().filter(|_| is_lazy).map(|_| json!({ "regressionTest": finding.id })),
+        edit: written.filter(|_| !is_lazy).map(|written| written.edit),
         command,
         disabled,
         ..CodeAction::default()

@@ -36,8 +36,8 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
 
 /// Asks the client to write the regression test of the finding with this id.
 fn write(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
-    let (_, finding, project) = find_for_edit(view, arguments)?;
-    let WrittenTest { edit, uri, function } = write_test(&view.documents, view.capabilities, finding, project)?;
+    let (_, finding, _) = find_for_edit(view, arguments)?;
+    let WrittenTest { edit, uri, function } = write_test(view, &finding.id)?;
     let document = view.capabilities.show_document.then(|| shown(uri, function));
     Ok(Outgoing::ApplyEdit(Box::new(edit), document))
 }

@@ -98,7 +98,8 @@ enum Told {
 
 /// A finding: why it is one, with the values that were compared first; the calls, each with what it changed; how it was found.
 fn tell(finding: &Finding, told: Told, markdown: bool) -> String {
-    let Finding { what, contract, because, story, .. } = finding;
+    let Finding { what, contract, because, .. } = finding;
+    let story = finding.summary();
     let mut parts: Vec<String> = Vec::new();
     if told == (Told::Whole { edited: true }) {
         parts.push(if markdown { format!("*{STALE}*") } else { STALE.to_owned() });
@@ -111,7 +112,8 @@ fn tell(finding: &Finding, told: Told, markdown: bool) -> String {
         });
     }
     let compared = finding.comparison.told().filter(|_| told != Told::Beside).map(|compared| format!("{compared}. "));
-    let why = compared.unwrap_or_default() + because;
+    let inside = finding.dependency_line().map(|(file, line)| format!("Fails in `{file}:{line}`. "));
+    let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because;
     parts.push(if markdown { why } else { why.replace('`', "") });
     if told != Told::Beside {
         parts.push(if markdown { story.to_markdown() } else { story.to_text() }.trim_end().to_owned());

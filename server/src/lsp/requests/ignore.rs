@@ -23,7 +23,7 @@ pub(crate) fn ignore(
     let range = results.locate(finding, documents).and_then(|place| place.unedited());
     let range = range.ok_or("the finding's lines were edited: save the file first")?;
     let document = documents.get(&finding.path);
-    let compiled = &finding.harness.build.source(finding.violation.place.source).text;
+    let compiled = &finding.harness.build.source(finding.place().source).text;
     let on_disk = || results.text_on_disk(&finding.path).unwrap_or(compiled).to_owned();
     let text = document.map_or_else(on_disk, |document| document.text());
     let rope = Rope::from_str(&text);

@@ -2,19 +2,21 @@
 //! client writes the file.
 
 use crate::{
-    lsp::{client::capabilities::Capabilities, documents::Documents},
+    lsp::{client::capabilities::Capabilities, documents::Documents, view::View},
     user_file,
 };
 use bellwether::{
-    finding::{Finding, RegressionTest, TestChange, regression_path, regression_test},
+    finding::{Finding, RegressionTest, TestChange, Verified, regression_path, regression_test},
     project::Project,
 };
 use ropey::Rope;
 use std::{collections::HashMap, path::Path};
 use tower_lsp_server::ls_types::{
-    CreateFile, DocumentChangeOperation, DocumentChanges, OneOf, OptionalVersionedTextDocumentIdentifier, Range,
-    ResourceOp, ShowDocumentParams, TextDocumentEdit, TextEdit, Uri, WorkspaceEdit,
+    CodeAction, CreateFile, DocumentChangeOperation, DocumentChanges, OneOf, OptionalVersionedTextDocumentIdentifier,
+    Range, ResourceOp, ShowDocumentParams, TextDocumentEdit, TextEdit, Uri, WorkspaceEdit,
 };
+
+const NO_URI: &str = "the test file has no URI";
 
 /// The edit that writes a test, and its place.
 pub(crate) struct WrittenTest {
@@ -30,20 +32,47 @@ pub(crate) fn shown(uri: Uri, selection: Range) -> ShowDocumentParams {
     ShowDocumentParams { uri, external: None, take_focus: Some(true), selection: Some(selection) }
 }
 
-/// The edit that writes the regression test of a finding, or the reason why there is none.
-pub(crate) fn write_test(
+/// The edit for the test of a finding, or why there is none. The test is not compiled, so the edit must not be applied.
+pub(super) fn draft_test(view: &View, finding: &Finding, project: &Project) -> Result<WrittenTest, String> {
+    let (test, existing) = new_test(&view.documents, finding, project)?;
+    edit(&view.documents, view.capabilities, &test, existing.as_deref()).ok_or_else(|| NO_URI.to_owned())
+}
+
+/// The edit that writes the regression test of the finding with this id, after the test was compiled and run, or why there is none.
+pub(super) fn write_test(view: &View, id: &str) -> Result<WrittenTest, String> {
+    let (results, finding, project) = super::finding::find(view, id)?;
+    let (test, existing) = new_test(&view.documents, finding, project)?;
+    let verifier = &results.compiled.as_ref().ok_or("the project is not compiled")?.verifier;
+    if let Verified::NotRun(why) =
+        verifier.verify(&test, finding, project, existing.as_deref()).map_err(|error| error.to_string())?
+    {
+        tracing::warn!("{} was not run: {why}; run `forge test` to see it fail", test.name);
+    }
+    let edit = edit(&view.documents, view.capabilities, &test, existing.as_deref());
+    edit.ok_or_else(|| NO_URI.to_owned())
+}
+
+/// `codeAction/resolve`: adds the edit to *Generate regression test*, whose data is the id of the finding.
+pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<CodeAction, String> {
+    let Some(id) = action.data.as_ref().and_then(|data| data["regressionTest"].as_str()) else { return Ok(action) };
+    Ok(CodeAction { edit: Some(write_test(view, id)?.edit), ..action })
+}
+
+/// The test of a finding, and the current text of its file.
+fn new_test(
     documents: &Documents,
-    capabilities: Capabilities,
     finding: &Finding,
     project: &Project,
-) -> Result<WrittenTest, String> {
+) -> Result<(RegressionTest, Option<String>), String> {
     let path = regression_path(finding, project);
     let existing = text(documents, &path).map_err(|why| {
         format!("{} {why}, so no test can be added to it; repair it, or move it away", project.relative(&path))
     })?;
     let test = regression_test(finding, project, existing.as_deref()).map_err(|error| error.to_string())?;
-    let edit = edit(documents, capabilities, &test, existing.as_deref());
-    edit.ok_or_else(|| format!("{} of {} tests the same already", test.name, project.relative(&path)))
+    if test.change == TestChange::Present {
+        return Err(format!("{} of {} tests the same already", test.name, project.relative(&path)));
+    }
+    Ok((test, existing))
 }
 
 /// The text of a file, if it exists: as the client shows it if it is open there, else from disk. An error is the reason why it

@@ -1,4 +1,4 @@
-    // Makes a contract that was made to accept calls or to call back answer with this word.
+    // Sets the word that the attacker's contract returns.
     function _answersWith(address account, bytes32 word) internal {
         bytes32[2] memory words = [bytes32(uint256(1)), word];
         for (uint256 i = 0; i < 2; i++) {

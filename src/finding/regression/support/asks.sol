@@ -1,7 +1,7 @@
-    // What a contract returned while the last call was open.
+    // What the view function returned during the last call.
     bytes private _told;
 
-    // Asks a contract for something: whoever is called during the last call has it asked.
+    // Calls a view function from the attacker's callback.
     function askMeanwhile(address whom, bytes memory question) external {
         (bool success, bytes memory answer) = whom.staticcall(question);
         if (success) _told = answer;

@@ -1,4 +1,4 @@
-    // The state, to come back to.
+    // Takes a snapshot of the state.
     function _snapshot() internal returns (uint256 id) {
         (, bytes memory result) = address(vm).call(abi.encodeWithSignature("snapshotState()"));
         id = abi.decode(result, (uint256));

@@ -1,4 +1,4 @@
-    // Makes the recorded calls that were undone once more, and tells whether one of them reverts with this reason.
+    // Repeats the recorded calls that reverted. Returns whether one reverts with this reason.
     function _revertsInside(bytes memory reason) internal returns (bool) {
         RecordedAccess[] memory calls = _recordedAccesses();
         for (uint256 i = 0; i < calls.length; i++) {

@@ -1,4 +1,4 @@
-    // Makes an account a contract that makes this call when it is called, once.
+    // Turns an account into a contract that makes this callback once.
     function _callsBack(address account, address callee, uint256 value, bytes memory data) internal {
         bytes memory padding = new bytes((32 - (data.length % 32)) % 32);
         bytes memory script = abi.encodePacked(

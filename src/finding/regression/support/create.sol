@@ -1,4 +1,4 @@
-    // Deploys code as `new` does, and gives what a constructor that fails says.
+    // Deploys creation code. Returns the revert data if the constructor reverts.
     function _create(bytes memory code, uint256 value) internal returns (address created, bytes memory result) {
         assembly {
             created := create(value, add(code, 0x20), mload(code))

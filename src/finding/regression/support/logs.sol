@@ -1,4 +1,4 @@
-    // What is recorded of an event.
+    // An entry of `vm.getRecordedLogs()`.
     struct RecordedLog {
         bytes32[] topics;
         bytes data;

@@ -1,4 +1,4 @@
-    // What is recorded of a call or a destruction, as far as it is needed.
+    // The leading fields of an entry of `vm.stopAndReturnStateDiff()`.
     struct RecordedAccess {
         uint256 forkId;
         uint256 chainId;

@@ -1,4 +1,4 @@
-    // Whether a word is in what was logged since.
+    // Whether a recorded log contains this word.
     function _says(bytes32 word) internal returns (bool) {
         (, bytes memory recorded) = address(vm).call(abi.encodeWithSignature("getRecordedLogs()"));
         RecordedLog[] memory logs = abi.decode(recorded, (RecordedLog[]));

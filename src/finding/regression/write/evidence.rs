@@ -55,16 +55,16 @@ impl Test {
                 body.line("uint256 balance = abi.decode(before, (uint256));");
             }
             Evidence::Reads(StoredRead { slot, list, word, .. }) => {
-                body.line("// What an older build of the contract stored.");
+                body.line("// Storage as the previous version left it.");
                 list.into_iter().for_each(|list| store(list, U256::from(1), body));
                 store(slot, word, body);
             }
             Evidence::Alters(_) => {
-                body.line("// A variable that the call does not name.");
+                body.line("// A variable that the call must not change.");
                 self.ask("before", body);
             }
             Evidence::GainsTokens(_) => {
-                body.line("// The tokens of whoever makes the call.");
+                body.line("// The attacker's token balance.");
                 self.ask("before", body);
             }
             Evidence::Tells(_) => {
@@ -149,7 +149,7 @@ impl Test {
         body.line("_backTo(snapshot);");
         body.moment(moment);
         body.block(moment, None);
-        self.one_call(call, "success,", "", body);
+        self.one_call(call, body);
         let there = balance("elsewhere", body);
         body.require(&format!("({there} > balance) == isPaid"), &self.message);
     }
@@ -168,28 +168,28 @@ impl Test {
             Evidence::RevertsInside(_) => body.require("!_revertsInside(panic)", &self.message),
             Evidence::Logs => body.require("!_hasLoggedFailure()", &self.message),
             Evidence::Writes(slot) => {
-                body.line("// A slot that no variable is in: whoever reaches it reaches any.");
+                body.line("// No variable uses this slot: a caller who can write it can write any slot.");
                 body.line(&format!("bytes32 slot = {:#066x};", slot));
-                body.require("_load(target, slot) == 0", &self.message);
+                body.require(&format!("_load({}, slot) == 0", self.subject), &self.message);
             }
             Evidence::Stores(stored) => {
-                self.loads("// What is stored where the result went around.", ("wrapped", stored), body);
+                self.loads("// The value that is stored after the overflow.", ("wrapped", stored), body);
             }
             Evidence::Keeps(kept) => {
-                self.loads("// What is stored where the call was re-entered.", ("kept", kept), body);
+                self.loads("// The value that is stored after the reentrant call.", ("kept", kept), body);
             }
             Evidence::Says(word) => {
-                body.line("// What is logged where the result went around.");
+                body.line("// The value that is logged after the overflow.");
                 body.line(&format!("bytes32 wrapped = {word:#066x};"));
                 body.require("!_says(wrapped)", &self.message);
             }
             Evidence::Leaves(_, wei) => {
-                body.line("// What is left where the result went around.");
+                body.line("// The balance that is left after the overflow.");
                 let left = grouped(&amount(wei));
                 body.require(&format!("{}.balance != {left}", self.subject), &self.message);
             }
             Evidence::Freezes(count) => {
-                body.line("// The contract refuses ether, or its code has something that sends it on.");
+                body.line("// The contract must reject ether, or have code that can send it.");
                 let sends = format!("!success || _sendingInstructions({}) > {count}", self.subject);
                 body.require(&sends, &self.message);
             }
@@ -208,7 +208,7 @@ impl Test {
                 let accounts: Vec<String> = std::iter::once(one).chain(other).map(|it| self.account(it)).collect();
                 let wealth: Vec<String> = accounts.iter().map(|account| format!("{account}.balance")).collect();
                 let most = amount(INITIAL_BALANCE * U256::from(accounts.len()));
-                body.line("// What they began with.");
+                body.line("// The attacker must not end with more than the initial balance.");
                 body.require(&format!("{} <= {}", wealth.join(" + "), grouped(&most)), &self.message);
             }
             Evidence::Unnoticed(_) => body.require("!success", &self.message),

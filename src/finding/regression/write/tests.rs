@@ -1,5 +1,6 @@
 use super::*;
 use alloy_primitives::address;
+use expect_test::expect;
 
 fn suite() -> Suite {
     Suite {
@@ -8,7 +9,6 @@ fn suite() -> Suite {
         pragmas: vec!["solidity ^0.8.20".to_owned()],
         import: Some(Import { alias: "Vault".to_owned(), path: "../src/Vault.sol".to_owned() }),
         parent: None,
-        forge_std: false,
         accounts: vec![Account {
             name: "owner".to_owned(),
             address: address!("0x000000000000000000000000000000000000f00d"),
@@ -33,14 +33,19 @@ fn call<const N: usize>(arguments: [&str; N]) -> Call {
         target: "target".to_owned(),
         sender: "owner".to_owned(),
         value: U256::ZERO,
-        data,
+        form: Form::LowLevel(data),
+        expect: Expect::Success,
+        stop: None,
         moment: None,
         creates: None,
         reaction: None,
     }
 }
 
-fn test(code: Code, calls: Vec<Call>, evidence: Evidence) -> Test {
+fn test(code: Code, mut calls: Vec<Call>, evidence: Evidence) -> Test {
+    if let Some(last) = calls.last_mut() {
+        last.expect = Expect::Finding(evidence);
+    }
     Test {
         name: "test_regression_assertion_skim".to_owned(),
         comment: vec![
@@ -57,6 +62,8 @@ fn test(code: Code, calls: Vec<Call>, evidence: Evidence) -> Test {
         question: None,
         message: "assertion can fail: src/Vault.sol:7".to_owned(),
         origin: false,
+        variables: vec!["target".to_owned()],
+        abi: Default::default(),
     }
 }
 
@@ -68,81 +75,12 @@ fn body(test: &Test) -> String {
 }
 
 #[test]
-fn a_file_without_forge_std() {
+fn a_whole_file() {
     let deposit = Call { value: U256::from(1), ..call(["\"deposit()\""]) };
-    let moment = Some((Moment::new(1_700_086_400, 18_507_200), "1 days".to_owned()));
-    let skim = Call { moment, data: Data::Raw(vec![0xab]), ..call([]) };
-    let expected = r#"// SPDX-License-Identifier: UNLICENSED
-pragma solidity ^0.8.20;
-
-import {Vault} from "../src/Vault.sol";
-
-interface Vm {
-    function chainId(uint256 id) external;
-    function coinbase(address account) external;
-    function deal(address account, uint256 balance) external;
-    function fee(uint256 amount) external;
-    function prank(address sender) external;
-    function prank(address sender, address origin) external;
-    function prevrandao(uint256 word) external;
-    function roll(uint256 number) external;
-    function warp(uint256 timestamp) external;
-}
-
-// What Bellwether found in Vault. A test fails as long as its defect is there.
-contract VaultBellwetherTest {
-    Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-
-    address constant owner = 0x000000000000000000000000000000000000F00D;
-
-    function setUp() public {
-        vm.chainId(1);
-        vm.warp(1_700_000_000);
-        vm.roll(18_500_000);
-        vm.deal(owner, 1_000_000 ether);
-    }
-
-    // Finding 00: assertion can fail, src/Vault.sol:7.
-    //   1. owner: skim() → panic
-    function test_regression_assertion_skim() public {
-        vm.prank(owner);
-        address target = address(new Vault());
-        bool success;
-        bytes memory result;
-
-        vm.prank(owner);
-        (success,) = target.call{value: 1 wei}(abi.encodeWithSignature("deposit()"));
-
-        // 1 day later
-        vm.warp(1_700_086_400);
-        vm.roll(18_507_200);
-        bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-        vm.prank(owner);
-        (success, result) = target.call(hex"ab");
-        require(success || keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:7");
-    }
-}
-"#;
-    assert_eq!(suite().file(&test(code([]), vec![deposit, skim], Evidence::Reverts(1))), expected);
-}
-
-#[test]
-fn forge_std_brings_its_own_cheatcodes() {
-    let suite = Suite { forge_std: true, ..suite() };
-    let file = suite.file(&test(code([]), vec![call(["\"skim()\""])], Evidence::Reverts(1)));
-    let (head, _) = file.split_once("    function setUp").unwrap();
-    let expected = r#"// SPDX-License-Identifier: UNLICENSED
-pragma solidity ^0.8.20;
-
-import {Test} from "forge-std/Test.sol";
-import {Vault} from "../src/Vault.sol";
-
-// What Bellwether found in Vault. A test fails as long as its defect is there.
-contract VaultBellwetherTest is Test {
-    address constant owner = 0x000000000000000000000000000000000000F00D;
-
-"#;
-    assert_eq!(head, expected);
+    let moment = Some((Moment::new(1_700_086_400, 18_507_200), "1 day".to_owned()));
+    let skim = Call { moment, form: Form::LowLevel(Data::Raw(vec![0xab])), ..call([]) };
+    let expected = expect![[""]];
+    expected.assert_eq(&suite().file(&test(code([]), vec![deposit, skim], Evidence::Reverts(1))));
 }
 
 #[test]
@@ -155,76 +93,32 @@ fn a_contract_for_an_older_compiler_is_had_by_its_name() {
     let suite = Suite { import: None, note: "Run them with `forge test --contracts .`.".to_owned(), ..suite() };
     let file = suite.file(&test);
     assert!(file.contains("function getCode(") && !file.contains("import"));
-    assert!(file.contains("is there.\n// Run them with `forge test --contracts .`.\ncontract"));
-    let expected = r#"        bytes memory code = vm.getCode("src/Vault.sol:Vault");
-        vm.prank(owner);
-        (address target,) = _create(code, 0);
-        if (target == address(0)) return; // The constructor refuses this now.
-        bool success;
-
-        uint256 gas = gasleft();
-        vm.prank(owner);
-        (success,) = target.call{gas: 10_000_000}(abi.encodeWithSignature("skim()"));
-        require(gas - gasleft() < 9_000_000, "assertion can fail: src/Vault.sol:7");
-"#;
-    assert_eq!(body(&test), expected);
-    assert!(file.contains("    function _create("));
+    assert!(file.contains("is fixed.\n// Run them with `forge test --contracts .`.\ncontract"));
+    let expected = expect![[""]];
+    expected.assert_eq(&body(&test));
+    assert!(file.contains("    function _deploy("));
 }
 
 #[test]
-fn a_constructor_with_arguments_may_come_to_refuse_them() {
-    let expected = r#"        address target;
-        vm.prank(owner);
-        try new Vault{value: 2 ether}(payable(owner), uint256(1)) returns (Vault deployed) {
-            target = address(deployed);
-        } catch {
-            return; // The constructor refuses this now.
-        }
-        bool success;
-
-        _recordLogs();
-        vm.prank(owner);
-        (success,) = target.call(abi.encodeWithSignature("skim()"));
-        require(!_hasLoggedFailure(), "assertion can fail: src/Vault.sol:7");
-"#;
+fn a_deployment_must_succeed() {
+    let expected = expect![[""]];
     let mut test = test(code(["payable(owner)", "uint256(1)"]), vec![call(["\"skim()\""])], Evidence::Logs);
     test.creation.as_mut().unwrap().value = U256::from(2_000_000_000_000_000_000u64);
-    assert_eq!(body(&test), expected);
+    expected.assert_eq(&body(&test));
 }
 
 #[test]
 fn a_constructor_that_fails() {
-    let reverts = r#"        bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x12);
-        vm.prank(owner, owner);
-        try new Vault(uint256(1)) {}
-        catch (bytes memory result) {
-            require(keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:7");
-        }
-"#;
+    let reverts = expect![[""]];
     let one = Test { origin: true, ..test(code(["uint256(1)"]), Vec::new(), Evidence::Reverts(0x12)) };
-    assert_eq!(body(&one), reverts);
+    reverts.assert_eq(&body(&one));
     let bytes = || Code::Bytes { creation: "type(Vault).creationCode".to_owned(), arguments: Data::Raw(vec![1, 2]) };
-    let raw = r#"        bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-        bytes memory code = abi.encodePacked(type(Vault).creationCode, hex"0102");
-        vm.prank(owner);
-        (address target, bytes memory result) = _create(code, 0);
-        require(target != address(0) || keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:7");
-"#;
-    assert_eq!(body(&test(bytes(), Vec::new(), Evidence::Reverts(1))), raw);
-    let burns = r#"        uint256 gas = gasleft();
-        bytes memory code = abi.encodePacked(type(Vault).creationCode, hex"0102");
-        vm.prank(owner);
-        _create(code, 0);
-        require(gasleft() > gas / 32, "assertion can fail: src/Vault.sol:7");
-"#;
-    assert_eq!(body(&test(bytes(), Vec::new(), Evidence::Burns)), burns);
-    let inside = r#"        bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-        _recordAccesses();
-        vm.prank(owner);
-        try new Vault() {} catch {}
-        require(!_revertsInside(panic), "assertion can fail: src/Vault.sol:7");
-"#;
-    assert_eq!(body(&test(code([]), Vec::new(), Evidence::RevertsInside(1))), inside);
+    let raw = expect![[""]];
+    raw.assert_eq(&body(&test(bytes(), Vec::new(), Evidence::Reverts(1))));
+    let burns = expect![[""]];
+    burns.assert_eq(&body(&test(bytes(), Vec::new(), Evidence::Burns)));
+    let inside = expect![[""]];
+    inside.assert_eq(&body(&test(code([]), Vec::new(), Evidence::RevertsInside(1))));
 }
 
 #[test]
@@ -233,10 +127,14 @@ fn long_calls_break_as_forge_fmt_breaks_them() {
     let line = |count: usize, value: u64| {
         let mut arguments = vec!["\"f(uint256,uint256)\"".to_owned()];
         arguments.extend(vec![one.to_owned(); count]);
-        let call =
-            Call { value: U256::from(value), data: Data::Encoded("abi.encodeWithSignature", arguments), ..call([]) };
+        let call = Call {
+            value: U256::from(value),
+            form: Form::LowLevel(Data::Encoded("abi.encodeWithSignature", arguments)),
+            expect: Expect::Any,
+            ..call([])
+        };
         let body = body(&test(code([]), vec![call, self::call(["\"skim()\""])], Evidence::Logs));
-        let (_, rest) = body.split_once("bool success;\n\n        vm.prank(owner);\n").unwrap();
+        let (_, rest) = body.split_once("Vault());\n\n        vm.prank(owner);\n").unwrap();
         rest.split_once("\n\n").unwrap().0.to_owned()
     };
     let list = |count: usize| vec![one; count].join(", ");

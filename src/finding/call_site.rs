@@ -1,0 +1,93 @@
+//! A failure in a dependency is shown at the nearest frame in the project's own code, which is where the author can fix it. The violation
+//! keeps the dependency's line, so ids, baselines and ignores do not depend on this.
+
+use crate::{
+    code::{BlockId, ProgramId},
+    compile::{Jump, Node, NodeKind, Source, SourceRange},
+    evm::{MAX_TRACE, Observation, TraceStep},
+    harness::Harness,
+    oracle::{Place, PlaceKind},
+};
+
+/// The folders that forge, npm and Soldeer install into.
+const DEPENDENCIES: [&str; 3] = ["lib", "node_modules", "dependencies"];
+
+/// The project's own code that led to `place` in a detailed run; `None` if `place` is not in a dependency. For an inherited function
+/// that is called from outside, it is the name of the contract that inherits it.
+pub(super) fn call_site(harness: &Harness, observation: &Observation, place: Place) -> Option<Place> {
+    if !is_dependency(harness.build.source(place.source)) {
+        return None;
+    }
+    let traced = || walk(harness, observation.trace.iter().copied(), place);
+    // A long trace is cut off, but each failure has the last blocks of its own frame.
+    let recent =
+        observation.failures.iter().rev().filter(|_| observation.trace.len() >= MAX_TRACE).find_map(|failure| {
+            let blocks = failure.history.iter().copied().map(TraceStep::Block);
+            walk(harness, std::iter::once(TraceStep::Enter(Some(failure.program))).chain(blocks), place)
+        });
+    let (source, span) = recent.or_else(traced)?;
+    Some(Place { source, span, kind: PlaceKind::Span })
+}
+
+fn is_dependency(source: &Source) -> bool {
+    source.foreign && !source.is_test && source.name.split('/').any(|folder| DEPENDENCIES.contains(&folder))
+}
+
+/// An external call in progress.
+struct Frame {
+    program: Option<ProgramId>,
+    /// The last expression of the project's own code in the frame itself, then in each internal call in progress.
+    levels: Vec<Option<SourceRange>>,
+}
+
+/// Follows the call stack along a trace. Returns its innermost own expression at the last time that `place` ran.
+fn walk(harness: &Harness, trace: impl Iterator<Item = TraceStep>, place: Place) -> Option<SourceRange> {
+    let (mut frames, mut site) = (Vec::new(), None);
+    for step in trace {
+        match step {
+            TraceStep::Enter(program) => frames.push(Frame { program, levels: vec![None] }),
+            TraceStep::Leave(_) => drop(frames.pop()),
+            TraceStep::Block(block) => site = run_block(harness, &mut frames, block, place).or(site),
+            TraceStep::CallWithoutFrame(_) => {}
+        }
+    }
+    site
+}
+
+/// Updates the innermost frame. Returns the call site if the block has code of `place`.
+fn run_block(harness: &Harness, frames: &mut [Frame], block: BlockId, place: Place) -> Option<SourceRange> {
+    let program = harness.programs.get(frames.last()?.program?);
+    let (block, mut site) = (program.block(block), None);
+    for (source, span) in program.instructions_of(block).iter().filter_map(|instruction| program.range(instruction.pc))
+    {
+        let file = harness.build.source(source);
+        let is_use = |node: &Node| {
+            matches!(node.kind, NodeKind::Call | NodeKind::Invocation | NodeKind::Arithmetic | NodeKind::Division)
+        };
+        if source == place.source && place.span.contains(span) {
+            site = site.or_else(|| innermost(harness, frames));
+        } else if !file.foreign
+            && let Some(node) = file.ast.smallest(span, is_use)
+        {
+            *frames.last_mut()?.levels.last_mut()? = Some((source, node.span));
+        }
+    }
+    let levels = &mut frames.last_mut()?.levels;
+    match program.element(block.last).map(|element| element.jump) {
+        Some(Jump::In) => levels.push(None),
+        Some(Jump::Out) if levels.len() > 1 => drop(levels.pop()),
+        Some(Jump::Out) => levels.fill(None),
+        _ => {}
+    }
+    site
+}
+
+fn innermost(harness: &Harness, frames: &[Frame]) -> Option<SourceRange> {
+    let contract_name = |frame: &Frame| {
+        let id = harness.programs.get(frame.program?).contract;
+        let source = harness.build.contract(id).source;
+        (!harness.build.source(source).foreign).then(|| (source, harness.build.name_span(id)))
+    };
+    let call = frames.iter().flat_map(|frame| &frame.levels).rev().find_map(|level| *level);
+    call.or_else(|| frames.iter().rev().find_map(contract_name))
+}

@@ -1,0 +1,286 @@
+//! Turns the transactions of a finding into the calls of a test, and keeps track of the expression for each address.
+
+use super::{
+    abi::Abi,
+    inheriting,
+    layout::Data,
+    replay::{CreatedContract, ReplayedStep},
+    write::{Call, CallBack, Does, Expect, Form, QUESTION, Reacting, Suite},
+};
+use crate::{
+    evm::{DEFAULT_SENDER, Snapshot, TEST_ADDRESS},
+    finding::story::wait,
+    harness::{Action, Harness},
+    input::{Deed, FunctionKind, InstanceId, Parameter, Reaction, Transaction, Value},
+    oracle::{Evidence, Expected},
+};
+use alloy_json_abi::{InternalType, Param};
+use alloy_primitives::{Address, hex};
+use std::{cell::RefCell, collections::BTreeMap};
+
+/// Names that the test file uses itself.
+pub(super) const RESERVED: &[&str] = &[
+    "reason",
+    "elsewhere",
+    "_deploy",
+    "Test",
+    "Vm",
+    "vm",
+    "setUp",
+    "target",
+    "deployed",
+    "success",
+    "result",
+    "panic",
+    "gas",
+    "code",
+    "abi",
+    "_create",
+    "_revertsInside",
+    "_recordLogs",
+    "_hasLoggedFailure",
+    "_isFailure",
+    "RecordedLog",
+    "_says",
+    "_sendingInstructions",
+    "_shares",
+    "RecordedSlot",
+    "RecordedSlots",
+    "_recordAccesses",
+    "_recordedAccesses",
+    "_delegatesTo",
+    "_destroys",
+    "RecordedAccess",
+    "chosen",
+    "slot",
+    "wrapped",
+    "kept",
+    "snapshot",
+    "balance",
+    "isPaid",
+    "_become",
+    "_refuses",
+    "_callsBack",
+    "_answers",
+    "_answersWith",
+    "_snapshot",
+    "_backTo",
+    "first",
+    "expected",
+    "before",
+    "afterwards",
+    "askMeanwhile",
+    "_told",
+    "isSame",
+    QUESTION,
+];
+
+/// The state of a test that is being planned.
+pub(super) struct Writer<'a> {
+    pub(super) harness: &'a Harness,
+    pub(super) suite: &'a Suite,
+    /// The test's own variables so far.
+    pub(super) named: BTreeMap<Address, String>,
+    /// Those of them that hold a contract which the test deploys.
+    pub(super) variables: Vec<String>,
+    /// The variables of the inherited test contract, as they are before the current call.
+    inherited: BTreeMap<Address, String>,
+    pub(super) abi: RefCell<Abi>,
+    /// Whether `setUp()` or a test function ran since the last direct call, and may have left a prank open.
+    may_prank: bool,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(harness: &'a Harness, suite: &'a Suite) -> Self {
+        let (named, variables, inherited, abi) = Default::default();
+        Self { harness, suite, named, variables, inherited, abi, may_prank: true }
+    }
+
+    /// The expression for an account, or for an instance that exists by now.
+    pub(super) fn name(&self, address: Address) -> Option<String> {
+        let account =
+            || self.suite.accounts.iter().find(|account| account.address == address).map(|account| &account.name);
+        let name = self.inherited.get(&address).or_else(|| self.named.get(&address)).or_else(account);
+        name.cloned().or_else(|| address.is_zero().then(|| "address(0)".to_owned()))
+    }
+
+    /// The expression for an address, or else its literal.
+    pub(super) fn address(&self, address: Address) -> String {
+        self.name(address).unwrap_or_else(|| address.to_string())
+    }
+
+    fn instance(&self, id: InstanceId) -> String {
+        self.address(self.harness.calls.instance(id).address)
+    }
+
+    /// Names an instance that was deployed.
+    pub(super) fn deployed(&mut self, id: InstanceId) {
+        self.declare(self.harness.calls.instance(id).address, instance_name(self.suite, self.harness, id));
+    }
+
+    fn declare(&mut self, address: Address, name: String) {
+        self.variables.push(name.clone());
+        self.named.insert(address, name);
+    }
+
+    /// Reads the variables of the inherited test contract.
+    pub(super) fn inherit(&mut self, state: &Snapshot) -> &BTreeMap<Address, String> {
+        if let Some(parent) = inheriting::parent(self.harness) {
+            let is_shadowed = |name: &str| name != "target" && RESERVED.contains(&name);
+            self.inherited = inheriting::variables(&self.harness.build, parent, state, is_shadowed);
+        }
+        &self.inherited
+    }
+
+    pub(super) fn literals(&self, values: &[Value], inputs: &[Parameter]) -> Option<Vec<String>> {
+        self.abi.borrow_mut().literals(values, inputs, &|address| self.name(address))
+    }
+
+    /// The call of a transaction. A preparing call that reverted in the replay may revert in the test.
+    pub(super) fn call(&mut self, transaction: &Transaction, step: &ReplayedStep, expect: Expect) -> Call {
+        self.inherit(&step.before);
+        let expect = if expect == Expect::Success && !step.succeeded { Expect::Any } else { expect };
+        let now = step.before.moment();
+        let then = self.harness.call(Action::Call(transaction), now).moment;
+        let callee = transaction.at.unwrap_or(self.harness.calls.instance(transaction.call.target).address);
+        let created = step.created.filter(|_| !matches!(expect, Expect::Finding(_)));
+        let is_test = self.suite.parent.is_some() && callee == TEST_ADDRESS && transaction.sender == DEFAULT_SENDER;
+        let stop = step.before.stop_cheatcode().filter(|_| self.may_prank);
+        let form = match is_test {
+            true => self.test_function(transaction, expect, stop.is_some()),
+            false => {
+                let is_typed = step.before.has_code(callee)
+                    && !matches!(expect, Expect::Finding(it) if !matches!(it, Evidence::Reverts(_) | Evidence::Burns));
+                let typed = is_typed.then(|| self.typed(transaction, created.is_some())).flatten();
+                typed.unwrap_or_else(|| Form::LowLevel(self.data(transaction)))
+            }
+        };
+        self.may_prank = is_test;
+        let call = Call {
+            target: self.address(callee),
+            sender: self.address(transaction.sender),
+            value: transaction.value,
+            form,
+            expect,
+            stop: stop.filter(|_| !is_test),
+            moment: (then != now).then(|| (then, wait(transaction))),
+            creates: created.map(|created| self.name_of_created(created)),
+            reaction: transaction.reaction.as_deref().map(|reaction| Box::new(self.reacting(reaction, transaction))),
+        };
+        if let (Some(created), Some(name)) = (created, &call.creates) {
+            self.declare(created.address, name.clone());
+        }
+        call
+    }
+
+    fn typed(&self, transaction: &Transaction, creates: bool) -> Option<Form> {
+        let calls = &self.harness.calls;
+        let (instance, function) = (calls.instance(transaction.call.target), calls.function(transaction.call));
+        if !function.is_payable() && !transaction.value.is_zero() {
+            return None;
+        }
+        let names = |address| self.name(address);
+        self.abi.borrow_mut().call((instance, function), &transaction.arguments, creates, &names).map(Form::Typed)
+    }
+
+    /// The call of an inherited test function. Only an internal call stays under a prank that `setUp()` left open.
+    fn test_function(&self, transaction: &Transaction, expect: Expect, is_pranked: bool) -> Form {
+        let function = self.harness.calls.function(transaction.call);
+        let must_succeed = match expect {
+            Expect::Success | Expect::Finding(Evidence::Broken(Expected::Success)) => true,
+            // Once the assertion is fixed, a fuzz test may go on to reject its arguments.
+            Expect::Finding(Evidence::Reverts(_)) => function.inputs.is_empty() || is_pranked,
+            Expect::Any | Expect::Finding(_) => false,
+        };
+        let arguments = || {
+            let mut declared = inheriting::parent(self.harness)?.abi.function(&function.name)?.iter();
+            let declared = declared.find(|declared| Some(declared.selector().0) == function.selector)?;
+            source_arguments(&declared.inputs, &self.literals(&transaction.arguments, &function.inputs)?)
+        };
+        match (must_succeed && inheriting::is_callable(self.harness, transaction.call)).then(arguments).flatten() {
+            Some(arguments) => Form::Internal(function.name.clone(), arguments),
+            None => Form::Delegated(self.data(transaction)),
+        }
+    }
+
+    /// The calldata, readable where the arguments can be written as expressions.
+    fn data(&self, transaction: &Transaction) -> Data {
+        let function = self.harness.calls.function(transaction.call);
+        let raw = || Data::Raw(transaction.calldata(&self.harness.calls));
+        let (encoder, first) = match (function.kind, function.selector) {
+            (FunctionKind::Answer, Some(selector)) => {
+                ("abi.encodeWithSelector", format!("bytes4({})", hex::encode_prefixed(selector)))
+            }
+            (FunctionKind::Function, _) => ("abi.encodeWithSignature", format!("\"{}\"", function.signature)),
+            _ => return raw(),
+        };
+        let literals = self.literals(&transaction.arguments, &function.inputs);
+        literals.map_or_else(raw, |literals| Data::Encoded(encoder, std::iter::once(first).chain(literals).collect()))
+    }
+
+    /// What somebody does who is called during a transaction.
+    fn reacting(&self, reaction: &Reaction, transaction: &Transaction) -> Reacting {
+        let names = |address| self.name(address);
+        let call = match &reaction.deed {
+            Deed::Refuse => Err(Does::Refuse),
+            Deed::BurnGas => Err(Does::BurnGas),
+            Deed::Bomb => Err(Does::Bomb),
+            Deed::Answer => Err(Does::Answer),
+            Deed::Repeat => Ok(transaction),
+            Deed::Call(call) => Ok(&**call),
+        };
+        let target = |call: &Transaction| match call.at {
+            Some(at) => names(at).unwrap_or_else(|| at.to_string()),
+            None => self.instance(call.call.target),
+        };
+        Reacting {
+            answer: reaction.answer,
+            account: names(reaction.account).unwrap_or_else(|| reaction.account.to_string()),
+            does: call.map_or_else(
+                |does| does,
+                |call| {
+                    let data = self.data(call);
+                    Does::CallBack(CallBack { target: target(call), value: call.value, data })
+                },
+            ),
+        }
+    }
+
+    /// The variable for a contract that a call creates.
+    fn name_of_created(&self, created: CreatedContract) -> String {
+        if created.address == self.harness.calls.main().address {
+            return instance_name(self.suite, self.harness, InstanceId::MAIN);
+        }
+        let kind = created.kind.map(|id| instance_name(self.suite, self.harness, id));
+        let plain = kind.unwrap_or_else(|| "createdInstance".to_owned());
+        let numbered = (2..).map(|number| format!("{plain}{number}"));
+        let mut names = std::iter::once(plain.clone()).chain(numbered);
+        names.find(|name| !self.named.values().any(|taken| taken == name)).unwrap_or(plain)
+    }
+}
+
+/// The variable that holds the address of an instance.
+pub(super) fn instance_name(suite: &Suite, harness: &Harness, id: InstanceId) -> String {
+    if suite.parent.is_some() {
+        // The test contract may have a variable of the instance's own name.
+        return format!("{}Instance", harness.calls.instance(id).name);
+    }
+    if id == InstanceId::MAIN {
+        return "target".to_owned();
+    }
+    let name = &harness.calls.instance(id).name;
+    let taken = RESERVED.contains(&name.as_str()) || suite.accounts.iter().any(|account| account.name == *name);
+    if taken { format!("{name}Instance") } else { name.clone() }
+}
+
+/// The arguments for parameters as the source declares them; none if a type cannot be converted from a literal.
+pub(super) fn source_arguments(inputs: &[Param], literals: &[String]) -> Option<Vec<String>> {
+    let pairs = inputs.iter().zip(literals);
+    pairs
+        .map(|(input, literal)| match input.internal_type.as_ref()? {
+            InternalType::AddressPayable(_) => Some(format!("payable({literal})")),
+            InternalType::Other { contract: None, ty } if *ty == input.ty => Some(literal.clone()),
+            _ => None,
+        })
+        .collect()
+}
