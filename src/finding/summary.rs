@@ -3,8 +3,8 @@
 
 use super::story::{Change, Step, Story, ending, sender};
 use crate::{
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, SlotAccess, Status},
-    harness::{self, Harness},
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Outcome, SlotAccess, Status},
+    harness::{self, Harness, HarnessKind},
     input::{
         InstanceId, Sequence, SetupStep, Transaction,
         print::{Names, display_call},
@@ -40,7 +40,9 @@ impl Summary {
         slots: Vec<Option<SlotAccess>>,
         names: Names<'_>,
     ) {
-        self.slots.push(slots);
+        // What a failing test wrote is its own preparation, which its source shows.
+        let is_test = step.action.transaction().is_some_and(|call| harness.calls.property(call.call).is_some());
+        self.slots.push(if is_test && step.left == 0 { Vec::new() } else { slots });
         if step.left == 0 {
             let observation = step.executor.observation();
             let lasting = observation.writes.iter().filter(|_| step.outcome.status == Status::Success);
@@ -85,6 +87,9 @@ impl Summary {
 /// The step that stands for the setup: the one that fails, `setUp()`, or the deployment of the contract.
 fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[Step]) -> Option<Step> {
     let last = setup.last()?;
+    if harness.kind() == HarnessKind::Test && setup.len() > 1 {
+        return Some(Step { call: format!("{}.{}", harness.compiled().name, last.call), ..last.clone() });
+    }
     if harness.has_fixed_setup() || sequence.transactions.is_empty() || setup.len() == 1 {
         return Some(last.clone());
     }
@@ -118,11 +123,17 @@ fn reason(harness: &Harness, step: &harness::Step<'_>, names: Names<'_>) -> Opti
     }
     let is_own = |call: &&CallNode| call.depth == 1 && call.kind != CallKind::Create;
     let call = step.executor.observation().calls.nodes().iter().rfind(is_own)?;
-    let callee = harness.calls.at(call.target).filter(|_| !call.success && call.output == step.outcome.output)?;
+    let callee = harness.calls.at(call.target).filter(|_| !call.success)?;
     let decoded = Transaction { value: call.value, ..Transaction::decode(&call.input, callee, &harness.calls).ok()? };
     let [caller, callee] = [call.caller, call.target].map(|address| sender(names, address));
     let function = display_call(&decoded, &harness.calls, names);
-    Some(format!("{}, when {caller} calls {callee}.{function}", ending(harness, step.outcome)))
+    let inner = ending(harness, &Outcome { output: call.output.clone(), ..step.outcome.clone() });
+    let reason = format!("{inner}, when {caller} calls {callee}.{function}");
+    let is_mismatch = step.outcome.told(|_| None).contains("!= expected error");
+    match call.output == step.outcome.output {
+        true => Some(reason),
+        false => is_mismatch.then(|| format!("{reason}; the test expects another error")),
+    }
 }
 
 /// The message of `log("Error: …")` or `log_named_string("Error", …)`.

@@ -4,9 +4,12 @@
 #![cfg(unix)]
 
 mod contracts;
+mod inherited;
 mod oracles;
+mod placement;
 mod projects;
 #[path = "../support/mod.rs"]
 mod support;
+mod verify;
 mod workplace;
 mod worlds;

@@ -7,8 +7,11 @@ use crate::support::{
 };
 use bellwether::{
     code::Programs,
-    compile::{Build, Compiler, Severity, default_cache},
-    finding::{Discovery, Finding, TestChange, describe, last_violations, regression_path, regression_test, tell},
+    compile::{Build, Compiler, Severity, Timeouts, Toolchain, default_cache},
+    finding::{
+        Discovery, Finding, TestChange, Verified, describe, last_violations, regression_path, regression_test, tell,
+    },
+    fuzz::{Campaign, Event, Options},
     harness::Harness,
     input::Sequence,
     oracle::{self, OracleSet, Violation},
@@ -16,7 +19,11 @@ use bellwether::{
     world::World,
 };
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, path::Path, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    path::Path,
+    sync::{Arc, LazyLock, mpsc},
+};
 use tempfile::TempDir;
 
 /// What fixtures are compiled with.
@@ -105,7 +112,7 @@ impl Workplace {
         let root = folder.path().canonicalize().unwrap();
         fill(&root);
         let project = Project::load(&root).unwrap();
-        let build = Arc::new(Compiler::new(&default_cache(), &root, true).build(&project));
+        let build = Arc::new(compiler(&root).build(&project));
         let errors: Vec<_> = build.diagnostics.iter().filter(|it| it.severity == Severity::Error).collect();
         assert!(errors.is_empty(), "{errors:?}");
         let programs = Arc::new(Programs::of(&build));
@@ -144,13 +151,46 @@ impl Workplace {
         findings.remove(0)
     }
 
-    /// Writes the finding's test, and gives its full name and what it is to say.
-    fn add(&self, finding: &Finding) -> (String, String) {
+    /// The first shrunk finding that is `wanted` while this contract is fuzzed. The campaign stops there.
+    pub fn first_found(&self, contract: &str, seed: u64, wanted: impl Fn(&Finding) -> bool) -> Option<Finding> {
+        let (send, events) = mpsc::channel();
+        let options = Options {
+            workers: 1,
+            seed,
+            executions: Some(1_000_000),
+            until_quiet: true,
+            quiet_after: 100_000,
+            contracts: [contract.to_owned()].into(),
+            ..Options::default()
+        };
+        let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+        campaign.rebase(&self.build, &self.project.config, 1);
+        let found =
+            events.iter().take_while(|event| !matches!(event, Event::Quiet { .. })).find_map(|event| match event {
+                Event::Shrunk { finding, .. } if wanted(&finding) => Some(Finding::clone(&finding)),
+                _ => None,
+            });
+        campaign.stop();
+        found
+    }
+
+    /// A compiler for this project.
+    pub fn compiler(&self) -> Compiler {
+        compiler(&self.project.root)
+    }
+
+    /// Verifies and writes the finding's test, and gives its full name and what it is to say.
+    pub fn add(&self, finding: &Finding) -> (String, String) {
         let path = regression_path(finding, &self.project);
         let existing = std::fs::read_to_string(&path).ok();
         let test = regression_test(finding, &self.project, existing.as_deref()).unwrap();
         assert_eq!(test.path, path);
         assert_ne!(test.change, TestChange::Present);
+        match test.verify(finding, &self.project, existing.as_deref(), &mut self.compiler()) {
+            Ok(Verified::Red) => {}
+            Ok(Verified::NotRun(why)) if why.contains("StateDiff") => {}
+            other => panic!("{other:?}\n{}", test.change.apply(existing.as_deref().unwrap_or_default())),
+        }
         let text = test.change.apply(existing.as_deref().unwrap_or_default());
         write(&path, &text);
         let again = regression_test(finding, &self.project, Some(&text)).unwrap();
@@ -173,6 +213,12 @@ impl Workplace {
         assert_eq!(green.failed, [], "{}", green.output);
         assert_eq!(green.passed, expected.into_keys().collect::<Vec<_>>(), "{}", green.output);
     }
+}
+
+/// All tests share the running compilers: starting one takes longer than compiling a fixture.
+fn compiler(root: &Path) -> Compiler {
+    static TOOLCHAIN: LazyLock<Toolchain> = LazyLock::new(|| Toolchain::waiting(Timeouts::default()));
+    Compiler::sharing(&TOOLCHAIN, &default_cache(), root, root, true)
 }
 
 pub fn copy(from: &Path, to: &Path) {

@@ -1,11 +1,7 @@
 //! Contracts that need others beside them.
 
-use crate::{
-    support::campaign::fuzz_contracts,
-    workplace::{SOLC, Step, Workplace, address, step, take_twin, write},
-};
+use crate::workplace::{SOLC, Step, Workplace, address, step, take_twin, write};
 use bellwether::{
-    finding::Finding,
     input::{InstanceId, Sequence},
     world::World,
 };
@@ -94,11 +90,9 @@ fn a_contract_at_an_address_that_stands_in_the_source() {
 fn check_what_is_found(name: &str, contract: &str) {
     let system = Workplace::of_fixture(name);
     // How soon a defect is found is not the point here.
-    let of_seed = |seed| fuzz_contracts(&system.build, &system.project.config, seed, 400_000, &[contract]).findings;
-    let is_planted = |finding: &std::sync::Arc<Finding>| finding.violation.oracle == "assertion";
-    let found =
-        (1..=24).find_map(|seed| of_seed(seed).into_iter().find(is_planted)).expect("it is found with some seed");
-    system.check(&[Finding::clone(&found)], &[SOLC], &[], |root| take_twin(&root.join("src"), contract));
+    let of_seed = |seed| system.first_found(contract, seed, |finding| finding.violation.oracle == "assertion");
+    let found = (1..=24).find_map(of_seed).expect("it is found with some seed");
+    system.check(&[found], &[SOLC], &[], |root| take_twin(&root.join("src"), contract));
 }
 
 #[test]

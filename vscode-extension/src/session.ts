@@ -8,6 +8,7 @@ import {
   CloseAction,
   CodeActionKind,
   CodeActionRequest,
+  CodeActionResolveRequest,
   Command,
   DidChangeConfigurationNotification,
   ErrorAction,
@@ -206,7 +207,15 @@ export class Session {
     if (action === undefined) {
       return { refused: "it is no longer there" };
     }
-    const edit = await this.#client.protocol2CodeConverter.asWorkspaceEdit(action.edit);
+    let resolved = action;
+    if (action.data !== undefined) {
+      try {
+        resolved = await this.#client.sendRequest(CodeActionResolveRequest.type, action);
+      } catch (error) {
+        return { refused: error instanceof Error ? error.message : String(error) };
+      }
+    }
+    const edit = await this.#client.protocol2CodeConverter.asWorkspaceEdit(resolved.edit);
     const file = edit?.entries()[0]?.[0];
     if (edit === undefined || file === undefined) {
       return { refused: action.disabled?.reason ?? "the server returned no test" };

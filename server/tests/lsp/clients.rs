@@ -57,7 +57,8 @@ fn edit_of_action(client: &mut Client, vault: &Path, finding: &Value, way: &Way)
     let (command, edit) = match way {
         Way::Action => {
             assert_eq!(action["diagnostics"], json!([finding]));
-            (&action["command"], Some(action["edit"].clone()))
+            let resolved = action.get("data").map(|_| client.request("codeAction/resolve", action.clone()));
+            (&action["command"], Some(resolved.as_ref().unwrap_or(action)["edit"].clone()))
         }
         Way::Command | Way::None => (action, None),
     };

@@ -1,0 +1,44 @@
+//! A generated test is compiled and run before it is written.
+
+use crate::workplace::{FOUNDRY, SOLC, Workplace, address, deployed, require_instead, step, write};
+use bellwether::finding::{Verified, VerifyError, regression_test};
+
+const SOURCE: &str = "pragma solidity ^0.8.20;
+contract Book {
+    struct Order { address maker; uint8[] tags; }
+    uint256 count;
+    function place(Order[] memory orders) external { count += orders.length; }
+    function close() external view { assert(count == 0); }
+    function cancel(Order memory order) external pure { assert(order.tags.length > 0); }
+}
+";
+
+#[test]
+fn only_a_test_that_fails_for_the_finding_is_accepted() {
+    let book = Workplace::of_files([FOUNDRY, ("src/Book.sol", SOURCE)]);
+    let bob = address("bob");
+    let place = step("alice", "place((address,uint8[])[])", [&format!("[({bob}, [1, 2])]")]);
+    let finding = book.finding("Book", deployed([]), [place, step("alice", "close()", [])]);
+    let test = regression_test(&finding, &book.project, None).unwrap();
+    assert!(
+        test.change
+            .apply("")
+            .contains("BookAbi(target).place(_OrderArgArrayOf1(OrderArg(bob, _uint8ArrayOf2(1, 2))));")
+    );
+    let path = book.project.root.join("src/Book.sol");
+    let verify = |source: &str| {
+        write(&path, source);
+        test.verify(&finding, &book.project, None, &mut book.compiler())
+    };
+    assert_eq!(verify(&SOURCE.replace("assert(", "require(")), Err(VerifyError::Green));
+    let closed = verify(&SOURCE.replace("count +=", "require(count > 0, \"closed\"); count +="));
+    assert_eq!(closed, Err(VerifyError::OtherFailure("revert \"closed\"".to_owned())));
+    assert!(matches!(verify(&SOURCE.replace("Book", "Other")), Err(VerifyError::Compile(_))));
+    assert_eq!(verify(SOURCE), Ok(Verified::Red));
+    assert!(!test.path.exists());
+
+    // A second test shares the file's struct and needs another function.
+    let cancel = step("bob", "cancel((address,uint8[]))", [&format!("({bob}, [])")]);
+    let second = book.finding("Book", deployed([]), [cancel]);
+    book.check(&[finding, second], &[SOLC], &[], |_| require_instead(&path));
+}
