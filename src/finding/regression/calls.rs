@@ -149,8 +149,8 @@ impl<'a> Writer<'a> {
         let form = match is_test {
             true => self.test_function(transaction, expect, stop.is_some()),
             false => {
-                let is_typed = step.before.has_code(callee)
-                    && !matches!(expect, Expect::Finding(it) if !matches!(it, Evidence::Reverts(_) | Evidence::Burns));
+                let is_typed =
+                    step.before.has_code(callee) && !matches!(expect, Expect::Finding(it) if reads_result(it));
                 let typed = is_typed.then(|| self.typed(transaction, created.is_some())).flatten();
                 typed.unwrap_or_else(|| Form::LowLevel(self.data(transaction)))
             }
@@ -283,4 +283,12 @@ pub(super) fn source_arguments(inputs: &[Param], literals: &[String]) -> Option<
             _ => None,
         })
         .collect()
+}
+
+/// Whether the check for this evidence reads `success` or `result` of a low-level call.
+fn reads_result(evidence: Evidence) -> bool {
+    matches!(
+        evidence,
+        Evidence::Reads(_) | Evidence::Freezes(_) | Evidence::Unnoticed(_) | Evidence::Refused | Evidence::Broken(_)
+    )
 }

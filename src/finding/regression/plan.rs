@@ -90,9 +90,11 @@ impl Plan {
                 SetupStep::Deploy(deployment) => {
                     let other = other(&writer, deployment, project);
                     writer.deployed(deployment.instance);
-                    Preparation::Deploy(other)
+                    Preparation::Deploy(Box::new(other))
                 }
-                SetupStep::Call(transaction) => Preparation::Call(writer.call(transaction, replayed, Expect::Success)),
+                SetupStep::Call(transaction) => {
+                    Preparation::Call(Box::new(writer.call(transaction, replayed, Expect::Success)))
+                }
             };
             if creation.is_some() || is_created { after.push(prepared) } else { before.push(prepared) }
         }

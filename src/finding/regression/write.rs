@@ -102,8 +102,8 @@ pub(super) struct Given {
 /// A step that makes the world of a test.
 #[derive(Debug)]
 pub(super) enum Preparation {
-    Deploy(Other),
-    Call(Call),
+    Deploy(Box<Other>),
+    Call(Box<Call>),
 }
 
 /// Another instance of the world.

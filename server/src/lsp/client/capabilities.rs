@@ -198,6 +198,7 @@ mod tests {
             hover_markdown: true,
             code_action_literals: true,
             disabled_actions: true,
+            resolve_edits: false,
             apply_edit: true,
             document_changes: true,
             create_file: true,
