@@ -1,24 +1,23 @@
-//! Every `//~ ERROR oracle` note in `fixtures/` is found on its line, and nothing else is: with the compiler's defaults,
-//! with the optimizer, and through the IR. What a `//~ GOAL oracle` note says may be found: the governor's defect takes luck, of
-//! forty seeds two found it within 400,000 transactions.
+//! Every `//~ ERROR oracle` note in `fixtures/` is reported on its line, and nothing else is: with the compiler's defaults,
+//! with the optimizer, and via-IR. A `//~ GOAL oracle` note may be reported.
+//!
+//! Each test starts from the fixture's recorded counterexamples, then fuzzes to look for false positives.
+//! `BELLWETHER_EXECUTIONS=100000` fuzzes longer. After adding a note, record its sequence with
+//! `BELLWETHER_UPDATE=1 cargo test --test campaign notes_of`.
 
-use crate::support::{campaign::fuzz, fixture, projects, slow};
-use bellwether::project::{Project, SolcChoice};
+use crate::support::{
+    campaign::{Ended, build, fuzz_build},
+    counterexamples, fixture, projects, slow,
+};
+use bellwether::{
+    finding::Finding,
+    project::{Project, SolcChoice},
+};
 use semver::Version;
-use std::{collections::BTreeSet, path::Path};
+use std::{collections::BTreeSet, path::Path, sync::Arc};
 
-/// Enough for most defects.
-const EXECUTIONS: u64 = 100_000;
-/// Enough for the deepest defect (four calls in `channel`) with room to spare.
-const MORE_EXECUTIONS: u64 = 400_000;
-/// Enough for what must be found in projects of many contracts.
-const FEWER_EXECUTIONS: u64 = 40_000;
-/// Enough for each of seventy test contracts.
-const FEWEST_EXECUTIONS: u64 = 10_000;
-/// Seeds, each with its number of transactions. One seed may have no luck: the defect of `pool` is found within 60,000 transactions with 11
-/// of 16 seeds, and with the first one not within 600,000.
-const SEEDS: [(u64, u64); 3] = [(1, EXECUTIONS), (2, MORE_EXECUTIONS), (3, MORE_EXECUTIONS)];
-const LARGE: [&str; 6] = ["arithmetic", "stateful", "mill", "collisions", "collisions-fixed", "slots"];
+/// Transactions per contract.
+const EXECUTIONS: u64 = 5_000;
 
 type Notes = BTreeSet<(String, u32, String)>;
 
@@ -36,35 +35,40 @@ fn notes(project: &Project, kind: &str) -> Notes {
     notes
 }
 
-/// What the fuzzer finds with the first seed, and with others as long as something is missing.
-fn findings(project: &Project) -> Notes {
-    let demanded = notes(project, "ERROR");
-    let mut found = Notes::new();
-    for (seed, executions) in SEEDS {
-        found.extend(found_with(project, seed, executions));
-        if demanded.is_subset(&found) {
-            break;
-        }
-    }
-    found
+fn name(project: &Project) -> &str {
+    project.root.file_name().unwrap().to_str().unwrap()
 }
 
-/// What the fuzzer finds with a seed in so many transactions, or in fewer where a project is large: `(file, line, oracle)`. Contracts that
-/// cannot be fuzzed fail the test.
-fn found_with(project: &Project, seed: u64, executions: u64) -> Notes {
-    let of_size = |names: &[&str]| names.iter().any(|name| project.root.ends_with(name));
-    let most = match (of_size(&["harness"]), of_size(&LARGE)) {
-        (true, _) => FEWEST_EXECUTIONS,
-        (_, true) => FEWER_EXECUTIONS,
-        _ => u64::MAX,
-    };
-    let result = fuzz(project, seed, executions.min(most));
-    assert_eq!(result.errors, Vec::<String>::new());
-    result
-        .findings
-        .iter()
-        .map(|finding| (finding.file.clone(), finding.lines.line, finding.violation.oracle.to_owned()))
-        .collect()
+fn places(findings: &[Arc<Finding>]) -> Notes {
+    findings.iter().map(|it| (it.file.clone(), it.lines.line, it.violation.oracle.to_owned())).collect()
+}
+
+/// Replays and fuzzes a fixture. A contract that cannot be fuzzed fails the test.
+fn replay(project: &Project) -> Ended {
+    let executions = std::env::var("BELLWETHER_EXECUTIONS").map_or(EXECUTIONS, |count| count.parse().unwrap());
+    let ended = counterexamples::replay(name(project), &build(project), &project.config, executions);
+    assert_eq!(ended.errors, Vec::<String>::new());
+    ended
+}
+
+fn findings(project: &Project) -> Notes {
+    places(&replay(project).findings)
+}
+
+/// Searches for the notes that have no counterexample yet, with a growing budget, and records all of them.
+fn record(project: &Project) {
+    let mut found = replay(project).findings;
+    for seed in 1..=6 {
+        if notes(project, "ERROR").is_subset(&places(&found)) {
+            break;
+        }
+        let mut new = fuzz_build(&build(project), &project.config, seed, 10_000 << seed).findings;
+        new.retain(|finding| found.iter().all(|known| known.id != finding.id));
+        found.extend(new);
+    }
+    if !found.is_empty() {
+        counterexamples::record(name(project), &found);
+    }
 }
 
 fn load(root: &Path, configure: impl Fn(&mut Project)) -> Project {
@@ -86,6 +90,9 @@ macro_rules! notes_are_found {
         $(
             #[test]
             fn $name() {
+                if std::env::var_os("BELLWETHER_UPDATE").is_some() {
+                    record(&load(&fixture($folder), |_| {}));
+                }
                 check(&fixture($folder), |_| {});
             }
         )*
@@ -205,9 +212,7 @@ fn places_are_exact_before_0_8_also_where_the_optimizer_keeps_one_copy_of_equal_
                 let unset = expected.iter().find(|(_, line, _)| *line == 268).cloned().unwrap();
                 expected.remove(&unset);
             }
-            let result = fuzz(&project, 1, FEWER_EXECUTIONS);
-            assert_eq!(result.errors, Vec::<String>::new());
-            let found: Notes = result
+            let found: Notes = replay(&project)
                 .findings
                 .iter()
                 .map(|finding| {
