@@ -2,11 +2,14 @@
 
 #![allow(clippy::duplicate_mod, reason = "helpers that benchmarks also use include their own dependencies")]
 
+#[path = "../client/mod.rs"]
+mod client;
 #[path = "../support/mod.rs"]
 mod support;
 
 mod changed;
 mod ci;
+mod compatibility;
 mod doctor;
 mod fuzz;
 mod ignores;
@@ -14,4 +17,5 @@ mod known;
 mod layers;
 mod other_fuzzers;
 mod replay;
+mod report_schema;
 mod reports;

@@ -1,0 +1,222 @@
+//! What released versions wrote and accepted still works. The data in `tests/releases` comes from their executables
+//! (see `record.sh`), and is never updated to make a test pass.
+
+use crate::{
+    client::{Client, project::Project, uri},
+    report_schema::violations,
+    support::files::files,
+};
+use bellwether::{
+    code::Programs,
+    compile::{Compiler, default_cache, project_folder},
+    corpus::store::CorpusStore,
+    harness::Harness,
+    project::Config,
+};
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    process::Command,
+    sync::Arc,
+};
+
+const RELEASES: [&str; 2] = ["4b5604b", "5b796c7"];
+
+fn recorded(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(name)
+}
+
+/// For each release, a copy of the project as the release left it.
+fn projects() -> [Project; RELEASES.len()] {
+    RELEASES.map(|release| {
+        let project = Project::files(&[]);
+        project.add_copy(&recorded("project"), "");
+        project.add_copy(&recorded(release), "");
+        project
+    })
+}
+
+fn read(path: &Path) -> Value {
+    serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap()
+}
+
+/// The output of a command that has to end with this exit code and without a warning.
+fn run(project: &Project, arguments: &str, code: i32) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let output = command.args(arguments.split_whitespace()).current_dir(project.root()).output().unwrap();
+    assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+    assert!(!String::from_utf8_lossy(&output.stderr).contains("warning:"), "{arguments}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// The report of a short run on the release's corpus.
+fn resume(project: &Project, options: &str, code: i32) -> Value {
+    let arguments = format!("fuzz . --corpus corpus --workers 1 --executions 600 --format json --quiet {options}");
+    serde_json::from_str(&run(project, &arguments, code)).unwrap()
+}
+
+/// The path and the type of every value that is not null, such as `.findings[].line: number`.
+fn shape(path: &str, value: &Value) -> BTreeSet<String> {
+    match value {
+        Value::Object(fields) => fields.iter().flat_map(|(key, it)| shape(&format!("{path}.{key}"), it)).collect(),
+        Value::Array(items) => items.iter().flat_map(|it| shape(&format!("{path}[]"), it)).collect(),
+        Value::Null => BTreeSet::new(),
+        Value::Bool(_) => [format!("{path}: boolean")].into(),
+        Value::Number(_) => [format!("{path}: number")].into(),
+        Value::String(_) => [format!("{path}: string")].into(),
+    }
+}
+
+#[track_caller]
+fn assert_keeps_keys(old: &Value, new: &Value) {
+    assert_eq!(&shape("", old) - &shape("", new), BTreeSet::new(), "missing from {new:#}");
+}
+
+#[test]
+fn every_call_of_a_stored_corpus_is_loaded() {
+    let calls = |sequence: &Value| {
+        let fields = ["function", "args", "sender", "value", "delay_seconds", "delay_blocks", "reaction"];
+        let calls = sequence.as_array().unwrap().iter().map(|call| json!(fields.map(|field| &call[field])));
+        calls.collect::<Value>().to_string()
+    };
+    for project in projects() {
+        let stored = files(&project.path("corpus"));
+        let stored: BTreeSet<_> = stored.iter().map(|file| calls(&read(file)["sequence"])).collect();
+        assert!(stored.len() > 5);
+        let sources = bellwether::project::Project::load(&project.root()).unwrap();
+        let build = Arc::new(Compiler::new(&default_cache(), &sources.root, true).build(&sources));
+        let programs = Arc::new(Programs::of(&build));
+        let store = CorpusStore::in_folder(&project.path("corpus"), ".", Box::new(|text| panic!("{text}"))).unwrap();
+        let mut loaded = BTreeSet::new();
+        for id in build.contract_ids().filter(|id| build.contract(*id).is_deployable()) {
+            let harness = Harness::new(build.clone(), programs.clone(), id).unwrap();
+            let kept = store.load(&harness.key(), &harness.calls);
+            let sequences = kept.findings.into_iter().filter_map(|finding| finding.sequence).chain(kept.sequences);
+            loaded.extend(sequences.map(|sequence| calls(&sequence.to_json(&harness.calls))));
+        }
+        assert_eq!(loaded, stored);
+    }
+}
+
+#[test]
+fn stored_findings_keep_their_ids_severities_and_ignores() {
+    let summary = |findings: &Value| -> BTreeSet<String> {
+        // `executions` says when a finding was first found, so it differs if the search had to find it again.
+        let fields = ["id", "oracle", "severity", "file", "line", "column", "executions", "ignored"];
+        findings.as_array().into_iter().flatten().map(|it| json!(fields.map(|field| &it[field])).to_string()).collect()
+    };
+    for project in projects() {
+        let (old, new) = (read(&project.path("report.json")), resume(&project, "", 1));
+        assert_eq!(summary(&new["findings"]), summary(&old["findings"]));
+        assert_eq!(summary(&new["ignored"]), summary(&old["ignored"]));
+    }
+}
+
+#[test]
+fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
+    for project in projects() {
+        let old = read(&project.path("report.json"));
+        let new = run(&project, "fuzz . --workers 1 --seed 1 --executions 30000 --format json --quiet", 1);
+        let new = serde_json::from_str(&new).unwrap();
+        assert_keeps_keys(&old, &new);
+        assert_eq!([violations(&old), violations(&new)], ["", ""]);
+    }
+}
+
+#[test]
+fn old_reports_and_findings_are_baselines() {
+    for project in projects() {
+        let count = read(&project.path("report.json"))["findings"].as_array().unwrap().len();
+        for baseline in ["report.json", "findings"] {
+            let report = resume(&project, &format!("--baseline {baseline}"), 0);
+            let known: Vec<_> = report["findings"].as_array().unwrap().iter().map(|it| &it["known"]).collect();
+            assert_eq!(known, vec!["baseline"; count]);
+        }
+    }
+}
+
+#[test]
+fn saved_findings_replay_and_become_regression_tests() {
+    for project in projects() {
+        let relative = |file: &PathBuf| file.strip_prefix(project.root()).unwrap().display().to_string();
+        let findings: Vec<String> = files(&project.path("findings")).iter().map(relative).collect();
+        for finding in &findings {
+            run(&project, &format!("replay {finding}"), 0);
+        }
+        run(&project, &format!("test {}", findings[0]), 0);
+        assert!(!files(&project.path("test/regression")).is_empty());
+    }
+}
+
+#[test]
+fn every_command_keeps_its_flags() {
+    for project in projects() {
+        for line in std::fs::read_to_string(project.path("flags.txt")).unwrap().lines() {
+            let (command, flags) = line.split_once(':').unwrap();
+            let help = run(&project, &format!("{command} -h"), 0);
+            let offered = help.lines().flat_map(|line| line.split_whitespace().take_while(|it| it.starts_with('-')));
+            let offered: BTreeSet<_> = offered.filter_map(|flag| flag.split([',', '[']).next()).collect();
+            assert_eq!(
+                &flags.split_whitespace().collect::<BTreeSet<_>>() - &offered,
+                BTreeSet::new(),
+                "bellwether {command}"
+            );
+        }
+    }
+}
+
+#[test]
+fn every_setting_keeps_its_values() {
+    for release in RELEASES {
+        for line in std::fs::read_to_string(recorded(release).join("settings.jsonl")).unwrap().lines() {
+            let setting: Value = serde_json::from_str(line).unwrap();
+            let key = setting["key"].as_str().unwrap();
+            for value in setting["values"].as_array().unwrap() {
+                let warnings = Config::from_json(&json!({ key: value })).1;
+                // 4b5604b accepted this key and never read it.
+                let is_expected = |warning: String| key == "test.framework" && warning.contains("never had an effect");
+                assert!(warnings.iter().map(ToString::to_string).all(is_expected), "{release}: {warnings:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_server_keeps_its_capabilities_and_commands() {
+    let mut client = Client::start();
+    let new = client.initialize(json!({}), None, json!({}))["capabilities"].take();
+    let commands = |capabilities: &Value| -> BTreeSet<String> {
+        serde_json::from_value(capabilities["executeCommandProvider"]["commands"].clone()).unwrap()
+    };
+    for release in RELEASES {
+        let old = read(&recorded(release).join("capabilities.json"));
+        assert_keeps_keys(&old, &new);
+        assert_eq!(&commands(&old) - &commands(&new), BTreeSet::new());
+    }
+    client.shut_down();
+}
+
+#[test]
+fn the_server_opens_an_old_cache_and_keeps_its_methods() {
+    for project in projects() {
+        let cached = project_folder(&project.cache(), &project.root());
+        std::fs::create_dir_all(&cached).unwrap();
+        std::fs::rename(project.path("corpus"), cached.join("archive")).unwrap();
+        let report = read(&project.path("report.json"));
+        let old = report["findings"].as_array().unwrap().iter().find(|it| it["contract"] == "Ledger").unwrap();
+        let file = project.path("src/Ledger.sol");
+        let mut client = Client::open_folder(&project.root(), project.options());
+        client.open(&file);
+        while !client.diagnostics(&file).iter().any(|diagnostic| diagnostic["data"] == old["id"]) {}
+
+        let status = json!({ "state": "", "contracts": 0, "notFuzzed": 0, "executionsPerSecond": 0, "findings": 0 });
+        assert_keeps_keys(&status, &client.status("fuzzing"));
+        let id = json!({ "id": old["id"] });
+        assert_eq!(client.request("bellwether/finding", id.clone())["executions"], old["executions"]);
+        assert_keeps_keys(&json!({ "title": "", "text": "" }), &client.request("bellwether/trace", id));
+        client.notify("bellwether/activeEditor", json!({ "uri": uri(&file) }));
+        assert!(client.request("bellwether/coverage", json!({ "uri": uri(&file) })).is_array());
+        client.shut_down_while_fuzzing();
+    }
+}
