@@ -7,6 +7,7 @@ use super::{
     program::ProgramId,
     program::{Program, Stage},
 };
+use crate::compile::Stub;
 use alloy_primitives::Bytes;
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -27,7 +28,7 @@ pub(super) struct Embedded {
 
 impl Embedded {
     /// Finds them among all these programs; an id without a program holds nothing.
-    pub(super) fn of(list: &[Option<Arc<Program>>]) -> Self {
+    pub(super) fn of(list: &[Option<Arc<Program>>], named_by: &dyn Fn(Stub) -> Option<ProgramId>) -> Self {
         let mut firsts: HashMap<(&Bytes, Stage), ProgramId> = HashMap::new();
         let ids = (0..).map(ProgramId).zip(list);
         let first = ids.map(|(id, program)| match program {
@@ -46,6 +47,7 @@ impl Embedded {
             let windows = code.windows(HEAD).enumerate();
             let starts = windows.filter(|(_, window)| begins[pair(window)] && heads.contains(window));
             let mut held: Vec<ProgramId> = starts.flat_map(|(at, _)| prefixes.begin(&code[at..])).collect();
+            held.extend(Stub::all_in(code).filter_map(named_by));
             held.sort_unstable();
             held.dedup();
             held.retain(|other| *other != id);

@@ -5,7 +5,7 @@ use super::{
     condition::Conditions,
     instruction::{Instruction, disassemble},
 };
-use crate::compile::{Bytecode, ContractId, SourceElement};
+use crate::compile::{Bytecode, ContractId, Link, SourceElement};
 use alloy_primitives::{Bytes, U256, keccak256};
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, sync::OnceLock};
@@ -43,6 +43,7 @@ pub struct Program {
     pub conditions: Conditions,
     /// Byte offsets of the instructions that compare for some condition, in order. The index is the `site`.
     pub sites: Vec<u32>,
+    pub(super) links: Vec<Link>,
     elements: Vec<SourceElement>,
     instruction_at: Vec<u32>,
     block_at: Vec<u32>,
@@ -77,6 +78,7 @@ impl Program {
             blocks,
             conditions,
             sites: sites.into_iter().collect(),
+            links: bytecode.links.clone(),
             elements,
             instruction_at,
             block_at,

@@ -12,7 +12,7 @@ use super::{
     program::{Program, ProgramId, Stage},
     recognition::Recognition,
 };
-use crate::compile::{Build, ContractId, ContractKind};
+use crate::compile::{Build, ContractId, ContractKind, Stub};
 use alloy_primitives::{B256, Bytes, keccak256};
 use std::{
     collections::BTreeSet,
@@ -52,6 +52,8 @@ pub struct Programs {
     contests: OnceLock<Arc<Contests>>,
     /// Whether programs may send ether, as far as it was asked.
     ether_senders: Memo<ProgramId, bool>,
+    /// The creation code that each stub stands for.
+    stubs: Memo<Stub, Option<ProgramId>>,
 }
 
 impl Programs {
@@ -99,6 +101,7 @@ impl Programs {
             arithmetic: OnceLock::new(),
             contests: OnceLock::new(),
             ether_senders: Memo::default(),
+            stubs: Memo::default(),
         }
     }
 
@@ -149,8 +152,19 @@ impl Programs {
         self.holdings().first(id)
     }
 
+    /// The init code that a linked test means, if `init_code` begins with a stub.
+    pub(crate) fn expand_stub(&self, init_code: &[u8]) -> Option<Bytes> {
+        let stub = Stub::read(init_code)?;
+        let program = self.get(self.named_by(stub)?);
+        stub.expand(init_code, &program.code, &program.links)
+    }
+
+    fn named_by(&self, stub: Stub) -> Option<ProgramId> {
+        self.stubs.get(stub, |stub| self.iter().find(|(_, program)| stub.names(&program.code)).map(|(id, _)| id))
+    }
+
     fn holdings(&self) -> &Embedded {
-        self.embedded.get_or_init(|| Embedded::of(&self.list))
+        self.embedded.get_or_init(|| Embedded::of(&self.list, &|stub| self.named_by(stub)))
     }
 
     /// The definitions in the sources of the build. `build` has to be the build of these programs.

@@ -8,6 +8,8 @@ use super::{
     closures::FileId,
     compiled::CompiledFile,
     graph::{File, Graph},
+    inlining::{Inlining, Inputs},
+    link,
     message::Message,
     progress::{CompileStage, StageReporter},
     solc::{Solc, SolcError},
@@ -54,6 +56,10 @@ impl Failures {
         self.known.insert(key, errors);
     }
 
+    pub(super) fn merge(&mut self, other: Self) {
+        self.known.extend(other.known);
+    }
+
     /// Forgets the errors that the last build did not look up.
     pub(super) fn retain_used(&mut self) {
         let used = std::mem::take(self.used.get_mut());
@@ -77,6 +83,8 @@ pub(super) struct BatchOutcome {
     pub(super) compiled: BTreeMap<FileId, Output>,
     /// The files that were asked for and do not compile.
     pub(super) failed: BTreeMap<FileId, Arc<[Message]>>,
+    /// The files that were only looked up and not found, with their keys.
+    pub(super) uncached: BTreeMap<FileId, String>,
     /// Why the compiler gave no answer for the rest.
     pub(super) unanswered: Option<SolcError>,
 }
@@ -109,6 +117,8 @@ pub(super) struct Batch<'a> {
     failed: BTreeMap<FileId, Arc<[Message]>>,
     attempts: usize,
     stages: StageReporter,
+    inlining: Option<&'a Inlining>,
+    is_cancelled: &'a dyn Fn() -> bool,
 }
 
 impl<'a> Batch<'a> {
@@ -137,6 +147,8 @@ impl<'a> Batch<'a> {
             failed: BTreeMap::new(),
             attempts: 0,
             stages: StageReporter::default(),
+            inlining: None,
+            is_cancelled: &|| false,
         }
     }
 
@@ -144,6 +156,37 @@ impl<'a> Batch<'a> {
     pub(super) fn telling(mut self, stages: &StageReporter) -> Self {
         self.stages = stages.clone();
         self
+    }
+
+    /// Keeps the output for a file as long as its `inlining` inputs are the same, and stops solc once `is_cancelled` holds.
+    pub(super) fn incremental(self, inlining: &'a Inlining, is_cancelled: &'a dyn Fn() -> bool) -> Self {
+        Self { inlining: Some(inlining), is_cancelled, ..self }
+    }
+
+    /// What is known of these files without running solc. The project's own imports are left to their own batches.
+    pub(super) fn look_up(mut self, files: Vec<FileId>) -> BatchOutcome {
+        let mut uncached = BTreeMap::new();
+        for id in files {
+            if let Some(errors) = self.failures.get(&self.exact_key(id, true)) {
+                self.failed.insert(id, errors);
+            } else if self.is_cached(id) {
+                self.compiled.push(id);
+            } else {
+                uncached.insert(id, self.key(id, true));
+            }
+        }
+        BatchOutcome { uncached, ..self.finish() }
+    }
+
+    /// Whether the cache has the code of a file, and what it needs of dependencies.
+    fn is_cached(&mut self, id: FileId) -> bool {
+        let graph = self.graph;
+        let Some((_, file)) = self.find(id, true) else { return false };
+        let is_dependency = |id: &FileId| graph.file(*id).foreign;
+        let mut libraries = file.links().filter_map(|name| graph.closures.id(name)).filter(is_dependency);
+        libraries.all(|library| {
+            if self.libraries.insert(library) { self.is_cached(library) } else { self.find(library, true).is_some() }
+        }) && graph.closures.of_id(id).ones().filter(is_dependency).all(|id| self.find(id, false).is_some())
     }
 
     /// Compiles these files. If the compiler gives no answer, those are compiled that it had answered for before.
@@ -158,7 +201,7 @@ impl<'a> Batch<'a> {
     fn solve(&mut self, files: Vec<FileId>) -> Result<(), SolcError> {
         let mut open = Vec::new();
         for id in files {
-            let key = self.key(id, true);
+            let key = self.exact_key(id, true);
             match self.failures.get(&key) {
                 Some(errors) => drop(self.failed.insert(id, errors)),
                 None => open.push(id),
@@ -175,7 +218,14 @@ impl<'a> Batch<'a> {
         if self.attempts >= MAX_ATTEMPTS {
             let message = "was left out: other files have errors that could not be told apart; repair those first";
             let errors: Arc<[Message]> = [Message::without_place(self.project, message.to_owned())].into();
-            self.failed.extend(open.into_iter().map(|id| (id, errors.clone())));
+            for id in open {
+                if self.inlining.is_some() {
+                    // The background would be given the same files again and again.
+                    self.remember(id, errors.clone());
+                } else {
+                    self.failed.insert(id, errors.clone());
+                }
+            }
             return Ok(());
         }
         self.blame(open, &errors)
@@ -228,7 +278,7 @@ impl<'a> Batch<'a> {
                 continue;
             }
             let asked_for = suspects.contains(id);
-            let key = self.key(*id, asked_for);
+            let key = self.exact_key(*id, asked_for);
             let errors = match self.failures.get(&key) {
                 Some(errors) => errors,
                 None => self.attempt(&[*id], asked_for)?.into(),
@@ -274,7 +324,7 @@ impl<'a> Batch<'a> {
     }
 
     fn remember(&mut self, id: FileId, errors: Arc<[Message]>) {
-        let key = self.key(id, true);
+        let key = self.exact_key(id, true);
         self.failures.insert(key, errors.clone());
         self.failed.insert(id, errors);
     }
@@ -329,9 +379,17 @@ impl<'a> Batch<'a> {
             with_code: &wanted.iter().filter(|(_, code)| *code).map(|(id, _)| name(*id)).collect(),
             all_trees: !storage_layout::is_told_by(self.solc.version()),
         };
-        let input = standard_json::input(graph, &self.settings, &request);
+        let mut input = standard_json::input(graph, &self.settings, &request);
+        let inputs: BTreeMap<_, _> =
+            wanted.iter().filter_map(|(id, code)| Some((*id, self.inputs(*id, *code)?))).collect();
+        // solc compiles them anyway, and their code shows where the tests hold them.
+        let linked = inputs.values().flat_map(|inputs| &inputs.linked).map(|(id, contract)| (name(*id), contract));
+        let extra: BTreeSet<_> = linked.filter(|(file, _)| !request.with_code.contains(file)).collect();
+        for (file, contract) in &extra {
+            input["settings"]["outputSelection"][file][contract] = serde_json::json!(["abi", "evm.bytecode.object"]);
+        }
         let started = Instant::now();
-        let mut output = match self.solc.compile(&input) {
+        let mut output = match self.solc.compile(&input, self.is_cancelled) {
             Err(SolcError::Threw { message, .. }) => return Ok(vec![Message::without_place(project, message)]),
             answer => answer?,
         };
@@ -344,17 +402,36 @@ impl<'a> Batch<'a> {
         if request.all_trees {
             storage_layout::add(&mut output);
         }
+        let embeddings = inputs.iter().map(|(id, inputs)| {
+            let linked: Vec<_> = inputs.linked.iter().map(|(id, it)| (graph.closures.name(*id), it.as_str())).collect();
+            (*id, link::embeddings(&output, graph.closures.name(*id), &linked))
+        });
+        let mut embeddings: BTreeMap<_, _> = embeddings.collect();
+        for (file, contract) in &extra {
+            if let Some(json) =
+                output.get_mut("contracts").and_then(|all| all.get_mut(file)?.get_mut(contract)?.as_object_mut())
+            {
+                json.remove("evm");
+            }
+        }
         let ids = source_ids(&output);
         let mut said: HashMap<FileId, Vec<Diagnostic>> = HashMap::new();
         for Message { diagnostic, at, .. } in warnings {
             said.entry(at.unwrap_or(usize::MAX)).or_default().push(diagnostic);
         }
         for &(id, code) in wanted {
-            let inside = graph.closures.of_id(id).ones();
+            // Positions in other files may move while this output is kept.
+            let is_fixed = |file: &FileId| inputs.get(&id).is_none_or(|inputs| !code || inputs.inlined.contains(file));
+            let inside = graph.closures.of_id(id).ones().filter(is_fixed);
             let ids = inside.filter_map(|id| Some((*ids.get(graph.closures.name(id))?, name(id)))).collect();
             let warnings = said.remove(&id).unwrap_or_default();
             let file = CompiledFile::read(&mut output, graph.closures.name(id), ids, warnings);
-            let file = CompiledFile { solc: self.solc.version().clone(), settings: self.code_settings.clone(), ..file };
+            let file = CompiledFile {
+                solc: self.solc.version().clone(),
+                settings: self.code_settings.clone(),
+                embeddings: embeddings.remove(&id).unwrap_or_default(),
+                ..file
+            };
             let key = self.key(id, code);
             self.cache.insert(key, file);
         }
@@ -374,13 +451,36 @@ impl<'a> Batch<'a> {
 
     /// A hash over everything that affects the output for a file.
     fn key(&mut self, id: FileId, code: bool) -> String {
-        let (graph, stem) = (self.graph, &self.stem);
-        let make = || {
-            let digests = graph.closures.of_id(id).ones().map(|id| graph.file(id).digest.as_str());
-            let head: [&str; 4] = [&stem[0], &stem[1], graph.closures.name(id), if code { "code" } else { "ast" }];
-            hash(head.into_iter().chain(digests))
-        };
-        self.keys.entry((id, code)).or_insert_with(make).clone()
+        if !self.keys.contains_key(&(id, code)) {
+            let key = self.key_over(id, code, self.inputs(id, code).as_deref());
+            self.keys.insert((id, code), key);
+        }
+        self.keys[&(id, code)].clone()
+    }
+
+    /// A hash over the whole text of a file and its imports: an error may be in any of it.
+    fn exact_key(&self, id: FileId, code: bool) -> String {
+        self.key_over(id, code, None)
+    }
+
+    fn key_over(&self, id: FileId, code: bool, inputs: Option<&Inputs>) -> String {
+        let graph = self.graph;
+        let mut parts =
+            vec![self.stem[0].as_str(), &self.stem[1], graph.closures.name(id), if code { "code" } else { "ast" }];
+        for file in graph.closures.of_id(id).ones() {
+            match self.inlining.zip(inputs).filter(|(_, inputs)| !inputs.inlined.contains(&file)) {
+                Some((inlining, _)) => parts.extend([graph.closures.name(file), inlining.interface(file)]),
+                None => parts.push(&graph.file(file).digest),
+            }
+        }
+        parts.extend(inputs.iter().flat_map(|inputs| &inputs.linked).map(|(_, name)| name.as_str()));
+        hash(parts)
+    }
+
+    /// What the output for a file depends on, in an incremental build.
+    fn inputs(&self, id: FileId, code: bool) -> Option<Arc<Inputs>> {
+        let only_tree = || Arc::new(Inputs { inlined: [id].into(), ..Inputs::default() });
+        self.inlining.map(|inlining| if code { inlining.inputs(id) } else { only_tree() })
     }
 
     /// Files of libraries that the code of these files is linked to, and that have no code yet.

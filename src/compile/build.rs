@@ -185,7 +185,7 @@ impl Source {
 }
 
 /// One compiled contract.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Contract {
     /// Its name.
     pub name: String,

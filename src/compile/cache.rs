@@ -26,12 +26,14 @@ const MAX_BYTES: u64 = 256 << 20;
 ///   4/            the shape of what is kept: another version of ours may keep something else beside it
 ///     <key>.json  a line with the hash of all that follows, then one CompiledFile
 /// ```
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Cache {
     /// The folder of the project in the cache.
     project: PathBuf,
     folder: PathBuf,
     files: BTreeMap<String, Arc<CompiledFile>>,
+    /// The keys that the current build asked for.
+    used: BTreeSet<String>,
     complained: bool,
     /// Whether the folder was pruned since the last write.
     tidy: bool,
@@ -41,11 +43,21 @@ impl Cache {
     pub(super) fn new(project: &Path) -> Self {
         let folder = project.join("build").join(FORMAT_VERSION);
         super::toolchain::sweep(&folder);
-        Self { project: project.to_owned(), folder, files: BTreeMap::new(), complained: false, tidy: false }
+        Self {
+            project: project.to_owned(),
+            folder,
+            files: BTreeMap::new(),
+            used: BTreeSet::new(),
+            complained: false,
+            tidy: false,
+        }
     }
 
     /// The file under this key. A damaged entry counts as absent.
     pub(super) fn get(&mut self, key: &str) -> Option<Arc<CompiledFile>> {
+        if !self.used.contains(key) {
+            self.used.insert(key.to_owned());
+        }
         if let Some(file) = self.files.get(key) {
             return Some(file.clone());
         }
@@ -85,6 +97,17 @@ impl Cache {
         let file = Arc::new(file);
         self.files.insert(key, file.clone());
         file
+    }
+
+    /// Adds the files that a clone of it holds in memory.
+    pub(super) fn merge(&mut self, other: Self) {
+        self.files.extend(other.files);
+        self.tidy &= other.tidy;
+    }
+
+    /// The keys that were asked for since the last call.
+    pub(super) fn take_used(&mut self) -> BTreeSet<String> {
+        std::mem::take(&mut self.used)
     }
 
     /// Drops files under other keys from memory. On disk they stay while they are not too old and there is room, for the case

@@ -1,7 +1,7 @@
 //! A [`CompiledFile`] is the compiler's output for one source, as it is kept from one build to the next. It refers to other
 //! sources by name, since the compiler's numbers for them change.
 
-use super::{ast::Ast, build::Diagnostic};
+use super::{ast::Ast, build::Diagnostic, link::Embedding};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -16,6 +16,9 @@ pub(super) struct CompiledFile {
     pub(super) ast: Arc<Ast>,
     /// The compiler's output for each contract, if code was asked for.
     pub(super) contracts: BTreeMap<String, Value>,
+    /// Where its code holds contracts that it is linked to.
+    #[serde(default)]
+    pub(super) embeddings: Vec<Embedding>,
     /// Warnings.
     pub(super) warnings: Vec<Diagnostic>,
     /// The compiler.
@@ -31,6 +34,7 @@ impl Default for CompiledFile {
             ast: Arc::default(),
             contracts: BTreeMap::new(),
             warnings: Vec::new(),
+            embeddings: Vec::new(),
             solc: Version::new(0, 0, 0),
             settings: "{}".into(),
         }

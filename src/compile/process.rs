@@ -8,9 +8,9 @@ use std::{
     process::{ChildStdin, ChildStdout, Command, ExitStatus, Output, Stdio},
     sync::{
         Arc, Mutex, MutexGuard, PoisonError, Weak,
-        mpsc::{RecvTimeoutError, channel},
+        mpsc::{Receiver, RecvTimeoutError, channel},
     },
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 /// All running processes.
@@ -47,6 +47,32 @@ pub(super) enum RunError {
     Hung,
 }
 
+/// How long a process is waited for. A cancelled wait ends like one that timed out.
+#[derive(Clone, Copy)]
+pub(super) struct Wait<'a> {
+    pub(super) limit: Duration,
+    pub(super) is_cancelled: &'a dyn Fn() -> bool,
+}
+
+impl Wait<'_> {
+    /// The time between two checks for cancellation.
+    const POLL: Duration = Duration::from_millis(100);
+
+    pub(super) fn of(limit: Duration) -> Self {
+        Self { limit, is_cancelled: &|| false }
+    }
+
+    pub(super) fn receive<T>(self, from: &Receiver<T>) -> Result<T, RecvTimeoutError> {
+        let started = Instant::now();
+        loop {
+            match from.recv_timeout(Self::POLL.min(self.limit)) {
+                Err(RecvTimeoutError::Timeout) if started.elapsed() < self.limit && !(self.is_cancelled)() => {}
+                received => return received,
+            }
+        }
+    }
+}
+
 impl Processes {
     /// Starts a process with pipes to its input and from its output.
     ///
@@ -76,7 +102,12 @@ impl Processes {
     /// # Errors
     ///
     /// If it cannot be started or does not end in time. How it ended is in the output.
-    pub(super) fn run(&self, mut command: Command, input: Vec<u8>, limit: Duration) -> Result<Output, RunError> {
+    pub(super) fn run(&self, command: Command, input: Vec<u8>, limit: Duration) -> Result<Output, RunError> {
+        self.run_within(command, input, Wait::of(limit))
+    }
+
+    /// The same with a wait that can be cancelled.
+    pub(super) fn run_within(&self, mut command: Command, input: Vec<u8>, wait: Wait<'_>) -> Result<Output, RunError> {
         command.stderr(Stdio::piped());
         let process = self.start(command).map_err(RunError::Start)?;
         let (stdin, stdout) = process.pipes();
@@ -90,7 +121,7 @@ impl Processes {
         spawn("stdout", move || said.send(read_all(stdout)))?;
         let (complained, hear_complaints) = channel();
         spawn("stderr", move || complained.send(read_all(stderr)))?;
-        let stdout = match hear.recv_timeout(limit) {
+        let stdout = match wait.receive(&hear) {
             Ok(stdout) => stdout,
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
                 return Err(RunError::Hung);
@@ -98,7 +129,7 @@ impl Processes {
         };
         // Nobody but what it left running can still write to it.
         let status = process.end().map_err(RunError::Start)?;
-        Ok(Output { status, stdout, stderr: hear_complaints.recv_timeout(limit).unwrap_or_default() })
+        Ok(Output { status, stdout, stderr: wait.receive(&hear_complaints).unwrap_or_default() })
     }
 
     /// Ends all processes, and starts no more.

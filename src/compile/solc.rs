@@ -3,7 +3,7 @@
 //! waited for longer than the [`Timeouts`]; and the process of an unused package is ended.
 
 use super::{
-    process::{Process, Processes, RunError, how_it_ended},
+    process::{Process, Processes, RunError, Wait, how_it_ended},
     search_path::Workspaces,
 };
 use semver::Version;
@@ -48,6 +48,11 @@ impl Default for Timeouts {
 /// Bytes of input for each further second that an answer may take: 500 kB of sources, a large repository, add two minutes.
 /// Chosen by hand, for compiling through the IR in WebAssembly.
 const BYTES_PER_SECOND: usize = 4 << 10;
+
+/// How many times longer a compiler in the background may take. Heuristic: one via-IR test can take minutes.
+const BACKGROUND_PATIENCE: u32 = 5;
+/// How many times longer the compilers of the project that was built last may idle: an hour by default.
+const WARM_PATIENCE: u32 = 60;
 
 /// The code of a diagnostic that says that a compiler gave no answer.
 pub const NO_ANSWER: &str = "no-answer";
@@ -172,7 +177,7 @@ enum SolcKind {
 }
 
 /// The files that are needed to load a package.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Package {
     pub(super) node: PathBuf,
     /// The worker script.
@@ -227,6 +232,19 @@ impl Solc {
         Ok(Self { version, kind: SolcKind::Package { package, worker: Mutex::new(Some(worker)) }, environment })
     }
 
+    /// The same compiler, which works at the same time as this one. It has more time: nobody waits for it.
+    pub(super) fn in_another_process(&self) -> Self {
+        let kind = match &self.kind {
+            SolcKind::Native(path) => SolcKind::Native(path.clone()),
+            SolcKind::Package { package, .. } => {
+                SolcKind::Package { package: package.clone(), worker: Mutex::default() }
+            }
+        };
+        let mut environment = self.environment.clone();
+        environment.limits.answer *= BACKGROUND_PATIENCE;
+        Self { version: self.version.clone(), kind, environment }
+    }
+
     /// The version, with its commit.
     pub(super) fn version(&self) -> &Version {
         &self.version
@@ -234,15 +252,16 @@ impl Solc {
 
     /// Compiles one standard JSON input. If the compiler dies it is run once more: the cause may have been outside, such as a
     /// shortage of memory.
-    pub(super) fn compile(&self, input: &Value) -> Result<Value, SolcError> {
+    pub(super) fn compile(&self, input: &Value, is_cancelled: &dyn Fn() -> bool) -> Result<Value, SolcError> {
         let version = self.version.to_string();
         let files = || Files::of(input);
         let text = input.to_string();
         let limit = self.environment.limits.answer + Duration::from_secs((text.len() / BYTES_PER_SECOND) as u64);
-        let answer = match self.ask(&text, limit) {
+        let wait = Wait { limit, is_cancelled };
+        let answer = match self.ask(&text, wait) {
             Err(AnswerError::Died(how)) => {
                 tracing::info!("solc {version} {how} while it compiled {}; it is started again", files());
-                self.ask(&text, limit)
+                self.ask(&text, wait)
             }
             answer => answer,
         };
@@ -255,9 +274,12 @@ impl Solc {
         })
     }
 
-    fn ask(&self, input: &str, limit: Duration) -> Result<Value, AnswerError> {
+    fn ask(&self, input: &str, wait: Wait<'_>) -> Result<Value, AnswerError> {
+        if (wait.is_cancelled)() {
+            return Err(AnswerError::Hung);
+        }
         match &self.kind {
-            SolcKind::Native(path) => self.run(path, input, limit),
+            SolcKind::Native(path) => self.run(path, input, wait),
             SolcKind::Package { package, worker } => {
                 let mut kept = lock(worker);
                 // A worker that fails is not kept, and ends here.
@@ -265,7 +287,7 @@ impl Solc {
                     Some(worker) => worker,
                     None => Worker::start(package, &self.environment)?.0,
                 };
-                let answer = worker.ask(input, limit);
+                let answer = worker.ask(input, wait);
                 if matches!(answer, Ok(_) | Err(AnswerError::Refused(_))) {
                     *kept = Some(worker);
                     drop(kept);
@@ -277,14 +299,15 @@ impl Solc {
         }
     }
 
-    fn run(&self, path: &Path, input: &str, limit: Duration) -> Result<Value, AnswerError> {
+    fn run(&self, path: &Path, input: &str, wait: Wait<'_>) -> Result<Value, AnswerError> {
         let mut command = self.environment.command(path);
         command.arg("--standard-json");
-        let output =
-            self.environment.processes.run(command, input.as_bytes().to_vec(), limit).map_err(|error| match error {
+        let output = self.environment.processes.run_within(command, input.as_bytes().to_vec(), wait).map_err(
+            |error| match error {
                 RunError::Start(source) => AnswerError::Start(source),
                 RunError::Hung => AnswerError::Hung,
-            })?;
+            },
+        )?;
         serde_json::from_slice(&output.stdout).map_err(|error| {
             let complaint = String::from_utf8_lossy(&output.stderr);
             match complaint.lines().rev().find(|line| !line.trim().is_empty()) {
@@ -297,7 +320,7 @@ impl Solc {
     }
 
     /// Ends the process if it was idle for long enough; else returns how long it may still idle. `None` if no process is idle.
-    pub(super) fn end_rest(&self) -> Option<Duration> {
+    pub(super) fn end_rest(&self, is_warm: bool) -> Option<Duration> {
         let SolcKind::Package { worker, .. } = &self.kind else { return None };
         let mut kept = match worker.try_lock() {
             Ok(kept) => kept,
@@ -305,7 +328,8 @@ impl Solc {
             // It is at work, and tells when that is done.
             Err(TryLockError::WouldBlock) => return None,
         };
-        let left = self.environment.limits.rest.saturating_sub(kept.as_ref()?.asked_at.elapsed());
+        let rest = self.environment.limits.rest.saturating_mul(if is_warm { WARM_PATIENCE } else { 1 });
+        let left = rest.saturating_sub(kept.as_ref()?.asked_at.elapsed());
         if left.is_zero() {
             tracing::debug!(solc = %self.version, "ended, because it was idle");
             *kept = None;
@@ -365,17 +389,17 @@ impl Worker {
             std::thread::Builder::new().name(name.to_owned()).spawn(work).map_err(AnswerError::Start)?;
         }
         let mut worker = Self { process, requests, answers, asked: 0, asked_at: Instant::now() };
-        let ready = worker.line(environment.limits.start)?;
+        let ready = worker.line(Wait::of(environment.limits.start))?;
         let version = ready.get("version").and_then(Value::as_str).and_then(|text| Version::parse(text).ok());
         version.map(|version| (worker, version)).ok_or_else(|| AnswerError::Nonsense(format!("it said {ready}")))
     }
 
-    fn ask(&mut self, input: &str, limit: Duration) -> Result<Value, AnswerError> {
+    fn ask(&mut self, input: &str, wait: Wait<'_>) -> Result<Value, AnswerError> {
         self.asked += 1;
         let request = format!("{{\"id\":{},\"input\":{input}}}\n", self.asked);
         // If it does not read, its answer shows why.
         let _ = self.requests.send(request.into_bytes());
-        let answer = self.line(limit);
+        let answer = self.line(wait);
         self.asked_at = Instant::now();
         let mut answer = answer?;
         match answer.get_mut("output").map(Value::take) {
@@ -387,8 +411,8 @@ impl Worker {
         }
     }
 
-    fn line(&mut self, limit: Duration) -> Result<Value, AnswerError> {
-        match self.answers.recv_timeout(limit) {
+    fn line(&mut self, wait: Wait<'_>) -> Result<Value, AnswerError> {
+        match wait.receive(&self.answers) {
             Ok(Ok(line)) => serde_json::from_str(&line).map_err(|error| AnswerError::Nonsense(error.to_string())),
             Ok(Err(error)) => Err(AnswerError::Nonsense(error.to_string())),
             Err(RecvTimeoutError::Timeout) => Err(AnswerError::Hung),

@@ -56,6 +56,8 @@ fn plain(version: &Version) -> Version {
 /// the optimizer, or through the IR.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum CodeGeneration {
+    /// Without via-IR although the project asks for it, for a first answer.
+    Fast,
     /// As the project asks for.
     Configured,
     /// With the optimizer.
@@ -77,9 +79,14 @@ impl CodeGeneration {
         }
     }
 
+    pub(super) fn is_via_ir(self, project: &Project) -> bool {
+        self == Self::ThroughIr || (project.compiler.via_ir && self != Self::Fast)
+    }
+
     /// In words that follow "compiled".
     pub(super) fn describe(self) -> &'static str {
         match self {
+            Self::Fast => "without via-IR",
             Self::Configured => "as configured",
             Self::Optimized => "with the optimizer",
             Self::ThroughIr => "with the optimizer, through the IR (`via_ir`)",
@@ -110,7 +117,7 @@ pub(super) fn settings(project: &Project, graph: &Graph, solc: &Version, how: Co
 pub(super) fn code_settings(project: &Project, solc: &Version, how: CodeGeneration) -> Value {
     let mut settings = Map::new();
     let optimizer = project.compiler.optimizer.unwrap_or(false) || how >= CodeGeneration::Optimized;
-    let via_ir = project.compiler.via_ir || how == CodeGeneration::ThroughIr;
+    let via_ir = how.is_via_ir(project);
     settings.insert(
         "optimizer".to_owned(),
         json!({
@@ -179,7 +186,7 @@ const HASH: &[u8] = b"\x58\x20";
 
 /// Hex with placeholders (`__$…$__`, or `__Name____` of old) where library addresses go; those become zeros, and so does the hash
 /// of the metadata, which covers comments.
-fn read_code(object: &str) -> Bytes {
+pub(super) fn read_code(object: &str) -> Bytes {
     let text = object.strip_prefix("0x").unwrap_or(object).as_bytes();
     let nibble = |byte: u8| (byte as char).to_digit(16).unwrap_or(0) as u8;
     let mut code = Vec::with_capacity(text.len() / 2);

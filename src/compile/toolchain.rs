@@ -50,6 +50,8 @@ struct Shared {
     workspaces: Workspaces,
     limits: Timeouts,
     found: Mutex<BTreeMap<SolcKey, Arc<Slot>>>,
+    /// The compilers of the project that was built last in an editor.
+    warm: Mutex<Vec<Weak<Solc>>>,
     fetches: Fetches,
     /// The time at which svm's server could not be reached, so that a machine without access to it does not wait for each
     /// version.
@@ -99,6 +101,7 @@ impl Toolchain {
             workspaces: Workspaces::default(),
             limits,
             found: Mutex::default(),
+            warm: Mutex::default(),
             fetches: Fetches::new(limits.refetch, listener),
             svm_failed: Mutex::default(),
             rests,
@@ -154,7 +157,8 @@ impl Shared {
     fn end_rests(&self) -> Option<Duration> {
         let slots: Vec<_> = lock(&self.found).values().cloned().collect();
         let kept = slots.iter().filter_map(|slot| slot.try_lock().ok()?.clone());
-        kept.filter_map(|solc| solc.end_rest()).min()
+        let warm = lock(&self.warm).clone();
+        kept.filter_map(|solc| solc.end_rest(warm.iter().any(|warm| warm.as_ptr() == Arc::as_ptr(&solc)))).min()
     }
 
     /// Fetches a compiler, in a way that has not failed.
@@ -205,6 +209,13 @@ impl ProjectToolchain {
     pub(super) fn begin(&self) {
         lock(&self.failed).clear();
         lock(&self.searched).clear();
+    }
+
+    /// Keeps the compilers of this build loaded for the next save, until another project asks for the same.
+    pub(super) fn keep_warm(&self) {
+        *lock(&self.shared.warm) = lock(&self.searched).values().flatten().map(Arc::downgrade).collect();
+        // Those that were warm until now may be due.
+        let _ = self.shared.rests.send(());
     }
 
     /// Fetches these releases at the same time, if the build waits for them.

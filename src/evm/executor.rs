@@ -468,6 +468,11 @@ impl EvmTr for Observed {
                 (create.caller(), create.value(), create.gas_limit(), create.reservoir());
             **create = CreateInputs::new(caller, scheme, value, code, gas, reservoir);
         }
+        if let FrameInput::Create(create) = &mut init.frame_input
+            && let Some(code) = self.inner.ctx.chain.recorder.programs.expand_stub(create.init_code())
+        {
+            create.set_init_code(code);
+        }
         let cheats = self.inner.ctx.chain.cheats.is_some();
         let answer = if cheats { self.open(&mut init) } else { None };
         let ending = cheats.then(|| Ending::of(&init.frame_input, init.depth));

@@ -170,7 +170,7 @@ pub struct Recorder {
     pub(super) detailed: bool,
     /// The instruments that were asked for.
     instruments: Instruments,
-    programs: Arc<Programs>,
+    pub(super) programs: Arc<Programs>,
     /// The programs that ran, in the order of their first run. Of a large build few do.
     seen_programs: Vec<Stamped>,
     /// The index of a program in `seen_programs`.

@@ -6,6 +6,7 @@ mod because;
 mod call_site;
 mod compared;
 mod confirm;
+mod currency;
 mod decided;
 mod distinct;
 mod identity;

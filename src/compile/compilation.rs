@@ -1,0 +1,204 @@
+//! A [`Compilation`] is the state of one build in the making: which files are still pending, with which compilers to try,
+//! and what came of the others.
+
+use super::{
+    batch::Output, closures::FileId, graph::Graph, inlining::Inlining, left_out::Reasons, message::Message, solc::Solc,
+    standard_json::CodeGeneration, toolchain::NoCompiler, versions,
+};
+use crate::project::{FileRole, Project, SolcChoice};
+use semver::{Version, VersionReq};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
+    ops::ControlFlow,
+    sync::Arc,
+};
+
+/// A file of the project's own for which a compiler is still looked for.
+#[derive(Clone)]
+pub(super) struct PendingFile {
+    pub(super) id: FileId,
+    pub(super) requirements: Vec<VersionReq>,
+    /// The releases that were not tried yet, the best first; none where the project names the compiler.
+    pub(super) candidates: VecDeque<Version>,
+    pub(super) how: CodeGeneration,
+    /// The errors of the first compiler that was tried.
+    pub(super) first: Option<FailedAttempt>,
+}
+
+/// Why a file does not compile.
+#[derive(Clone)]
+pub(super) struct FailedAttempt {
+    pub(super) solc: Version,
+    pub(super) errors: Arc<[Message]>,
+}
+
+/// Why a file has no compiler.
+pub(super) enum Unavailable {
+    /// This release is being fetched.
+    Pending(Version),
+    Missing(NoCompiler),
+}
+
+/// The intermediate results of one build.
+pub(super) struct Compilation<'a> {
+    pub(super) project: &'a Project,
+    pub(super) graph: &'a Graph,
+    pub(super) reasons: Reasons<'a>,
+    /// The names of the files without code.
+    pub(super) failed: BTreeSet<String>,
+    /// Those of them that a later build compiles.
+    pub(super) later: BTreeSet<String>,
+    pub(super) uncached: Vec<Uncached>,
+    /// The files whose code is a fast build.
+    pub(super) fast: BTreeSet<FileId>,
+    /// The names of the files whose fast build failed with "stack too deep".
+    pub(super) too_deep: BTreeSet<String>,
+    pub(super) compiled: BTreeMap<FileId, Output>,
+    /// Files that were compiled otherwise than configured, by how.
+    pub(super) notes: BTreeMap<String, BTreeSet<FileId>>,
+    /// The files that wait for a compiler that is being fetched.
+    pub(super) pending: BTreeMap<Version, BTreeSet<String>>,
+}
+
+/// How files are compiled for an incremental build.
+#[derive(Clone, Copy)]
+pub(super) struct Incremental<'a> {
+    pub(super) inlining: &'a Inlining,
+    pub(super) is_cancelled: &'a dyn Fn() -> bool,
+    /// Whether solc is not run: files that would need it become [`Uncached`].
+    pub(super) only_cached: bool,
+}
+
+/// A file that is not in the cache, and how it is to be compiled.
+pub(super) struct Uncached {
+    pub(super) id: FileId,
+    pub(super) key: String,
+    pub(super) solc: Arc<Solc>,
+    pub(super) how: CodeGeneration,
+    pub(super) is_via_ir: bool,
+}
+
+impl Uncached {
+    pub(super) fn all(
+        project: &Project,
+        solc: &Arc<Solc>,
+        how: CodeGeneration,
+        keys: BTreeMap<FileId, String>,
+    ) -> Vec<Self> {
+        let is_via_ir = how.is_via_ir(project);
+        keys.into_iter().map(|(id, key)| Self { id, key, solc: solc.clone(), how, is_via_ir }).collect()
+    }
+}
+
+impl PendingFile {
+    /// The next attempt after a compiler refused the file; or, if there is none, the errors of the first.
+    pub(super) fn after(
+        mut self,
+        project: &Project,
+        solc: &Version,
+        errors: Arc<[Message]>,
+    ) -> ControlFlow<(FileId, Arc<[Message]>), Self> {
+        if self.how == CodeGeneration::Fast {
+            // Only the project's own settings decide whether a file has errors.
+            return ControlFlow::Continue(Self { how: CodeGeneration::Configured, ..self });
+        }
+        let too_deep = errors.iter().any(Message::is_stack_too_deep);
+        let first = self.first.get_or_insert_with(|| FailedAttempt { solc: solc.clone(), errors }).errors.clone();
+        if too_deep && let Some(how) = self.how.next(project, solc) {
+            self.how = how;
+            return ControlFlow::Continue(self);
+        }
+        self.how = CodeGeneration::Configured;
+        self.candidates.pop_front();
+        if self.candidates.is_empty() { ControlFlow::Break((self.id, first)) } else { ControlFlow::Continue(self) }
+    }
+}
+
+impl Compilation<'_> {
+    /// Adds the output of a batch. A file that was asked for may also be imported in other batches, in which it has no code.
+    pub(super) fn add(&mut self, compiled: BTreeMap<FileId, Output>) {
+        for (id, output) in compiled {
+            if output.asked_for || !self.compiled.contains_key(&id) {
+                self.compiled.insert(id, output);
+            }
+        }
+    }
+
+    /// Records how the compilation of a file differs from what is configured.
+    pub(super) fn note(&mut self, unit: &PendingFile, solc: &Version) {
+        if unit.how == CodeGeneration::Fast {
+            self.fast.insert(unit.id);
+        }
+        let Some(first) = &unit.first else { return };
+        let what = if unit.how == CodeGeneration::Configured {
+            format!("solc {} reports errors, so compiled with solc {}", plain(&first.solc), plain(solc))
+        } else {
+            format!("stack too deep as configured, so compiled {}", unit.how.describe())
+        };
+        self.notes.entry(what).or_default().insert(unit.id);
+    }
+}
+
+/// The project's own files that can be read, each with the compilers that it may be compiled with.
+pub(super) fn units(project: &Project, graph: &Graph, names: Vec<&str>) -> Vec<PendingFile> {
+    let choice = project.compiler.solc.as_ref();
+    let mut hints = None;
+    let mut known: HashMap<Vec<String>, VecDeque<Version>> = HashMap::new();
+    let unit = |name: &str| {
+        let id = graph.closures.id(name)?;
+        let closure = graph.closures.of_id(id).ones();
+        let asked = closure.filter_map(|id| graph.file(id).requirement.clone());
+        let unique: BTreeMap<String, VersionReq> = asked.map(|asked| (asked.to_string(), asked)).collect();
+        let requirements: Vec<VersionReq> = unique.values().cloned().collect();
+        let candidates = known.entry(unique.into_keys().collect()).or_insert_with(|| match choice {
+            Some(SolcChoice::Path(_)) => VecDeque::new(),
+            Some(SolcChoice::Version(version)) => {
+                let fits = requirements.iter().all(|requirement| requirement.matches(version));
+                fits.then(|| version.clone()).into_iter().collect()
+            }
+            Some(SolcChoice::Requirement(_)) | None => {
+                let mut requirements = requirements.clone();
+                requirements.extend(choice.and_then(SolcChoice::requirement).cloned());
+                let hints = hints.get_or_insert_with(|| project.compiler_hints());
+                versions::candidates(&requirements, hints).into()
+            }
+        });
+        let candidates = candidates.clone();
+        Some(PendingFile { id, requirements, candidates, how: CodeGeneration::Configured, first: None })
+    };
+    let mut units: Vec<_> = names.into_iter().filter_map(unit).collect();
+    follow_tests(project, graph, &mut units);
+    units
+}
+
+pub(super) fn plain(version: &Version) -> Version {
+    Version::new(version.major, version.minor, version.patch)
+}
+
+/// Gives files the release that their tests are compiled with, where their pragmas allow it. Otherwise a test would deploy
+/// other bytecode than the build has, and nothing in it could be traced to a line.
+fn follow_tests(project: &Project, graph: &Graph, units: &mut [PendingFile]) {
+    if units.iter().all(|unit| unit.candidates.front() == units[0].candidates.front()) {
+        return;
+    }
+    let tests = units.iter().filter(|unit| project.role(&graph.file(unit.id).path) == FileRole::Test);
+    let mut open: Vec<_> = tests.filter_map(|test| Some((test.id, test.candidates.front()?.clone()))).collect();
+    while let Some((id, version)) = open.pop() {
+        for unit in units.iter_mut().filter(|unit| graph.takes_in(id, unit.id) || graph.takes_in(unit.id, id)) {
+            let is_newer = unit.candidates.front().is_some_and(|own| own.minor == version.minor && *own > version);
+            if is_newer && unit.requirements.iter().all(|requirement| requirement.matches(&version)) {
+                unit.candidates.push_front(version.clone());
+                open.push((unit.id, version.clone()));
+            }
+        }
+    }
+}
+
+/// The first of `count` files by name, and the number of the others.
+pub(super) fn and_others(first: &str, count: usize) -> String {
+    match count {
+        ..=1 => first.to_owned(),
+        2 => format!("{first} and 1 other file"),
+        _ => format!("{first} and {} other files", count - 1),
+    }
+}

@@ -1,0 +1,303 @@
+//! A [`Compiler`] makes the builds of one project: it tries compilers and settings for each file until one accepts it.
+
+use super::{
+    assemble::{Assembler, CompiledProject},
+    batch::{Batch, Failures},
+    build::Build,
+    cache::{self, Cache, project_folder},
+    closures::FileId,
+    compilation::{Compilation, Incremental, PendingFile, Unavailable, Uncached, and_others, plain, units},
+    graph::Graph,
+    known_files::KnownFiles,
+    left_out::Reasons,
+    message::Message,
+    progress::{Listener, StageReporter},
+    solc::{Solc, Timeouts},
+    standard_json::CodeGeneration,
+    toolchain::{CompilerLookup, ProjectToolchain, Toolchain},
+};
+use crate::project::{Project, PropertyConfigs, SolcChoice, TestConfig};
+use semver::{Version, VersionReq};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::ControlFlow,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+/// What tells a build from others: what its files were compiled from, and how its tests are run.
+fn build_id(project: &Project, keys: &BTreeSet<String>) -> String {
+    let configured = (&project.test_config, &project.properties);
+    let configured =
+        (configured != (&TestConfig::default(), &PropertyConfigs::default())).then(|| format!("{configured:?}"));
+    cache::hash(keys.iter().chain(&configured).map(String::as_str))
+}
+
+/// The folder of the cache that compilers from npm are kept in.
+pub(super) const PACKAGES: &str = "solc";
+
+/// Compiles one project repeatedly, and reuses what did not change.
+#[derive(Debug)]
+pub struct Compiler {
+    pub(super) toolchain: ProjectToolchain,
+    trusted: bool,
+    pub(super) cache: Cache,
+    pub(super) failures: Failures,
+    assembler: Assembler,
+    stages: StageReporter,
+    /// The files of the last build that left out no tests.
+    last: KnownFiles,
+}
+
+impl Compiler {
+    /// A compiler for the project at `root` with a toolchain of its own. It stores its files below `cache` and waits for
+    /// compilers that have to be fetched. Unless the workspace is `trusted`, nothing in it is executed.
+    pub fn new(cache: &Path, root: &Path, trusted: bool) -> Self {
+        Self::sharing(&Toolchain::waiting(Timeouts::default()), cache, root, root, trusted)
+    }
+
+    /// A compiler for one of several projects that share a toolchain. `workspace` is the folder that is trusted or not: the root, or
+    /// one around it.
+    pub fn sharing(toolchain: &Toolchain, cache: &Path, root: &Path, workspace: &Path, trusted: bool) -> Self {
+        let folders = BTreeSet::from([root.to_owned(), workspace.to_owned()]);
+        Self {
+            toolchain: toolchain.of_project(cache.join(PACKAGES), folders, trusted),
+            trusted,
+            cache: Cache::new(&project_folder(cache, root)),
+            failures: Failures::default(),
+            assembler: Assembler::default(),
+            stages: StageReporter::default(),
+            last: KnownFiles::default(),
+        }
+    }
+
+    /// Reports the stages of each build to `listener`.
+    #[must_use]
+    pub fn with_listener(mut self, listener: Listener) -> Self {
+        self.stages = StageReporter::to(listener);
+        self.toolchain.stages = self.stages.clone();
+        self
+    }
+
+    /// Compiles what changed. An error becomes a diagnostic of the build, and the rest is still compiled.
+    pub fn build(&mut self, project: &Project) -> Build {
+        let graph = self.graph(project);
+        self.build_graph(project, &graph, BTreeSet::new())
+    }
+
+    /// The same without the tests that a change concerns, unless nothing but tests changed since the last whole build: many of them may
+    /// take long, and whoever changed a contract waits for that. [`Build::later`] has their names; they keep their last good code until
+    /// [`build`](Self::build) compiles them.
+    pub fn build_before_tests(&mut self, project: &Project) -> Build {
+        let graph = self.graph(project);
+        let later = self.last.outdated_tests(project, &graph);
+        self.build_graph(project, &graph, later)
+    }
+
+    /// Compiles these of the project's own files, by their paths, with these texts in place of what is on disk, such as those of a
+    /// commit. What they import and is not among them is read as it is.
+    pub fn build_texts(&mut self, project: &Project, texts: &BTreeMap<PathBuf, Arc<str>>) -> Build {
+        let graph = Graph::read_texts(project, self.trusted, texts);
+        self.build_graph(project, &graph, BTreeSet::new())
+    }
+
+    pub(super) fn graph(&self, project: &Project) -> Graph {
+        Graph::read(project, self.trusted)
+    }
+
+    fn build_graph(&mut self, project: &Project, graph: &Graph, later: BTreeSet<String>) -> Build {
+        let (mut compilation, mut units) = self.begin(project, graph);
+        units.retain(|unit| !later.contains(graph.closures.name(unit.id)));
+        if later.is_empty() {
+            self.last = KnownFiles::of(graph);
+        }
+        compilation.failed.extend(later.iter().cloned());
+        compilation.later = later;
+        self.compile(&mut compilation, units, None);
+        self.finish(compilation)
+    }
+
+    /// Begins a build. Returns the project's own files that can be compiled.
+    pub(super) fn begin<'a>(&self, project: &'a Project, graph: &'a Graph) -> (Compilation<'a>, Vec<PendingFile>) {
+        self.toolchain.begin();
+        let own = graph.files.iter().filter(|(_, file)| !file.foreign).map(|(name, _)| name.as_str());
+        let (whole, broken): (Vec<_>, Vec<_>) = own.partition(|name| graph.is_whole(name));
+        let compilation = Compilation {
+            project,
+            graph,
+            reasons: Reasons::new(project, graph),
+            // Files that could not be read keep their last good code, too.
+            failed: graph.broken.keys().cloned().chain(broken.into_iter().map(str::to_owned)).collect(),
+            later: BTreeSet::new(),
+            uncached: Vec::new(),
+            fast: BTreeSet::new(),
+            too_deep: BTreeSet::new(),
+            compiled: BTreeMap::new(),
+            notes: BTreeMap::new(),
+            pending: BTreeMap::new(),
+        };
+        (compilation, units(project, graph, whole))
+    }
+
+    pub(super) fn compile(
+        &mut self,
+        compilation: &mut Compilation<'_>,
+        mut units: Vec<PendingFile>,
+        incremental: Option<Incremental<'_>>,
+    ) {
+        while !units.is_empty() {
+            units = self.round(units, compilation, incremental);
+        }
+    }
+
+    pub(super) fn finish(&mut self, compilation: Compilation<'_>) -> Build {
+        let Compilation { project, graph, reasons, failed, later, compiled, notes, pending, .. } = compilation;
+        self.failures.retain_used();
+        let used = self.cache.take_used();
+        self.cache.retain(&used);
+        let mut diagnostics = reasons.diagnostics();
+        diagnostics.extend(compiled.values().flat_map(|output| output.file.warnings.iter().cloned()));
+        let note = |(what, files): (&String, &BTreeSet<FileId>)| {
+            let first = files.first().map_or("", |id| graph.closures.name(*id));
+            format!("{}: {what}", and_others(first, files.len()))
+        };
+        let keys = compiled.values().map(|output| output.key.clone()).chain(later.iter().cloned()).collect();
+        let parts = CompiledProject {
+            id: build_id(project, &keys),
+            diagnostics,
+            failed,
+            left_out: reasons.lines(),
+            notes: notes.iter().map(note).collect(),
+            pending,
+            later,
+            compiled,
+        };
+        self.assembler.assemble(project, graph, parts)
+    }
+
+    /// The files that have a compiler, by the one that they try next.
+    pub(super) fn by_compiler(
+        &self,
+        compilation: &mut Compilation<'_>,
+        units: &[PendingFile],
+    ) -> Vec<(Arc<Solc>, Vec<FileId>)> {
+        self.toolchain.fetch_all(units.iter().filter_map(|unit| unit.candidates.front()));
+        let mut groups = BTreeMap::new();
+        for unit in units {
+            if let Ok(solc) = self.next_compiler(compilation.project, &mut unit.clone(), compilation) {
+                groups.entry(solc.version().clone()).or_insert((solc, Vec::new())).1.push(unit.id);
+            }
+        }
+        groups.into_values().collect()
+    }
+
+    /// Compiles each file with the next compiler to try. Returns the files that have to be tried with another one.
+    fn round(
+        &mut self,
+        units: Vec<PendingFile>,
+        compilation: &mut Compilation<'_>,
+        incremental: Option<Incremental<'_>>,
+    ) -> Vec<PendingFile> {
+        let (project, graph) = (compilation.project, compilation.graph);
+        self.toolchain.fetch_all(units.iter().filter_map(|unit| unit.candidates.front()));
+        let mut batches: BTreeMap<(Version, CodeGeneration), (Arc<Solc>, Vec<PendingFile>)> = BTreeMap::new();
+        for mut unit in units {
+            match self.next_compiler(project, &mut unit, compilation) {
+                Ok(solc) => {
+                    let key = (solc.version().clone(), unit.how);
+                    batches.entry(key).or_insert_with(|| (solc, Vec::new())).1.push(unit);
+                }
+                Err(why) => {
+                    let name = graph.closures.name(unit.id).to_owned();
+                    match (unit.first, why) {
+                        (_, Unavailable::Pending(version)) => {
+                            compilation.pending.entry(version).or_default().insert(name.clone());
+                        }
+                        (Some(errors), _) => compilation.reasons.does_not_compile(unit.id, errors.errors),
+                        (None, Unavailable::Missing(error)) => {
+                            compilation.reasons.no_compiler(unit.id, error.to_string())
+                        }
+                    }
+                    compilation.failed.insert(name);
+                }
+            }
+        }
+        let mut again = Vec::new();
+        for ((_, how), (solc, units)) in batches {
+            let files = units.iter().map(|unit| unit.id).collect();
+            let batch = Batch::new(project, graph, &solc, how, &mut self.cache, &mut self.failures);
+            let batch = batch.telling(&self.stages);
+            let mut outcome = match incremental {
+                Some(it) if it.only_cached => batch.incremental(it.inlining, it.is_cancelled).look_up(files),
+                Some(it) => batch.incremental(it.inlining, it.is_cancelled).run(files),
+                None => batch.run(files),
+            };
+            if how == CodeGeneration::Fast {
+                let too_deep =
+                    outcome.failed.iter().filter(|(_, errors)| errors.iter().any(Message::is_stack_too_deep));
+                compilation.too_deep.extend(too_deep.map(|(id, _)| graph.closures.name(*id).to_owned()));
+            }
+            for unit in units {
+                match outcome.failed.remove(&unit.id) {
+                    Some(errors) => match unit.after(project, solc.version(), errors) {
+                        ControlFlow::Continue(unit) => again.push(unit),
+                        ControlFlow::Break((id, errors)) => {
+                            compilation.failed.insert(graph.closures.name(id).to_owned());
+                            compilation.reasons.does_not_compile(id, errors);
+                        }
+                    },
+                    None if outcome.has_code(unit.id) => compilation.note(&unit, solc.version()),
+                    None if outcome.uncached.contains_key(&unit.id) => {}
+                    None => drop(compilation.failed.insert(graph.closures.name(unit.id).to_owned())),
+                }
+            }
+            compilation.add(outcome.compiled);
+            compilation.uncached.extend(Uncached::all(project, &solc, how, outcome.uncached));
+            if let Some(error) = outcome.unanswered {
+                self.toolchain.forget(&solc);
+                compilation.reasons.no_answer(error.to_string());
+            }
+        }
+        again
+    }
+
+    /// The next compiler to try for a file. If the release that it should have cannot be had, an installed one that fits is
+    /// used.
+    fn next_compiler(
+        &self,
+        project: &Project,
+        unit: &mut PendingFile,
+        compilation: &mut Compilation<'_>,
+    ) -> Result<Arc<Solc>, Unavailable> {
+        let find = |choice: Option<&SolcChoice>, requirements: &[VersionReq]| match self
+            .toolchain
+            .find(choice, requirements)
+        {
+            CompilerLookup::Found(solc) => Ok(solc),
+            CompilerLookup::Pending(version) => Err(Unavailable::Pending(version)),
+            CompilerLookup::Missing(error) => Err(Unavailable::Missing(error)),
+        };
+        let choice = project.compiler.solc.as_ref();
+        let mut refused = None;
+        while let Some(version) = unit.candidates.front().cloned() {
+            let exactly = SolcChoice::Version(version.clone());
+            let error = match find(Some(&exactly), &[]) {
+                Err(Unavailable::Missing(error)) => error,
+                found => return found,
+            };
+            let mut requirements = unit.requirements.clone();
+            requirements.extend(VersionReq::parse(&format!("~{}.{}", version.major, version.minor)));
+            if let Ok(solc) = find(choice, &requirements) {
+                let what = format!("solc {version} is not available here, so solc {} is used", plain(solc.version()));
+                compilation.notes.entry(what).or_default().insert(unit.id);
+                return Ok(solc);
+            }
+            refused.get_or_insert(error);
+            unit.candidates.pop_front();
+        }
+        match refused {
+            Some(error) => Err(Unavailable::Missing(error)),
+            None => find(choice, &unit.requirements),
+        }
+    }
+}

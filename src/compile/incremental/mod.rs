@@ -1,0 +1,292 @@
+//! An [`IncrementalCompiler`] answers a save as soon as the production contracts are compiled.
+//!
+//! - A file is recompiled only if it inlines a changed body, or imports a changed interface (`inlining.rs`).
+//! - Tests are linked to the new code of the contracts that they deploy (`link.rs`).
+//! - Tests that do need solc are compiled in the background, and join a later build.
+//! - A via-IR project first gets a fast build without via-IR, where that compiles. Its own build follows in the background.
+
+mod background;
+mod backlog;
+
+use super::{
+    batch::Batch,
+    build::Build,
+    closures::FileId,
+    compilation::{Compilation, Incremental, PendingFile, Uncached, and_others},
+    compiler::Compiler,
+    graph::Graph,
+    inlining::Inlining,
+    link,
+    names::Names,
+    standard_json::CodeGeneration,
+};
+use crate::project::{FileRole, Project, read_text};
+use background::{Background, Job, Running};
+use backlog::Backlog;
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+/// An outdated compile is left to finish for this long. Heuristic: restarting solc takes about as long.
+const CANCEL_AFTER: Duration = Duration::from_secs(2);
+/// solc's warnings about code size, which mean nothing for a fast build.
+const SIZE_WARNINGS: [&str; 2] = ["5574", "3860"];
+
+/// What an [`IncrementalCompiler`] reports.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CompilerEvent {
+    /// A build begins with these changed files, in words.
+    Compiling(String),
+    /// The background has results: build again to get them.
+    Ready,
+}
+
+/// Compiles one project after each save. The bytecode of its linked tests runs only in this engine's EVM.
+pub struct IncrementalCompiler {
+    compiler: Compiler,
+    listener: Arc<dyn Fn(CompilerEvent) + Send + Sync>,
+    background: Background,
+    /// The job in the background, with the names of its files by their keys.
+    running: Option<(Running, BTreeMap<String, String>)>,
+    status: Option<String>,
+    /// The names in each file of the last build, by the file's digest.
+    names: HashMap<String, Arc<Names>>,
+    /// The files of the last edit.
+    changed: BTreeSet<String>,
+    /// Files that do not compile without via-IR.
+    needs_via_ir: BTreeSet<String>,
+    /// Tests that could not be linked. They are recompiled instead.
+    unlinkable: BTreeSet<String>,
+    /// Tests that need the project's own settings to confirm a finding.
+    to_confirm: BTreeSet<String>,
+    /// Why solc gave no answer in the background, by key. These are tried again after the next edit.
+    unanswered: BTreeMap<String, String>,
+}
+
+impl std::fmt::Debug for IncrementalCompiler {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("IncrementalCompiler").field("status", &self.status).finish_non_exhaustive()
+    }
+}
+
+impl IncrementalCompiler {
+    /// Wraps a compiler. `listener` is called on any thread and must not block.
+    ///
+    /// # Errors
+    ///
+    /// If the system cannot start a thread.
+    pub fn new(compiler: Compiler, listener: impl Fn(CompilerEvent) + Send + Sync + 'static) -> std::io::Result<Self> {
+        let listener = Arc::new(listener);
+        let ready = listener.clone();
+        Ok(Self {
+            compiler,
+            listener,
+            background: Background::start(move || ready(CompilerEvent::Ready))?,
+            running: None,
+            status: None,
+            names: HashMap::new(),
+            changed: BTreeSet::new(),
+            needs_via_ir: BTreeSet::new(),
+            unlinkable: BTreeSet::new(),
+            to_confirm: BTreeSet::new(),
+            unanswered: BTreeMap::new(),
+        })
+    }
+
+    /// What the background is compiling, in words. While there is something, [`CompilerEvent::Ready`] will follow.
+    pub fn in_background(&self) -> Option<&str> {
+        self.status.as_deref()
+    }
+
+    /// Names the files whose fast build has findings. From the next build on, tests among them get the via-IR build too.
+    pub fn confirm(&mut self, files: BTreeSet<String>) {
+        self.to_confirm = files;
+    }
+
+    /// Compiles the production contracts, and adds the tests that are up to date. The others are in [`Build::later`].
+    ///
+    /// Once `was_saved` holds and a source differs on disk, a long compile is cancelled. The build is incomplete then.
+    pub fn build(&mut self, project: &Project, was_saved: &dyn Fn() -> bool) -> Build {
+        let (started, graph) = (Instant::now(), Arc::new(self.compiler.graph(project)));
+        let is_edited = || {
+            let mut own = graph.files.values().filter(|file| !file.foreign);
+            own.any(|file| !read_text(&file.path).is_ok_and(|text| *text == *file.text))
+        };
+        let is_cancelled = || started.elapsed() > CANCEL_AFTER && was_saved() && is_edited();
+        self.collect();
+        let names = self.read_names(&graph);
+        loop {
+            let (build, unlinkable) = self.attempt(project, &graph, names.clone(), &is_cancelled);
+            if unlinkable.iter().all(|file| self.unlinkable.contains(file)) {
+                self.compiler.toolchain.keep_warm();
+                return build;
+            }
+            self.unlinkable.extend(unlinkable);
+        }
+    }
+
+    /// Takes the results of the background, if it has finished.
+    fn collect(&mut self) {
+        let Some(finished) = self.running.as_ref().and_then(|(running, _)| running.finished()) else { return };
+        self.running = None;
+        self.compiler.cache.merge(finished.cache);
+        self.compiler.failures.merge(finished.failures);
+        if let Some((keys, why)) = finished.unanswered {
+            self.unanswered.extend(keys.into_iter().map(|key| (key, why.clone())));
+        }
+    }
+
+    /// The names in each file. Records and reports which files changed.
+    fn read_names(&mut self, graph: &Graph) -> Vec<Arc<Names>> {
+        let known = std::mem::take(&mut self.names);
+        let changed = graph.files.iter().filter(|(_, file)| !file.foreign && !known.contains_key(&file.digest));
+        let changed: BTreeSet<String> = changed.map(|(name, _)| name.clone()).collect();
+        if let Some(first) = changed.first() {
+            (self.listener)(CompilerEvent::Compiling(and_others(first, changed.len())));
+            self.changed = changed;
+            self.unanswered.clear();
+        }
+        let read = graph.files.values().map(|file| {
+            let names = known.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::read(&file.text)));
+            self.names.insert(file.digest.clone(), names.clone());
+            names
+        });
+        read.collect()
+    }
+
+    /// A build, and the tests in it that could not be linked.
+    fn attempt(
+        &mut self,
+        project: &Project,
+        graph: &Arc<Graph>,
+        names: Vec<Arc<Names>>,
+        is_cancelled: &dyn Fn() -> bool,
+    ) -> (Build, Vec<String>) {
+        let (mut compilation, mut units) = self.compiler.begin(project, graph);
+        let mut inlining = Inlining::of(graph, names);
+        let tests = tests(project, graph, &inlining, &units);
+        let versions: BTreeMap<_, _> = units.iter().map(|unit| (unit.id, unit.candidates.front())).collect();
+        for test in tests.iter().filter(|test| !self.unlinkable.contains(graph.closures.name(**test))) {
+            inlining.link(graph, *test, |file| versions.get(&file) == versions.get(test));
+        }
+        let inlining = Arc::new(inlining);
+        let mut backlog = Backlog::default();
+        if project.compiler.via_ir {
+            backlog.via_ir = self.choose_fast(&mut compilation, &inlining, &mut units, &tests);
+        }
+
+        let (test_units, production) = units.into_iter().partition(|unit| tests.contains(&unit.id));
+        let incremental = Incremental { inlining: &inlining, is_cancelled, only_cached: false };
+        self.compiler.compile(&mut compilation, production, Some(incremental));
+        self.compiler.compile(&mut compilation, test_units, Some(Incremental { only_cached: true, ..incremental }));
+        self.needs_via_ir.append(&mut compilation.too_deep);
+        backlog.tests = std::mem::take(&mut compilation.uncached);
+        self.defer(&mut compilation, &mut backlog, &tests);
+
+        let files: Vec<_> = compilation.compiled.iter().map(|(id, output)| (*id, output.file.clone())).collect();
+        let fast: BTreeSet<_> = compilation.fast.iter().map(|id| &graph.file(*id).path).collect();
+        let mut build = self.compiler.finish(compilation);
+        build.diagnostics.retain(|it| {
+            !(fast.contains(&it.file) && it.code.as_deref().is_some_and(|code| SIZE_WARNINGS.contains(&code)))
+        });
+        let embeddings = files.iter().map(|(id, file)| (graph.closures.name(*id), &file.embeddings[..]));
+        let unlinkable = link::link(&mut build, embeddings);
+        // While a file has errors, what the background compiles is probably needed again after the fix.
+        if !(build.has_errors() && backlog.urgent().is_empty() && self.running.is_some()) {
+            self.schedule(project, graph, inlining, &backlog);
+        }
+        (build, unlinkable)
+    }
+
+    /// Switches the files without a via-IR build to the fast one. Returns those that the background is to build with via-IR.
+    fn choose_fast(
+        &mut self,
+        compilation: &mut Compilation<'_>,
+        inlining: &Inlining,
+        units: &mut [PendingFile],
+        tests: &BTreeSet<FileId>,
+    ) -> Vec<Uncached> {
+        let (project, graph) = (compilation.project, compilation.graph);
+        let can_be_fast = |id: FileId| {
+            let name = graph.closures.name(id);
+            !self.needs_via_ir.contains(name) && !self.unlinkable.contains(name) && !inlining.inputs(id).reads_bytecode
+        };
+        let mut uncached = Vec::new();
+        for (solc, files) in self.compiler.by_compiler(compilation, units) {
+            let Compiler { cache, failures, .. } = &mut self.compiler;
+            let batch = Batch::new(project, graph, &solc, CodeGeneration::Configured, cache, failures);
+            let missing = batch.incremental(inlining, &|| false).look_up(files).uncached;
+            uncached.extend(Uncached::all(project, &solc, CodeGeneration::Configured, missing));
+        }
+        // A factory and the contracts that it creates need the same settings, or the created code is not recognised.
+        let production = uncached.iter().map(|file| file.id).filter(|id| !tests.contains(id) && can_be_fast(*id));
+        let embedded = production.flat_map(|id| inlining.embedded(id));
+        let fast: BTreeSet<FileId> = uncached.iter().map(|file| file.id).chain(embedded).collect();
+        for unit in units.iter_mut().filter(|unit| fast.contains(&unit.id) && can_be_fast(unit.id)) {
+            unit.how = CodeGeneration::Fast;
+        }
+        uncached.retain(|file| !tests.contains(&file.id) || self.to_confirm.contains(graph.closures.name(file.id)));
+        uncached
+    }
+
+    /// Takes the tests out of a compilation that have no current code, or import a file without any. Drops what cannot
+    /// succeed from the backlog.
+    fn defer(&self, compilation: &mut Compilation<'_>, backlog: &mut Backlog, tests: &BTreeSet<FileId>) {
+        let graph = compilation.graph;
+        let name = |id: FileId| graph.closures.name(id).to_owned();
+        backlog.via_ir.retain(|file| compilation.fast.contains(&file.id));
+        for files in [&mut backlog.tests, &mut backlog.via_ir] {
+            for file in files.extract_if(.., |file| self.unanswered.contains_key(&file.key)) {
+                compilation.reasons.no_answer(self.unanswered[&file.key].clone());
+                if !compilation.fast.contains(&file.id) {
+                    compilation.failed.insert(name(file.id));
+                }
+            }
+        }
+        let broken: Vec<FileId> = compilation.failed.iter().filter_map(|name| graph.closures.id(name)).collect();
+        let is_broken = |test: FileId| broken.iter().any(|file| graph.takes_in(test, *file));
+        backlog.tests.retain(|file| !is_broken(file.id));
+        for &test in tests {
+            let waits = !is_broken(test) && backlog.tests.iter().any(|file| graph.takes_in(test, file.id));
+            if waits {
+                compilation.later.insert(name(test));
+            }
+            if waits || is_broken(test) {
+                compilation.failed.insert(name(test));
+                compilation.compiled.remove(&test);
+            }
+        }
+    }
+
+    /// Cancels the job in the background if it is outdated, and starts the next one if none is running.
+    fn schedule(&mut self, project: &Project, graph: &Arc<Graph>, inlining: Arc<Inlining>, backlog: &Backlog) {
+        self.running.take_if(|(_, files)| !backlog.urgent().iter().any(|file| files.contains_key(&file.key)));
+        let next = backlog.next(graph, &self.changed);
+        if let Some(first) = next.first().filter(|_| self.running.is_none()) {
+            let job = Job {
+                project: project.clone(),
+                graph: graph.clone(),
+                inlining,
+                solc: first.solc.clone(),
+                how: first.how,
+                files: next.iter().map(|file| (file.id, file.key.clone())).collect(),
+                cache: self.compiler.cache.clone(),
+            };
+            let names = next.iter().map(|file| (file.key.clone(), graph.closures.name(file.id).to_owned()));
+            self.running = Some((self.background.run(job), names.collect()));
+        }
+        let current = self.running.as_ref().and_then(|(_, files)| files.values().min());
+        self.status = current.map(|name| backlog.describe(name));
+    }
+}
+
+/// The files that no save waits for: tests and their handlers. Plain mocks are not among them, since worlds are made of them.
+fn tests(project: &Project, graph: &Graph, inlining: &Inlining, units: &[PendingFile]) -> BTreeSet<FileId> {
+    let is_test = |id: &FileId| inlining.has_tests(*id) && project.role(&graph.file(*id).path) == FileRole::Test;
+    let (tests, others): (Vec<_>, Vec<_>) = units.iter().map(|unit| unit.id).partition(is_test);
+    let needed = graph.closures.union(others);
+    tests.into_iter().filter(|id| !needed.contains(*id)).collect()
+}

@@ -1,0 +1,129 @@
+//! [`Inlining`] says whose function bodies end up in the code of each file: those of its bases, of the libraries that it
+//! calls, and of the contracts that it creates. Of its other imports only the interface matters, so an edit of their bodies
+//! does not recompile it. Tests do not inline the contracts that they create: they are linked to them (`link.rs`).
+
+use super::{closures::FileId, graph::Graph, names::Names};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    sync::Arc,
+};
+
+/// A contract, by its file and its name.
+pub(super) type Named = (FileId, String);
+
+/// What the code of one file is made from.
+#[derive(Debug, Default)]
+pub(super) struct Inputs {
+    /// The files whose whole text matters, itself included.
+    pub(super) inlined: BTreeSet<FileId>,
+    /// The contracts that it creates and is linked to.
+    pub(super) linked: BTreeSet<Named>,
+    /// Whether it reads the bytecode of one of the project's contracts.
+    pub(super) reads_bytecode: bool,
+}
+
+/// What one file uses directly.
+#[derive(Debug)]
+struct Uses {
+    inlines: BTreeSet<FileId>,
+    creates: BTreeSet<Named>,
+    copies: BTreeSet<FileId>,
+}
+
+/// The inputs of each file of a graph.
+#[derive(Debug)]
+pub(super) struct Inlining {
+    names: Vec<Arc<Names>>,
+    uses: Vec<Uses>,
+    linked: BTreeMap<FileId, Arc<Inputs>>,
+}
+
+impl Inlining {
+    /// `names` are those of the graph's files, in order. No file is linked yet.
+    pub(super) fn of(graph: &Graph, names: Vec<Arc<Names>>) -> Self {
+        let (contracts, inlinable) = (index(&names, |it| &it.contracts), index(&names, |it| &it.inlinable));
+        let global: Vec<FileId> = (0..names.len()).filter(|id| names[*id].has_global_using).collect();
+        let uses = names.iter().enumerate().map(|(id, own)| {
+            let find = |index: &Index<'_>, used: &BTreeSet<String>| -> BTreeSet<Named> {
+                let found = used.iter().filter_map(|name| index.get(name.as_str())).flatten();
+                found.filter(|(file, _)| graph.takes_in(id, *file)).cloned().collect()
+            };
+            let files = |found: BTreeSet<Named>| found.into_iter().map(|(file, _)| file);
+            let inlines = files(find(&contracts, &own.bases)).chain(files(find(&inlinable, &own.mentions)));
+            Uses {
+                inlines: inlines.chain(global.iter().copied().filter(|file| graph.takes_in(id, *file))).collect(),
+                creates: find(&contracts, &own.creates),
+                copies: files(find(&contracts, &own.copies)).collect(),
+            }
+        });
+        Self { uses: uses.collect(), names, linked: BTreeMap::new() }
+    }
+
+    /// Links a test to the contracts that it creates, in the files that `can_link` accepts.
+    pub(super) fn link(&mut self, graph: &Graph, test: FileId, can_link: impl Fn(FileId) -> bool) {
+        let can_link = |file| file != test && can_link(file);
+        // Bytecode that a test reads or hashes has to be the real one, with everything in it.
+        let copies = self.reach([test], can_link).into_iter().flat_map(|file| self.uses[file].copies.clone());
+        let copied = self.reach(copies, |_| false);
+        let can_link = |file| can_link(file) && !copied.contains(&file);
+        let inlined = self.reach([test], can_link);
+        let created = inlined.iter().flat_map(|file| &self.uses[*file].creates);
+        let linked = created.filter(|(file, _)| can_link(*file)).cloned().collect();
+        let reads_bytecode = copied.iter().any(|file| *file != test && !graph.file(*file).foreign);
+        self.linked.insert(test, Arc::new(Inputs { inlined, linked, reads_bytecode }));
+    }
+
+    pub(super) fn inputs(&self, file: FileId) -> Arc<Inputs> {
+        let unlinked = || Arc::new(Inputs { inlined: self.reach([file], |_| false), ..Inputs::default() });
+        self.linked.get(&file).cloned().unwrap_or_else(unlinked)
+    }
+
+    /// The files of the contracts whose bytecode is inside that of a file.
+    pub(super) fn embedded(&self, file: FileId) -> Vec<FileId> {
+        let uses = self.reach([file], |_| false).into_iter().map(|file| &self.uses[file]);
+        uses.flat_map(|uses| uses.creates.iter().map(|(file, _)| file).chain(&uses.copies)).copied().collect()
+    }
+
+    /// Whether a file has tests, or builds on a test framework.
+    pub(super) fn has_tests(&self, file: FileId) -> bool {
+        self.reach([file], |_| true).iter().any(|file| self.names[*file].has_tests)
+    }
+
+    pub(super) fn interface(&self, file: FileId) -> &str {
+        &self.names[file].interface
+    }
+
+    fn reach(&self, from: impl IntoIterator<Item = FileId>, is_linked: impl Fn(FileId) -> bool) -> BTreeSet<FileId> {
+        let (mut reached, mut open) = (BTreeSet::new(), Vec::from_iter(from));
+        while let Some(file) = open.pop() {
+            if reached.insert(file) {
+                let Uses { inlines, creates, copies } = &self.uses[file];
+                open.extend(inlines.iter().chain(copies));
+                open.extend(creates.iter().map(|(file, _)| *file).filter(|file| !is_linked(*file)));
+            }
+        }
+        reached
+    }
+}
+
+/// Definitions by each name that may refer to them.
+type Index<'a> = HashMap<&'a str, BTreeSet<Named>>;
+
+fn index(names: &[Arc<Names>], defined: fn(&Names) -> &BTreeSet<String>) -> Index<'_> {
+    let mut index = Index::new();
+    for (file, names) in names.iter().enumerate() {
+        for name in defined(names) {
+            index.entry(name).or_default().insert((file, name.clone()));
+        }
+    }
+    // An alias can be imported under another alias.
+    let mut grows = true;
+    while std::mem::take(&mut grows) {
+        for (alias, original) in names.iter().flat_map(|names| &names.aliases) {
+            for definition in index.get(original.as_str()).cloned().unwrap_or_default() {
+                grows |= index.entry(alias).or_default().insert(definition);
+            }
+        }
+    }
+    index
+}

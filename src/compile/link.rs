@@ -1,0 +1,112 @@
+//! Dynamic test linking. A test holds the creation code of the contracts that it deploys. When it is compiled, each such
+//! [`Embedding`] is recorded. When one of the contracts has changed since, a [`Stub`] for the new code takes its place, and
+//! the test is not compiled again.
+
+use super::{
+    build::{Build, Contract, ContractId},
+    standard_json::read_code,
+    stub::Stub,
+};
+use alloy_primitives::{B256, Bytes, keccak256};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::{cmp::Reverse, collections::BTreeMap, ops::Range, sync::Arc};
+
+/// The creation code of one contract inside the code of another one, the holder.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Embedding {
+    holder: String,
+    /// Whether it is in the holder's runtime code, and not in its creation code.
+    in_runtime: bool,
+    bytes: Range<usize>,
+    file: String,
+    name: String,
+    hash: B256,
+    /// Whether another contract had the same code, so that it may be that one.
+    is_ambiguous: bool,
+}
+
+/// Where the contracts of `file` hold the `linked` ones, by file and name, in the compiler's output.
+pub(super) fn embeddings(output: &Value, file: &str, linked: &[(&str, &str)]) -> Vec<Embedding> {
+    let code = |contract: &Value, kind: &str| read_code(contract["evm"][kind]["object"].as_str().unwrap_or_default());
+    let created = linked.iter().map(|(file, name)| (*file, *name, code(&output["contracts"][file][name], "bytecode")));
+    let mut created: Vec<_> = created.filter(|(.., code)| !code.is_empty()).collect();
+    // A contract that is inside another linked one is replaced with it.
+    created.sort_by_key(|(.., code)| Reverse(code.len()));
+    let Some(holders) = output["contracts"][file].as_object().filter(|_| !created.is_empty()) else {
+        return Vec::new();
+    };
+    let own: Vec<Bytes> = holders.values().map(|holder| code(holder, "bytecode")).collect();
+    let mut found: Vec<Embedding> = Vec::new();
+    for ((holder, json), creation) in holders.iter().zip(&own) {
+        for (in_runtime, haystack) in [(false, creation), (true, &code(json, "deployedBytecode"))] {
+            let first = found.len();
+            for (file, name, needle) in &created {
+                let same = created.iter().map(|(.., code)| code).chain(&own).filter(|code| *code == needle).count();
+                for at in memchr::memmem::find_iter(haystack, needle) {
+                    if !found[first..].iter().any(|outer| outer.bytes.contains(&at) && outer.bytes.len() > needle.len())
+                    {
+                        found.push(Embedding {
+                            holder: holder.clone(),
+                            in_runtime,
+                            bytes: at..at + needle.len(),
+                            file: (*file).to_owned(),
+                            name: (*name).to_owned(),
+                            hash: keccak256(needle),
+                            is_ambiguous: same > 1,
+                        });
+                    }
+                }
+            }
+        }
+    }
+    found
+}
+
+/// Links the contracts of these files to the current code of what they hold. Returns the files for which that is not
+/// possible: they have to be compiled again.
+pub(super) fn link<'a>(build: &mut Build, files: impl Iterator<Item = (&'a str, &'a [Embedding])>) -> Vec<String> {
+    let mut linker = Linker { build, open: BTreeMap::new(), hashes: BTreeMap::new(), failed: Vec::new() };
+    for (file, embeddings) in files {
+        for embedding in embeddings {
+            if let Some(holder) = linker.build.find_contract(file, &embedding.holder) {
+                linker.open.entry(holder).or_default().push(embedding);
+            }
+        }
+    }
+    while let Some(holder) = linker.open.keys().next().copied() {
+        linker.link(holder);
+    }
+    linker.failed
+}
+
+struct Linker<'a, 'b> {
+    build: &'b mut Build,
+    open: BTreeMap<ContractId, Vec<&'a Embedding>>,
+    hashes: BTreeMap<ContractId, B256>,
+    failed: Vec<String>,
+}
+
+impl Linker<'_, '_> {
+    fn link(&mut self, holder: ContractId) {
+        let embeddings = self.open.remove(&holder).unwrap_or_default();
+        if embeddings.into_iter().try_for_each(|embedding| self.update(holder, embedding)).is_none() {
+            self.failed.push(self.build.qualified_name(holder).0.to_owned());
+        }
+    }
+
+    fn update(&mut self, holder: ContractId, embedding: &Embedding) -> Option<()> {
+        let id = self.build.find_contract(&embedding.file, &embedding.name)?;
+        self.link(id);
+        let target = self.build.contract(id).clone();
+        if *self.hashes.entry(id).or_insert_with(|| keccak256(&target.creation.code)) == embedding.hash {
+            return Some(());
+        }
+        let holder: &mut Contract = Arc::make_mut(&mut self.build.contracts[holder.0 as usize]);
+        if embedding.is_ambiguous || !target.is_deployable() || target.solc != holder.solc {
+            return None;
+        }
+        let code = if embedding.in_runtime { &mut holder.runtime } else { &mut holder.creation };
+        Stub::write(code, embedding.bytes.start, embedding.bytes.len(), &target.creation)
+    }
+}

@@ -1,0 +1,37 @@
+//! Whether a finding was replayed on the current sources, with the project's own compiler settings.
+
+use super::model::Finding;
+use crate::{
+    compile::{Build, Contract},
+    project::Project,
+};
+use std::collections::BTreeSet;
+
+impl Finding {
+    /// Whether it comes from a test that has no code in `build`, and ran on sources that have changed since.
+    pub fn is_outdated(&self, build: &Build) -> bool {
+        let old = &self.harness.build;
+        let test = old.source(self.harness.suite().unwrap_or(self.harness.compiled()).source);
+        let has_changed = || {
+            let text = |path| build.source_at(path).map(|now| &build.source(now).text);
+            old.sources.iter().any(|source| text(&source.path).is_some_and(|text| *text != source.text))
+        };
+        old.id != build.id && test.is_test && build.failed.contains(&test.name) && has_changed()
+    }
+
+    /// The files that need the project's via-IR build before it is confirmed. Empty unless it was found on a fast build.
+    pub fn awaits_via_ir(&self, project: &Project) -> BTreeSet<String> {
+        if !project.compiler.via_ir {
+            return BTreeSet::new();
+        }
+        let (harness, place) = (&self.harness, self.violation.place);
+        // Older compilers ignore the setting.
+        let is_fast = |it: &Contract| !it.is_through_ir() && (it.solc.minor, it.solc.patch) >= (7, 5);
+        let fails = |it: &Contract| {
+            it.source == place.source || place.is_in_code(&it.runtime) || place.is_in_code(&it.creation)
+        };
+        let contracts = harness.code().iter().map(|id| harness.build.contract(harness.programs.get(*id).contract));
+        let contracts = contracts.filter(|it| is_fast(it) && fails(it));
+        contracts.map(|it| harness.build.source(it.source).name.clone()).collect()
+    }
+}
