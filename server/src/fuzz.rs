@@ -2,6 +2,7 @@
 
 mod arguments;
 mod budget;
+mod builds;
 mod changed;
 mod cost;
 mod known;
@@ -75,7 +76,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let alone = roots.len() == 1;
     let prepare = |root: &PathBuf| Prepared::new(arguments, &toolchain, root, alone, &mut report);
     let prepared = roots.iter().map(prepare).collect::<Result<Vec<_>>>()?;
-    let prepared = target::choose(arguments, prepared)?;
+    let mut prepared = target::choose(arguments, prepared)?;
     let changes = prepared.iter().map(|project| ChangedLines::read(arguments, &project.project.root));
     let changes = changes.collect::<Result<Vec<_>>>()?;
     let mut left: u64 = prepared.iter().map(|prepared| prepared.contracts).sum();
@@ -92,7 +93,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     let mut news = news::News::new(seed);
     let mut budget = Budget { executions: arguments.executions, time: arguments.time(start.elapsed()) };
-    for (prepared, changes) in prepared.iter().zip(&changes).filter(|(prepared, _)| prepared.contracts > 0) {
+    for (prepared, changes) in prepared.iter_mut().zip(&changes).filter(|(prepared, _)| prepared.contracts > 0) {
         let known = |finding: &Finding| known(baseline.as_ref(), changes.as_ref(), finding);
         let run = Run { arguments, seed, interrupted: &interrupted, known: &known, joined: joined.as_ref() };
         if let Some(why) = run.why_ended(&report) {

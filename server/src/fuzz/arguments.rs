@@ -221,6 +221,16 @@ impl Arguments {
         seconds.map(Duration::from_secs).into_iter().chain(paid_for).min()
     }
 
+    /// Whether fuzzing may begin before everything is compiled. A run that is counted in transactions, aimed at lines, or
+    /// shared with other machines needs one build from start to end.
+    pub(super) fn starts_early(&self) -> Result<bool> {
+        Ok(self.executions.is_none()
+            && self.until_quiet.is_none()
+            && self.join.is_none()
+            && self.max_cost.is_none()
+            && self.wanted()?.is_empty())
+    }
+
     /// Threads.
     pub(crate) fn workers(&self) -> usize {
         self.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)).max(1)

@@ -1,6 +1,6 @@
 //! A [`Prepared`] project is compiled and can be fuzzed. What becomes of it goes into the report.
 
-use super::{arguments::Arguments, budget::Budget, news::News, progress::Progress};
+use super::{arguments::Arguments, budget::Budget, builds::Builds, news::News, progress::Progress};
 use crate::{
     committed::Committed,
     corpus::open_store,
@@ -42,6 +42,8 @@ pub(super) struct Prepared {
     alone: bool,
     pub(super) project: Project,
     pub(super) build: Arc<Build>,
+    /// The builds that follow, in a run that starts early.
+    builds: Option<Builds>,
     /// The number of contracts that are to be fuzzed.
     pub(super) contracts: u64,
     /// Their names in the form of `--contract`, where they are not all of the project.
@@ -102,13 +104,38 @@ impl Prepared {
         let cache = cache_folder(&project);
         let progress = Progress::new(arguments, &name, alone);
         let compiler = Compiler::sharing(toolchain, &cache, &project.root, &project.root, arguments.trust);
-        let build = Arc::new(compiler.with_listener(progress.compiling()).build(&project));
+        let (mut compiler, options) = (compiler.with_listener(progress.compiling()), arguments.options(0, None)?);
+        let (builds, build) = if alone && arguments.starts_early()? {
+            let (mut builds, mut build) = Builds::start(compiler, &project)?;
+            while builds.is_pending() && options.contracts_of(&build).is_empty() {
+                build = builds.next(&project, TICK).unwrap_or(build);
+            }
+            (Some(builds), build)
+        } else {
+            (None, Arc::new(compiler.build(&project)))
+        };
         progress.end();
-        unknown_contracts(&build, &project.config).iter().for_each(trust::tell_warning);
-        report.add_left_out(&name, &project, &build);
+        let contracts = options.contracts_of(&build).len() as u64;
+        let prepared = Self { name, alone, project, build, builds, contracts, chosen: None, targets: Vec::new() };
+        if !prepared.is_compiling() {
+            prepared.report_build(report);
+        }
+        Ok(prepared)
+    }
+
+    fn is_compiling(&self) -> bool {
+        self.builds.as_ref().is_some_and(Builds::is_pending)
+    }
+
+    /// Reports what the build leaves out.
+    fn report_build(&self, report: &mut Report) {
+        let Self { name, project, build, .. } = self;
+        unknown_contracts(build, &project.config).iter().for_each(trust::tell_warning);
+        report.add_left_out(name, project, build);
         build.notes.iter().for_each(|note| output::note(&format!("note: {name}/{note}")));
-        let contracts = arguments.options(0, None)?.contracts_of(&build).len() as u64;
-        Ok(Self { name, alone, project, build, contracts, chosen: None, targets: Vec::new() })
+        for file in &build.later {
+            output::note(&format!("note: {name}/{file} was not run: the run ended before it was compiled"));
+        }
     }
 
     /// Whether it has contracts, and none that can be deployed.
@@ -121,7 +148,7 @@ impl Prepared {
 
     /// Fuzzes until the share is spent, and returns what was spent: transactions and time.
     pub(super) fn fuzz(
-        &self,
+        &mut self,
         run: &Run<'_>,
         share: &Budget,
         news: &mut News,
@@ -144,33 +171,47 @@ impl Prepared {
         let mut progress = Progress::new(arguments, &self.name, self.alone);
         campaign.set_committed(self.committed(arguments.trust));
         let started = Instant::now();
-        campaign.rebase(&self.build, &self.project.config, 1);
+        let (mut generation, mut is_quiet, mut has_failed) = (1, false, false);
+        // The time counts from the first complete build.
+        let mut complete_at = (!self.is_compiling()).then_some(started);
+        let reported = complete_at.map(|_| self.build.left_out.clone());
+        let mut problems = Vec::new();
+        campaign.rebase(&self.build, &self.project.config, generation);
         // Who ends waits for the workers to rest, since what was found is still shrunk; who interrupts does not.
-        while !interrupted.load(Ordering::SeqCst) {
+        while !interrupted.load(Ordering::SeqCst) && (!is_quiet || self.is_compiling() && !has_failed) {
             match events.recv_timeout(TICK) {
-                Ok(Event::Quiet { .. }) | Err(mpsc::RecvTimeoutError::Disconnected) => break,
+                Ok(Event::Quiet { generation: of }) => is_quiet = of == generation,
+                Err(mpsc::RecvTimeoutError::Disconnected) => break,
                 Ok(Event::Found { finding, .. }) => {
-                    progress.found(&self.name, &finding);
-                    if arguments.fail_fast && finding.is_serious() && known(&finding).is_none() {
-                        campaign.end();
+                    if self.builds.as_mut().is_none_or(|builds| builds.confirm(&finding, &self.project)) {
+                        progress.found(&self.name, &finding);
+                        has_failed |= arguments.fail_fast && finding.is_serious() && known(&finding).is_none();
                     }
                 }
-                Ok(event) => report.add_event(&self.name, &event),
+                Ok(event) => problems.push(event),
                 Err(mpsc::RecvTimeoutError::Timeout) => {}
             }
-            progress.tick(&campaign, report, started);
+            if let Some(build) = self.builds.as_mut().and_then(|builds| builds.next(&self.project, Duration::ZERO)) {
+                (self.build, generation, is_quiet) = (build, generation + 1, false);
+                campaign.rebase(&self.build, &self.project.config, generation);
+                complete_at = complete_at.or((!self.is_compiling()).then(Instant::now));
+            }
+            progress.tick(&campaign, report, started, self.builds.as_ref().and_then(Builds::compiling));
             if let Some(joined) = run.joined {
                 news.tell(joined, &campaign);
             }
-            let is_over = share.time.is_some_and(|time| started.elapsed() >= time);
-            if is_over || run.has_spent_all() {
+            let is_over = share.time.zip(complete_at).is_some_and(|(time, since)| since.elapsed() >= time);
+            if has_failed || (is_over && !self.is_compiling()) || run.has_spent_all() {
                 campaign.end();
             }
         }
         let elapsed = started.elapsed();
         // A finding that is just being confirmed is still waited for.
         campaign.pause_and_wait();
-        for event in events.try_iter() {
+        if reported.is_none_or(|reported| reported != self.build.left_out) {
+            self.report_build(report);
+        }
+        for event in problems.into_iter().chain(events.try_iter()).filter(|event| is_current(event, generation)) {
             match event {
                 Event::Found { finding, .. } => progress.found(&self.name, &finding),
                 event => report.add_event(&self.name, &event),
@@ -224,5 +265,15 @@ impl Prepared {
         let Some(folder) = &arguments.corpus else { return Ok(None) };
         let folder = folder.join(folder_in_corpus(&self.project, &self.name));
         Ok(Some(Arc::new(open_store(&folder, &self.name)?)))
+    }
+}
+
+/// Whether an event says something about the build of this generation. A panic always counts.
+fn is_current(event: &Event, current: u64) -> bool {
+    match event {
+        Event::Undeployable { generation, .. }
+        | Event::Worldless { generation, .. }
+        | Event::Oversized { generation, .. } => *generation == current,
+        _ => true,
     }
 }

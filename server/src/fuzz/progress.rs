@@ -53,7 +53,7 @@ impl Progress {
     }
 
     /// Shows how far a campaign is, if it is time to. `before` is what earlier ones came to.
-    pub(super) fn tick(&mut self, campaign: &Campaign, before: &Report, started: Instant) {
+    pub(super) fn tick(&mut self, campaign: &Campaign, before: &Report, started: Instant, compiling: Option<&str>) {
         let due = match self.style {
             ProgressStyle::None => return,
             ProgressStyle::Auto => Duration::from_millis(200),
@@ -62,7 +62,8 @@ impl Progress {
         if self.shown.is_none_or(|shown| shown.elapsed() >= due) {
             self.shown = Some(Instant::now());
             let standing = standing(campaign, before, started.elapsed());
-            show(self.style, &format!("{}{standing}", self.label));
+            let compiling = compiling.map(|files| format!(" · compiling {files}")).unwrap_or_default();
+            show(self.style, &format!("{}{standing}{compiling}", self.label));
         }
     }
 

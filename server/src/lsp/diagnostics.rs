@@ -151,7 +151,9 @@ impl DiagnosticsContext<'_> {
             1 => " (and in 1 copy)".to_owned(),
             several => format!(" (and in {several} copies)"),
         };
-        let message = format!("{}{more}{pending}", finding.told(" → "));
+        let is_fast = results.compiled.as_ref().is_some_and(|it| !finding.awaits_via_ir(&it.project).is_empty());
+        let fast = if is_fast { " (not yet confirmed with via-IR)" } else { "" };
+        let message = format!("{}{more}{fast}{pending}", finding.told(" → "));
         let page = self.capabilities.code_description.then(|| pages::of_oracle(finding.violation.oracle)).flatten();
         let shared = Diagnostic {
             range: place.range,
@@ -161,8 +163,9 @@ impl DiagnosticsContext<'_> {
             data: self.capabilities.diagnostic_data.then(|| Value::String(finding.id.clone())),
             ..Diagnostic::default()
         };
-        if place.edited {
-            let message = format!("before this was edited: {message}");
+        if place.edited || results.is_outdated(finding) {
+            let when = if place.edited { "before this was edited" } else { "not rechecked until its test compiles" };
+            let message = format!("{when}: {message}");
             return Some(Diagnostic { severity: Some(DiagnosticSeverity::HINT), message, ..shared });
         }
         let related = || {

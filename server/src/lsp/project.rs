@@ -11,6 +11,7 @@ mod test_verifier;
 
 use super::client::{log::TOLD, settings::ClientSettings, status::Counts};
 use bellwether::{
+    compile::CompilerEvent,
     finding::Finding,
     fuzz::{Campaign, Event as Fuzzed, Focus},
     project::{Config, Run},
@@ -21,6 +22,7 @@ use builder::Builder;
 use event::{ProjectEvent, ProjectId};
 use results::{NotFuzzed, Results};
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
     sync::Arc,
     thread::JoinHandle,
@@ -30,6 +32,9 @@ use targets::TargetLines;
 
 /// The reason of a build without a change of a file.
 pub(super) const SETTINGS_CHANGED: &str = "the settings changed";
+
+/// The reason of a build that gives work to the background, or picks up its results.
+const BACKGROUND: &str = "background";
 
 /// One project.
 #[derive(Debug)]
@@ -41,6 +46,11 @@ pub(super) struct FuzzedProject {
     trusted: bool,
     builder: Builder,
     queue: BuildQueue,
+    /// What the current build compiles, and what the background does, in words.
+    compiling: Option<String>,
+    in_background: Option<String>,
+    /// The files whose via-IR build was last ordered to confirm findings.
+    to_confirm: BTreeSet<String>,
     /// Shared with the views that requests read.
     results: Arc<Results>,
     campaign: Option<Arc<Campaign>>,
@@ -122,6 +132,9 @@ impl FuzzedProject {
             trusted,
             builder,
             queue: BuildQueue::default(),
+            compiling: None,
+            in_background: None,
+            to_confirm: BTreeSet::new(),
             results: Arc::default(),
             campaign: None,
             generation: 0,
@@ -176,10 +189,12 @@ impl FuzzedProject {
     pub(super) fn order(&mut self, settings: &ClientSettings, paused: bool, now: Instant) {
         if let Some((generation, reason)) = self.queue.begin(now) {
             // A request to fuzz concerned the text as it was then.
-            self.asked &= reason == SETTINGS_CHANGED;
+            self.asked &= reason == SETTINGS_CHANGED || reason == BACKGROUND;
+            self.to_confirm = self.results.awaiting_via_ir();
+            let to_confirm = self.to_confirm.clone();
             let forget = std::mem::take(&mut self.forgets);
             let (settings, trusted) = (settings.clone(), self.trusted);
-            self.builder.order(BuildOrder { generation, settings, trusted, paused, forget });
+            self.builder.order(BuildOrder { generation, settings, trusted, paused, forget, to_confirm });
         }
     }
 
@@ -210,6 +225,13 @@ impl FuzzedProject {
                 // What arrived while it turned to the build.
                 self.receive();
             }
+            ProjectEvent::Compiler(event) => {
+                match event {
+                    CompilerEvent::Compiling(files) => self.compiling = Some(files),
+                    _ => self.queue.ask(BACKGROUND, now),
+                }
+                return false;
+            }
             ProjectEvent::BuilderIdle => self.builder_idle(now),
             ProjectEvent::Fuzzed(event) => return self.fuzzed(event, now),
         }
@@ -218,15 +240,13 @@ impl FuzzedProject {
 
     fn built(&mut self, built: Built, now: Instant) {
         self.queue.built();
+        (self.compiling, self.in_background) = (None, None);
         let place = self.extent.path().display();
         match built.outcome {
             Ok(success) => {
                 let (contracts, generation) = (success.compiled.build.contracts.len(), built.generation);
                 let later = success.compiled.build.later.len();
                 tracing::info!(project = %place, generation, contracts, later, changed = success.rebases, took = ?built.took, "compiled");
-                if later > 0 {
-                    self.queue.ask("tests", now);
-                }
                 self.succeeded(success, generation, now);
             }
             Err(failure) => {
@@ -243,7 +263,8 @@ impl FuzzedProject {
     }
 
     fn succeeded(&mut self, success: Success, generation: u64, now: Instant) {
-        let Success { compiled, campaign, rebases } = success;
+        let Success { compiled, campaign, rebases, in_background } = success;
+        self.in_background = in_background;
         let results = Arc::make_mut(&mut self.results);
         log_notes(self.extent.path().display(), results.compiled.as_deref(), &compiled);
         if campaign.is_none() {
@@ -279,6 +300,7 @@ impl FuzzedProject {
 
     fn builder_idle(&mut self, now: Instant) {
         self.queue.done();
+        self.confirm_findings(now);
         if self.quiet {
             self.measure(now);
         }
@@ -290,6 +312,7 @@ impl FuzzedProject {
             Fuzzed::Found { generation, finding } if generation == self.generation => {
                 tracing::info!(id = finding.id, "{}:{}: {}", finding.file, finding.lines.line, finding.message);
                 self.results_mut().found(finding);
+                self.confirm_findings(now);
                 return true;
             }
             Fuzzed::Shrunk { generation, finding } if generation == self.generation => {
@@ -345,6 +368,22 @@ impl FuzzedProject {
         let remarks = self.campaign.as_ref().map(|campaign| campaign.remarks()).unwrap_or_default();
         let are_others = self.results_mut().set_remarks(remarks);
         self.results_mut().set_idle_ignores(idle) || are_others
+    }
+
+    /// Requests a build if a finding needs a via-IR build that was not ordered yet.
+    fn confirm_findings(&mut self, now: Instant) {
+        if self.in_background.is_none()
+            && !self.queue.busy()
+            && !self.results.awaiting_via_ir().is_subset(&self.to_confirm)
+        {
+            self.queue.ask(BACKGROUND, now);
+        }
+    }
+
+    /// What is being compiled, for the status.
+    pub(super) fn compiling(&self) -> Option<String> {
+        let in_background = self.in_background.as_ref().map(|files| format!("compiling {files} in the background"));
+        self.compiling.as_ref().map(|files| format!("compiling {files}")).or(in_background)
     }
 
     /// Records and logs that a contract is not fuzzed.
@@ -442,8 +481,8 @@ impl FuzzedProject {
 
     /// Whether a build is being made and its result is not known yet.
     pub(super) fn is_compiling(&self) -> bool {
-        let is_fetching = self.results.awaits_compiler();
-        self.queue.compiling() || self.queue.has_pending() || is_fetching && !self.is_active()
+        let is_incomplete = self.results.awaits_compiler() || self.in_background.is_some();
+        self.queue.compiling() || self.queue.has_pending() || is_incomplete && !self.is_active()
     }
 
     /// Whether it is fuzzed now, unless fuzzing is paused.

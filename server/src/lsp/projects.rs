@@ -301,7 +301,8 @@ impl Projects {
         let state = self.state();
         let paces: Vec<Pace> = self.iter().filter_map(FuzzedProject::pace).collect();
         let rate = paces.iter().map(|pace| pace.per_second).sum();
-        let mut messages: Vec<String> = self.iter().flat_map(|project| project.results().troubles()).collect();
+        let troubles = self.iter().flat_map(|project| project.results().troubles());
+        let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(troubles).collect();
         if self.on_battery {
             messages.insert(0, "on battery".to_owned());
         }

@@ -284,6 +284,7 @@ impl GlobalState {
         self.attention.changed(path.clone());
         self.projects.forget_power();
         self.show_targets(false);
+        tracing::debug!(file = %path.display(), "saved");
         self.rebuild_for(&path, "a file was saved");
         self.ensure_project(&path);
         self.publisher.touch(path);

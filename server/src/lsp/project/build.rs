@@ -9,7 +9,7 @@ use bellwether::{
     project::{Project, ProjectError},
 };
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -55,6 +55,8 @@ pub(crate) struct BuildOrder {
     pub(crate) paused: bool,
     /// Whether findings and corpus are to be forgotten, in memory and on disk.
     pub(crate) forget: bool,
+    /// The files whose fast build has findings.
+    pub(crate) to_confirm: BTreeSet<String>,
 }
 
 /// The result of an order.
@@ -77,6 +79,8 @@ pub(crate) struct Success {
     pub(crate) campaign: Option<Arc<Campaign>>,
     /// Whether the campaign turns to this build now. False if nothing changed that affects it.
     pub(crate) rebases: bool,
+    /// What is still being compiled for a later build, in words.
+    pub(crate) in_background: Option<String>,
 }
 
 /// A build and everything that it was made of. It is immutable and keeps nothing running, so a reader may hold it for as long

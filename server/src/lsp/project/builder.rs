@@ -12,7 +12,7 @@ use crate::{
     seed::any_seed,
 };
 use bellwether::{
-    compile::{self, Build, Compiler, Toolchain, programs_in},
+    compile::{self, Build, Compiler, IncrementalCompiler, Toolchain, programs_in},
     corpus::{exchange::Exchange, store::CorpusStore},
     finding::ignore_mistakes,
     fuzz::{Campaign, Options, Pool},
@@ -66,7 +66,6 @@ impl Builder {
             events,
             stale: stale.clone(),
             superseded: false,
-            lacks_tests: false,
             forgets: false,
             compiler: None,
             campaign: None,
@@ -117,11 +116,9 @@ struct BuildLoop {
     stale: Arc<AtomicBool>,
     /// Whether the last build was given up. Never two in a row, so that somebody who saves all the time still gets results.
     superseded: bool,
-    /// Whether the last build left tests to the next one.
-    lacks_tests: bool,
     /// Whether findings and corpus still have to be forgotten.
     forgets: bool,
-    compiler: Option<(CompilerKey, Compiler)>,
+    compiler: Option<(CompilerKey, IncrementalCompiler)>,
     /// The campaign, and the seed in the settings for it.
     campaign: Option<(Option<u64>, Arc<Campaign>)>,
     /// Id and settings of the build that the campaign runs.
@@ -177,21 +174,17 @@ impl BuildLoop {
 
         let cache = compile::cache_folder(&project);
         let key = CompilerKey { cache, root: project.root.clone(), trusted: order.trusted };
-        if self.compiler.as_ref().is_none_or(|(of, _)| *of != key) {
-            let CompilerKey { cache, root, trusted } = &key;
-            // Dropped first: the old one has other rules of trust.
-            self.compiler = None;
-            let compiler = Compiler::sharing(&self.toolchain, cache, root, &self.enclosing.trusted_as, *trusted);
-            self.compiler = Some((key, compiler));
-        }
-        let build = match &mut self.compiler {
-            Some((_, compiler)) if self.lacks_tests => Arc::new(compiler.build(&project)),
-            Some((_, compiler)) => Arc::new(compiler.build_before_tests(&project)),
-            None => Arc::default(),
+        // One that does not fit is dropped first: it has other rules of trust.
+        let mut compiler = match self.compiler.take().filter(|(of, _)| *of == key) {
+            Some((_, compiler)) => compiler,
+            None => self.new_compiler(&key)?,
         };
-        self.superseded = !self.superseded && self.stale.load(Ordering::SeqCst);
-        // Whoever saved while tests were compiled waits for them no more.
-        self.lacks_tests = !self.superseded && !build.later.is_empty();
+        compiler.confirm(order.to_confirm.clone());
+        let is_superseded = || !self.superseded && self.stale.load(Ordering::SeqCst);
+        let build = Arc::new(compiler.build(&project, &is_superseded));
+        self.superseded = is_superseded();
+        let in_background = compiler.in_background().map(str::to_owned);
+        self.compiler = Some((key, compiler));
         if self.superseded {
             return Err(BuildFailure::Superseded);
         }
@@ -209,7 +202,15 @@ impl BuildLoop {
         }
         let verifier = TestVerifier::new(self.enclosing.trusted_as.clone(), order.trusted);
         let compiled = Compiled { project: Arc::new(project), build, texts, held_back, verifier };
-        Ok(Success { compiled, campaign, rebases })
+        Ok(Success { compiled, campaign, rebases, in_background })
+    }
+
+    fn new_compiler(&self, key: &CompilerKey) -> Result<IncrementalCompiler, BuildFailure> {
+        let compiler =
+            Compiler::sharing(&self.toolchain, &key.cache, &key.root, &self.enclosing.trusted_as, key.trusted);
+        let events = self.events.clone();
+        IncrementalCompiler::new(compiler, move |event| events.tell(ProjectEvent::Compiler(event)))
+            .map_err(|error| BuildFailure::Panic(format!("cannot start a thread: {error}")))
     }
 
     /// What the upgradeable contracts of a build were in the last commit.

@@ -1,7 +1,7 @@
 //! A [`ProjectEvent`] is an event of a project's own threads: its builder, and those that fuzz it.
 
 use super::build::Built;
-use bellwether::{finding::Finding, fuzz, harness::Harness};
+use bellwether::{compile::CompilerEvent, finding::Finding, fuzz, harness::Harness};
 use std::sync::Arc;
 
 /// The number of a project, by the order of opening. It is never used again.
@@ -16,6 +16,8 @@ pub(crate) enum ProjectEvent {
     /// The findings of the last build were replayed. These still fail, and include those found since. The contracts are fuzzed
     /// in these worlds.
     Replayed { generation: u64, findings: Vec<Arc<Finding>>, harnesses: Vec<Arc<Harness>> },
+    /// The compiler begins a build, or has results from the background.
+    Compiler(CompilerEvent),
     /// The builder is idle again.
     BuilderIdle,
     /// Something happened while fuzzing.

@@ -63,6 +63,12 @@ impl std::fmt::Display for NotFuzzed {
     }
 }
 
+/// The place of a finding, in a form that holds across builds.
+fn place(finding: &Finding) -> (&str, &str, &str) {
+    let source = finding.harness.build.source(finding.violation.place.source);
+    (finding.violation.oracle, &finding.file, finding.span.text(&source.text))
+}
+
 impl Results {
     /// Sets the contracts that are fuzzed.
     pub(crate) fn set_fuzzed(&mut self, harnesses: Vec<Arc<Harness>>) {
@@ -188,7 +194,23 @@ impl Results {
 
     /// Confirmed findings that nobody said are meant, one for each place and oracle, in the order of files and lines.
     pub(crate) fn findings(&self) -> impl Iterator<Item = &Arc<Finding>> {
-        distinct(self.findings.values().filter(|finding| finding.ignored.is_none())).into_iter()
+        let shown = self.findings.values().filter(|finding| finding.ignored.is_none());
+        let (mut outdated, current): (Vec<_>, Vec<_>) = shown.partition(|finding| self.is_outdated(finding));
+        outdated.retain(|old| !current.iter().any(|new| place(old) == place(new)));
+        distinct(current.into_iter().chain(outdated)).into_iter()
+    }
+
+    /// Whether a finding could not be replayed on the last build, because its test is not compiled.
+    pub(crate) fn is_outdated(&self, finding: &Finding) -> bool {
+        self.compiled.as_ref().is_some_and(|compiled| finding.is_outdated(&compiled.build))
+    }
+
+    /// The files that need their via-IR build to confirm a finding.
+    pub(crate) fn awaiting_via_ir(&self) -> BTreeSet<String> {
+        let Some(compiled) = self.compiled.as_ref().filter(|it| it.project.compiler.via_ir) else {
+            return BTreeSet::new();
+        };
+        self.findings().flat_map(|finding| finding.awaits_via_ir(&compiled.project)).collect()
     }
 
     /// The same, with code that was copied told once in each file: who has that file open has to see it.

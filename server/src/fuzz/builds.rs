@@ -1,0 +1,67 @@
+//! The [`Builds`] of a run that fuzzes the sources while solc still works on the tests, or on the via-IR build.
+
+use anyhow::{Context, Result};
+use bellwether::{
+    compile::{Build, Compiler, CompilerEvent, IncrementalCompiler},
+    finding::Finding,
+    project::Project,
+};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, mpsc},
+    time::Duration,
+};
+
+/// Successive builds of one project, each more complete than the last.
+pub(super) struct Builds {
+    compiler: IncrementalCompiler,
+    ready: mpsc::Receiver<()>,
+    /// The files with findings on a fast build.
+    to_confirm: BTreeSet<String>,
+    /// Whether there are more of them than at the last build.
+    has_more_to_confirm: bool,
+}
+
+impl Builds {
+    /// Makes the first build.
+    pub(super) fn start(compiler: Compiler, project: &Project) -> Result<(Self, Arc<Build>)> {
+        let (send, ready) = mpsc::channel();
+        let listener = move |event| {
+            if event == CompilerEvent::Ready {
+                // Nobody listens once the run is over.
+                let _ = send.send(());
+            }
+        };
+        let mut compiler =
+            IncrementalCompiler::new(compiler, listener).context("cannot start the compiler's thread")?;
+        let build = Arc::new(compiler.build(project, &|| false));
+        Ok((Self { compiler, ready, to_confirm: BTreeSet::new(), has_more_to_confirm: false }, build))
+    }
+
+    /// Whether another build will follow.
+    pub(super) fn is_pending(&self) -> bool {
+        self.has_more_to_confirm || self.compiling().is_some()
+    }
+
+    /// What is being compiled, in words.
+    pub(super) fn compiling(&self) -> Option<&str> {
+        self.compiler.in_background()
+    }
+
+    /// Orders the via-IR build that a finding needs. Returns whether it is confirmed without one.
+    pub(super) fn confirm(&mut self, finding: &Finding, project: &Project) -> bool {
+        let files = finding.awaits_via_ir(project);
+        self.has_more_to_confirm |= !files.is_subset(&self.to_confirm);
+        self.to_confirm.extend(files.iter().cloned());
+        files.is_empty()
+    }
+
+    /// The next build, if there is one within `wait`.
+    pub(super) fn next(&mut self, project: &Project, wait: Duration) -> Option<Arc<Build>> {
+        if !std::mem::take(&mut self.has_more_to_confirm) {
+            self.ready.recv_timeout(wait).ok()?;
+        }
+        self.compiler.confirm(self.to_confirm.clone());
+        Some(Arc::new(self.compiler.build(project, &|| false)))
+    }
+}
