@@ -132,6 +132,9 @@ fn describe_as_it_is(
     level: Level,
     discovery: Discovery,
 ) -> Result<(Finding, Option<Vec<Transaction>>), Unproven> {
+    if !sequence.transactions.iter().all(|transaction| harness.allows_sender(transaction)) {
+        return Err(Unproven::NotClaimed);
+    }
     let (mut executor, mut is_shown) = (harness.executor(), false);
     let (mut steps, mut start, mut before) = (0, None, None);
     let (mut passed, mut entered) = (Vec::new(), Vec::new());

@@ -3,15 +3,16 @@
 use super::{
     budget::TransactionBudget,
     fuzzer::{Fuzzer, InFlight},
+    seeds::as_forge_calls,
     session::Session,
     steer::distance_to_target,
 };
 use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Status, spread},
-    harness::Action,
+    harness::{Action, HarnessKind},
     input::{CallId, CallTable, Field, Parameter, Transaction, Type},
-    oracle::WriteGoal,
+    oracle::{WriteGoal, is_stated},
     search::KeepState,
     world::is_deployer,
 };
@@ -103,8 +104,19 @@ impl Fuzzer {
         if outcome.status == Status::Success {
             session.shared.count_success();
         }
+        if session.harness.kind() == HarnessKind::Test {
+            self.test_gas = self.test_gas.saturating_add(outcome.gas);
+        }
         let path = executor.observation().path;
         for violation in self.oracles.judge(executor, &outcome) {
+            // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
+            let mut calls = state.ancestors().filter_map(|state| state.from.as_ref());
+            if session.harness.suite().is_some()
+                && !is_stated(violation.oracle)
+                && calls.any(|(_, it)| session.harness.is_test_call(it.call))
+            {
+                continue;
+            }
             let way = || way(state, transaction, path, &session.harness.calls);
             if session.claim(violation, way) && session.confirm_call(&mut self.oracles, state, transaction, violation) {
                 session.refresh();
@@ -123,6 +135,9 @@ impl Fuzzer {
         budget: &mut TransactionBudget<'_>,
     ) -> Executed {
         budget.spend();
+        if self.session.harness.is_test_call(transaction.call) {
+            return self.run_test(executor, state, transaction);
+        }
         let state = &self.start_of(state, &transaction);
         if self.session.harness.calls.property(transaction.call).is_some() {
             self.call_as_asked(&mut transaction);
@@ -136,6 +151,10 @@ impl Fuzzer {
         self.record(executor, state, &transaction, &outcome);
         let observation = executor.observation();
         let covers_more = session.cover(observation);
+        if covers_more {
+            let succeeded = outcome.status == Status::Success;
+            session.shared.reach().add(harness, observation, succeeded, state.sequence_with(&transaction));
+        }
         if self.guidance.is_on {
             self.guidance.schedule.count(observation);
         }
@@ -237,6 +256,16 @@ impl Fuzzer {
             self.unchecked.push((next.clone(), writes));
         }
         Executed { succeeded, next: is_asked.then_some(next) }
+    }
+
+    /// Runs a test for the state that it leads to. Its own session judges it.
+    fn run_test(&mut self, executor: &mut Executor, state: &Arc<State>, test: Transaction) -> Executed {
+        let (session, root, test) = (&self.session, state.ancestor(0), as_forge_calls(test));
+        session.count();
+        let outcome = executor.run(&root.snapshot, &session.harness.call(Action::Call(&test), root.snapshot.moment()));
+        let succeeded = outcome.status == Status::Success;
+        let after = || Arc::new(State::after(&root, test, Keys::default(), executor.commit(), &session.meter));
+        Executed { succeeded, next: succeeded.then(after) }
     }
 
     /// What later calls can name of a transaction by the hashes that it computes, which takes another run.

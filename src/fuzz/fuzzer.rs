@@ -2,8 +2,9 @@
 //! search and the schedule. A single fuzzer is deterministic for a given seed. Each of its steps is a stage (`stages/`).
 
 use super::{
-    call_records::CallRecords, guidance::Guidance, property_reads::PropertyReads, rerun::Rerun, session::Session,
-    share::SearchShare, unanswered::Unanswered, unpaid::UnpaidCall, wanted_keys::WantedKeys, withdrawals::Withdrawals,
+    call_records::CallRecords, guidance::Guidance, property_reads::PropertyReads, rerun::Rerun, seeds::Seeds,
+    session::Session, share::SearchShare, unanswered::Unanswered, unpaid::UnpaidCall, wanted_keys::WantedKeys,
+    withdrawals::Withdrawals,
 };
 use crate::{
     code::Stage,
@@ -11,7 +12,7 @@ use crate::{
     corpus::{LocalCorpus, State},
     evm::{SlotWrite, spread},
     harness::{Checkpoints, Harness, HarnessKind},
-    input::{CallId, Dictionary, Generator, InstanceId, Sequence, Setup, Transaction},
+    input::{CallId, Dictionary, Generator, InstanceId, PropertyKind, Sequence, Setup, Transaction},
     oracle::OracleSet,
     search::{PackedSlots, Search},
     tuning::Tuning,
@@ -73,6 +74,12 @@ pub struct Fuzzer {
     pub(super) hashing: HashSet<CallId>,
     /// Hashes under which calls looked for something.
     pub(super) wanted_keys: WantedKeys,
+    /// The properties without arguments that were not called right after the setup yet, the next one last.
+    pub(super) unrun_properties: Vec<CallId>,
+    /// Gas that its calls used, if it fuzzes a test contract.
+    pub(super) test_gas: u64,
+    /// The project's tests, as sequences.
+    pub(super) seeds: Seeds,
     /// What each property depends on.
     pub(super) property_reads: BTreeMap<CallId, PropertyReads>,
     /// States in which properties may say something else, each with what the call to it wrote.
@@ -110,7 +117,14 @@ impl Fuzzer {
         let is_test = harness.kind() == HarnessKind::Test;
         let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
+        let properties = harness.calls.rules().properties.iter().rev();
+        let unrun = properties.filter(|it| !it.kind.is_drawn() && it.kind != PropertyKind::AfterInvariant);
+        let mut seeds = Seeds::default();
+        seeds.set_suites(&session.suites);
         Self {
+            unrun_properties: unrun.map(|property| property.call).collect(),
+            test_gas: 0,
+            seeds,
             tuning,
             oracles: session.oracles(),
             // Fuzzers of one session, and sessions of one campaign, draw different numbers.
@@ -166,6 +180,7 @@ impl Fuzzer {
         self.oracles = session.oracles().in_place_of(&mut self.oracles);
         self.generator.calls = session.harness.calls.clone();
         self.search.set_packed(packed(&session.harness));
+        self.seeds.set_suites(&session.suites);
         self.session = session;
     }
 

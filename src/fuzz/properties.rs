@@ -4,7 +4,7 @@ use super::{budget::TransactionBudget, fuzzer::Fuzzer};
 use crate::{
     corpus::State,
     evm::{Executor, Outcome, SlotWrite},
-    input::{CallId, EnvStep, Property, PropertyKind, Transaction},
+    input::{CallId, EnvStep, Property, Transaction},
     search::KeepState,
 };
 use alloy_primitives::U256;
@@ -42,9 +42,12 @@ impl Fuzzer {
         }
     }
 
-    /// No more passes before a call, and no more ether is sent, than somebody allows.
+    /// Keeps the sender, delay and value of a call within what the harness allows.
     pub(super) fn keep_within_limits(&self, transaction: &mut Transaction) {
         let rules = self.session.harness.calls.rules();
+        if !self.session.harness.allows_sender(transaction) {
+            transaction.sender = rules.senders[0];
+        }
         let (seconds, blocks) = rules.max_delay;
         if let Some(most) = rules.max_value {
             transaction.value = transaction.value.min(U256::from(most));
@@ -80,19 +83,17 @@ impl Fuzzer {
         }
     }
 
-    /// Calls every property that takes nothing, in the state right after a setup.
+    /// Calls the properties without arguments that were not called yet, in the state right after a setup.
     pub(super) fn check_all_properties(
         &mut self,
         executor: &mut Executor,
         root: &Arc<State>,
         budget: &mut TransactionBudget<'_>,
     ) {
-        let properties: Vec<Property> = self.session.harness.calls.rules().properties.clone();
-        for property in properties {
-            let is_now = !property.kind.is_drawn() && property.kind != PropertyKind::AfterInvariant;
-            if is_now && !budget.is_spent() {
-                self.call_property(executor, root, property.call, budget);
-            }
+        while !budget.is_spent()
+            && let Some(property) = self.unrun_properties.pop()
+        {
+            self.call_property(executor, root, property, budget);
         }
     }
 

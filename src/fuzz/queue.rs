@@ -131,6 +131,10 @@ impl Queue {
         });
     }
 
+    pub(super) fn is_paused(&self) -> bool {
+        self.membership.paused.load(Ordering::SeqCst)
+    }
+
     pub(super) fn set_paused(&self, paused: bool) {
         self.membership.paused.store(paused, Ordering::SeqCst);
         self.change(|waiting| waiting.paused = paused);

@@ -23,7 +23,7 @@ use crate::{
     corpus::exchange::Topic,
     finding::Finding,
     harness::{Harness, HarnessKind, Key},
-    input::Sequence,
+    input::{Adaptation, Sequence},
     project::Config,
     world::WorldError,
 };
@@ -36,6 +36,9 @@ use std::{
 /// Contracts of a first build that are fuzzed at once, while the worlds of others are still planned. Chosen by hand: so many large
 /// worlds take a few tenths of a second.
 const FIRST_CONTRACTS: usize = 8;
+
+/// Sequences that one rebase runs ahead of the fuzzers, at most. Heuristic: each runs a whole setup.
+const MAX_PROBES: usize = 48;
 
 /// A contract of the new build.
 struct Contract {
@@ -72,12 +75,16 @@ struct Rebase<'a> {
     retired: Sessions,
     /// Sessions that this build ends.
     ended: Sessions,
-    /// Restored retired sessions, which have no fuzzers any more.
+    /// Restored sessions, and idle ones that got new seeds: they have no fuzzers any more.
     back: Vec<Arc<Session>>,
     /// Contracts without a world of their own, and why.
     worldless: Vec<(ContractId, String)>,
     /// Contracts that the `setUp()` of a test contract makes.
     made: BTreeSet<ContractId>,
+    /// The test contracts of the build.
+    suites: Vec<Arc<Harness>>,
+    /// How many more sequences that reach the edit may be run ahead of the fuzzers.
+    probes: usize,
 }
 
 impl Campaign {
@@ -104,6 +111,8 @@ impl Campaign {
             back: Vec::new(),
             worldless: Vec::new(),
             made: BTreeSet::new(),
+            suites: Vec::new(),
+            probes: if self.queue.is_paused() { 0 } else { MAX_PROBES },
         };
         let (mut old, mut sessions) = (self.sessions().clone(), Sessions::new());
 
@@ -188,13 +197,16 @@ impl Rebase<'_> {
         let products = self.config.products();
         let is_product = |id: &ContractId| is_product(self.build, &products, *id);
         for id in self.options.contracts_of(self.build).into_iter().filter(is_product) {
-            let made = most_telling(&suites, id).and_then(|suite| Harness::made_in(suite, id));
-            let Some(harness) = made.map(Arc::new) else { continue };
-            let key = harness.key();
-            let lineage = self.lineage(&key, old.remove(&key), &harness);
-            contracts.push(Contract { key, harness, lineage });
-            self.made.insert(id);
+            for harness in
+                self.worlds_for(id, &suites, old).filter_map(|suite| Harness::made_in(suite, id)).map(Arc::new)
+            {
+                let key = harness.key();
+                let lineage = self.lineage(&key, old.remove(&key), &harness);
+                contracts.push(Contract { key, harness, lineage });
+                self.made.insert(id);
+            }
         }
+        self.suites = suites;
         for session in opened.values().filter(|session| self.made.contains(&session.harness.contract)) {
             session.set_has_other_world();
         }
@@ -204,6 +216,34 @@ impl Rebase<'_> {
                 (self.campaign.listener)(Event::Worldless { generation, build, contract, why });
             }
         }
+    }
+
+    /// The test contracts in whose worlds a contract is fuzzed: the most telling one, and earlier ones that have findings.
+    fn worlds_for<'s>(
+        &self,
+        id: ContractId,
+        suites: &'s [Arc<Harness>],
+        old: &Sessions,
+    ) -> impl Iterator<Item = &'s Harness> + use<'s> {
+        let has_findings = |suite: &Harness| {
+            let ((file, name), suite) = (self.build.qualified_name(id), suite.key());
+            let key = Key { file: file.to_owned(), name: name.to_owned(), suite: Some((suite.file, suite.name)) };
+            old.get(&key).is_some_and(|session| !session.findings().is_empty())
+        };
+        let best = most_telling(suites, id).map(|suite| suite.contract);
+        let chosen = suites.iter().map(Arc::as_ref).filter(|suite| Some(suite.contract) == best || has_findings(suite));
+        chosen.collect::<Vec<_>>().into_iter()
+    }
+
+    /// A session with the tests that are its seeds: those of each test contract that deploys its contract.
+    fn seeded(&self, mut session: Session) -> Arc<Session> {
+        let harness = session.harness.clone();
+        session.is_outdated = !Arc::ptr_eq(&harness.build, self.build);
+        if harness.suite().is_some() && !session.is_outdated {
+            let deploys = |suite: &&Arc<Harness>| suite.members_made_by_setup().any(|made| made == harness.contract);
+            session.suites = self.suites.iter().filter(deploys).cloned().collect();
+        }
+        Arc::new(session)
     }
 
     /// The test contracts that are not fuzzed themselves, since only other contracts were named.
@@ -358,12 +398,19 @@ impl Rebase<'_> {
         match (self.retired.get(key).filter(is_same), before) {
             (Some(restored), before) => Lineage::Restored(restored.clone(), before),
             (None, Some(before)) => Lineage::Changed(before),
-            (None, None) => Lineage::New,
+            // A `setUp()` that failed for one build must not cost its world the corpus.
+            (None, None) => self
+                .retired
+                .get(key)
+                .filter(|_| harness.has_fixed_setup())
+                .cloned()
+                .map_or(Lineage::New, Lineage::Changed),
         }
     }
 
     /// The session on a contract, with the findings that still fail.
     fn session(&mut self, harness: Arc<Harness>, lineage: Lineage) -> Arc<Session> {
+        let mut near_edit = Vec::new();
         let (session, before, findings) = match lineage {
             Lineage::Same(before) => {
                 let session = before.migrate_to(harness, self.config.clone(), self.generation);
@@ -371,7 +418,7 @@ impl Rebase<'_> {
                 (session, Some(before), findings)
             }
             Lineage::Restored(restored, before) => {
-                let session = Arc::new(restored.migrate_to(harness, self.config.clone(), self.generation));
+                let session = self.seeded(restored.migrate_to(harness, self.config.clone(), self.generation));
                 before.iter().for_each(|before| session.take_files_of(before));
                 // They fail again, whether or not they failed meanwhile.
                 self.know_worlds(&session);
@@ -385,17 +432,21 @@ impl Rebase<'_> {
             }
             Lineage::Changed(before) => {
                 let change = self.change_to(&before.harness, &harness);
-                let corpus = before.corpus_for(&harness);
+                let adaptation = Adaptation::between(&before.harness.calls, &harness.calls);
+                let reach;
+                (reach, near_edit) = before.shared.reach().rebased(&harness, &adaptation);
+                let corpus = near_edit.iter().cloned().chain(before.corpus_for(&harness)).collect();
                 let targets = targets(&self.options, &before, &harness, &change);
                 let session =
                     self.fresh(harness).with_earlier(&before, &change).with_corpus(corpus).with_part_of(&before);
+                *session.shared.reach() = reach;
                 let findings = before.findings();
                 self.ended.insert(before.harness.key(), before);
                 (session.with_targets(targets), None, findings)
             }
             Lineage::Seeded(corpus, findings) => {
                 let targets = self.options.targets_of(&harness);
-                let session = Arc::new(self.loading(harness, corpus).with_targets(targets));
+                let session = self.seeded(self.loading(harness, corpus).with_targets(targets));
                 // Whether they are fixed is reported by the session that found them.
                 self.know_worlds(&session);
                 session.replay(&findings);
@@ -406,10 +457,17 @@ impl Rebase<'_> {
                 (self.loading(harness, Vec::new()).with_targets(targets), None, Vec::new())
             }
         };
-        let session = Arc::new(session);
+        let session = self.seeded(session);
         self.know_worlds(&session);
         self.tell_fixed(session.replay(&findings));
+        near_edit.truncate(self.probes);
+        self.probes = if session.probe(&near_edit) { 0 } else { self.probes - near_edit.len() };
         if let Some(before) = before {
+            let is_new = |suite: &Arc<Harness>| !before.suites.iter().any(|known| known.runs_the_same(suite));
+            if self.options.until_quiet && session.is_quiet() && session.suites.iter().any(is_new) {
+                session.refresh();
+                self.back.push(session.clone());
+            }
             session.tell_undeployable();
             before.hand_over(session.clone());
         }

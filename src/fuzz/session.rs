@@ -56,6 +56,10 @@ pub struct Session {
     pub(super) replays_only: bool,
     pub(super) generation: u64,
     pub(super) shared: Arc<SessionShared>,
+    /// Whether it runs the code of an earlier build, because its file is not compiled in this one.
+    pub(super) is_outdated: bool,
+    /// The test contracts whose tests are its seeds.
+    pub(super) suites: Vec<Arc<Harness>>,
     /// The session that continues it on the next build.
     next: OnceLock<Arc<Session>>,
     pub(super) findings: Findings,
@@ -99,6 +103,8 @@ impl Session {
             generation,
             shared: Arc::new(SessionShared::new(ReplayQueue::default())),
             next: OnceLock::new(),
+            suites: Vec::new(),
+            is_outdated: false,
             findings: Findings::default(),
             shrinks: ShrinkQueue::default(),
             told: AtomicBool::new(false),
@@ -135,6 +141,8 @@ impl Session {
             generation,
             shared: self.shared.clone(),
             next: OnceLock::new(),
+            suites: Vec::new(),
+            is_outdated: false,
             findings: Findings::default(),
             shrinks: ShrinkQueue::default(),
             told: AtomicBool::new(false),
@@ -156,6 +164,29 @@ impl Session {
     #[must_use]
     pub fn with_corpus(self, sequences: Vec<Sequence>) -> Self {
         Self { shared: Arc::new(SessionShared::new(ReplayQueue::of(sequences))), ..self }
+    }
+
+    /// Runs sequences ahead of the fuzzers, until one shows a failing assertion. Returns whether one did.
+    pub(super) fn probe(&self, sequences: &[Sequence]) -> bool {
+        if sequences.is_empty() {
+            return false;
+        }
+        let (mut oracles, mut executor) = (self.oracles(), self.harness.executor());
+        executor.set_instruments(oracles.instruments());
+        sequences.iter().any(|sequence| {
+            let mut failed = None;
+            self.harness.run(&mut executor, sequence, |step| {
+                if let Some(length) = sequence.transactions.len().checked_sub(step.left).filter(|_| failed.is_none()) {
+                    let mut violations = oracles.judge(step.executor, step.outcome).into_iter();
+                    failed = violations.find(|it| it.oracle == "assertion").map(|violation| (length, violation));
+                }
+            });
+            failed.is_some_and(|(length, violation)| {
+                let prefix =
+                    Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
+                self.claim(violation, || 0) && self.confirm(&mut oracles, &prefix, violation)
+            })
+        })
     }
 
     /// Evicts entries and states over the memory bound; used when no fuzzer adds any.

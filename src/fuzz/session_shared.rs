@@ -2,7 +2,7 @@
 //! still to be replayed, and counters. It belongs to code, not to a build: as long as the code stays the same, the sessions of
 //! all builds share it.
 
-use super::call_records::CallRecords;
+use super::{call_records::CallRecords, reach_index::ReachIndex};
 use crate::code::{BlockId, ProgramId};
 use crate::corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus};
 use crate::evm::Edge;
@@ -11,7 +11,7 @@ use dashmap::DashMap;
 use std::{
     collections::BTreeSet,
     sync::{
-        Arc, Mutex, OnceLock, PoisonError, RwLock,
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
@@ -31,6 +31,7 @@ pub(super) struct SessionShared {
     fuzzers: AtomicUsize,
     paths: DashMap<u64, ()>,
     corpus: RwLock<SharedCorpus>,
+    reach: Mutex<ReachIndex>,
     /// The number of times that entries or states were evicted from the shared corpus.
     evictions: AtomicU64,
     /// Sequences from the corpus of other code that are still to be replayed.
@@ -65,6 +66,7 @@ impl SessionShared {
             fuzzers: AtomicUsize::new(0),
             paths: DashMap::new(),
             corpus: RwLock::default(),
+            reach: Mutex::default(),
             evictions: AtomicU64::new(0),
             replays,
             executions: AtomicU64::new(0),
@@ -80,6 +82,11 @@ impl SessionShared {
             unreachable: OnceLock::new(),
             undeployable: OnceLock::new(),
         }
+    }
+
+    /// The sequences that reach each line.
+    pub(super) fn reach(&self) -> MutexGuard<'_, ReachIndex> {
+        self.reach.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Counts new fuzzers, and returns the number of those before.

@@ -132,7 +132,9 @@ impl Survey {
     /// Of these contracts. Where some are of an older build, since the campaign turns to a new one, those of the newest count.
     pub(super) fn of(contracts: &[Worlds<'_>], outlines: &Outlines) -> Self {
         let all = || contracts.iter().flat_map(Worlds::sessions);
-        let Some(newest) = all().max_by_key(|session| session.generation) else { return Self::default() };
+        let Some(newest) = all().max_by_key(|session| (session.generation, !session.is_outdated)) else {
+            return Self::default();
+        };
         let programs = newest.harness.programs.clone();
         let is_newest = |session: &Session| Arc::ptr_eq(&session.harness.programs, &programs);
         let mut survey = Self::default();
@@ -228,6 +230,9 @@ impl Worlds<'_> {
 
     /// Whether it is proved of all assertions of the contract that they cannot fail.
     fn assertions_hold(&self) -> bool {
+        if self.first().shared.unreachable().is_none() {
+            return false;
+        }
         let harness = &self.first().harness;
         let failing = |id: ProgramId| {
             let program = harness.programs.get(id);

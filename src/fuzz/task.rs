@@ -8,6 +8,8 @@ use std::{cell::Cell, sync::Arc};
 /// Transactions in one slice. They are counted, not timed, so that one worker is deterministic; and few, so that a contract
 /// whose calls take milliseconds does not keep the others waiting. Chosen by hand.
 pub(super) const SLICE: u64 = 64;
+/// Gas in one slice of a test contract: a test does the work of many transactions. Heuristic.
+const SLICE_GAS: u64 = 8_000_000;
 /// Transactions by which a slice may run over to finish the step that has begun. Chosen by hand.
 pub(super) const OVERTIME: u64 = 512;
 
@@ -71,7 +73,8 @@ impl Task {
     pub(super) fn run(&mut self, executor: &mut Executor, most: u64, stop: &dyn Fn() -> bool) -> Spent {
         match &mut self.work {
             Work::Fuzz(fuzzer) => {
-                let transactions = fuzzer.run(executor, SLICE.min(most), most, stop);
+                let slice = (SLICE_GAS / (fuzzer.test_gas / fuzzer.clock.max(1)).max(1)).clamp(1, SLICE);
+                let transactions = fuzzer.run(executor, slice.min(most), most, stop);
                 Spent { transactions, all: transactions, ..Spent::default() }
             }
             Work::Shrink(shrinks) => {

@@ -119,6 +119,7 @@ impl Ranks {
     /// The rank of a session. Support code in the open or changed file is ranked like a product.
     pub(super) fn of(&mut self, session: &Session) -> Rank {
         match self.of_subject(&session.harness) {
+            _ if session.is_outdated && session.harness.has_fixed_setup() => Rank::Support,
             Rank::Rest if session.is_support() => Rank::Support,
             rank => rank,
         }

@@ -4,10 +4,12 @@
 
 mod checkpoints;
 mod members;
+mod recording;
 mod step;
 
 pub use checkpoints::Checkpoints;
 pub use members::Member;
+pub(crate) use recording::{RecordedCall, Recording};
 pub use step::Step;
 
 pub use crate::world::Action;
@@ -17,7 +19,7 @@ use crate::{
     evm::{Call, Executor, Moment, Outcome, Snapshot, Status},
     input::{
         BlockReads, CallId, CallRules, CallTable, FunctionKind, InstanceId, Interface, Origin, Property, PropertyKind,
-        Sequence, Setup,
+        Sequence, Setup, Transaction,
     },
     project::{Config, PropertyConfig, TestMode, WorldConfig},
     world::{
@@ -208,6 +210,11 @@ impl Harness {
         self.suite.map(|suite| self.build.contract(suite))
     }
 
+    /// Whether a call runs a test of the contract whose `setUp()` makes the world. Only the first of a sequence can.
+    pub(crate) fn is_test_call(&self, call: CallId) -> bool {
+        self.suite.is_some() && self.contract_of(call.target) == self.suite
+    }
+
     /// Whether there is one setup and no variation of it: a person wrote it.
     pub fn has_fixed_setup(&self) -> bool {
         self.world.has_cheatcodes()
@@ -227,6 +234,15 @@ impl Harness {
     pub fn senders(&self) -> Vec<Address> {
         let said = &self.calls.rules().senders;
         if said.is_empty() { World::senders() } else { said.clone() }
+    }
+
+    /// Whether a call has one of the senders that a test contract or a configuration names, where one does.
+    pub(crate) fn allows_sender(&self, transaction: &Transaction) -> bool {
+        let senders = &self.calls.rules().senders;
+        self.kind == HarnessKind::Contract
+            || senders.is_empty()
+            || senders.contains(&transaction.sender)
+            || self.calls.property(transaction.call).is_some()
     }
 
     /// Its identity over builds.

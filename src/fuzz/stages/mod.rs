@@ -9,6 +9,7 @@ mod mutate_sequence;
 mod pay_in;
 mod replay;
 mod search;
+mod seed;
 mod small_numbers;
 mod stage;
 mod walk;
@@ -88,6 +89,9 @@ impl Fuzzer {
         if self.roots.is_empty() {
             return self.first_deployments(executor, budget);
         }
+        if !self.unrun_properties.is_empty() {
+            return self.check_all_properties(executor, &self.roots[0].clone(), budget);
+        }
         if self.rng.random_range(0..self.tuning.redeploy_interval) == 0 && self.has_choice() {
             // A constructor may well refuse these arguments.
             let alone = self.roots[0].setup.steps().len() == 1;
@@ -118,6 +122,9 @@ impl Fuzzer {
         if !self.withdrawals.is_empty() && self.rng.random_range(0..self.tuning.withdraw_interval) == 0 {
             let state = self.pick_state();
             return self.withdraw(executor, &state, budget);
+        }
+        if self.seeds.is_due() {
+            return self.seed(executor, budget);
         }
         (self.draw_stage().run)(self, executor, budget);
     }

@@ -1,19 +1,16 @@
 //! The world of a test contract, as one of the contracts sees it that its `setUp()` makes: that one is the main instance, and whatever the
 //! setup made beside it is called as well. Of the test contract nothing is called but what makes the world.
 
-use super::plan::fitting;
+use super::{foreign_code::may_cheat, plan::fitting};
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
-    evm::{CHEATCODE_ADDRESS, TEST_ADDRESS},
+    evm::TEST_ADDRESS,
     input::{BlockReads, CallId, CallRules, CallTable, InstanceId, Setup, SetupStep},
     world::{blueprint::Blueprint, ground::World, plan::Plan},
 };
 use alloy_primitives::Address;
 use std::{collections::BTreeSet, sync::Arc};
-
-/// What code hashes at runtime where the compiler did not compute the address of the cheatcodes.
-const CHEATCODE_PHRASE: &[u8] = b"hevm cheat code";
 
 /// The world that a test contract sets up, and its instances.
 #[derive(Debug, Clone, Copy)]
@@ -74,10 +71,4 @@ fn rules(calls: &CallTable, blueprints: &[Blueprint], world: &World, programs: &
     let people = world.people.iter().copied().filter(|it| !known.contains(it));
     let senders: Vec<Address> = known.iter().copied().chain([TEST_ADDRESS]).chain(people).collect();
     CallRules { allowed: Some(allowed.collect::<BTreeSet<_>>()), senders, ..CallRules::default() }
-}
-
-/// Whether code names the contract of the cheatcodes, so that it may reach states that no chain reaches.
-fn may_cheat(code: &[u8]) -> bool {
-    let has = |part: &[u8]| code.windows(part.len()).any(|window| window == part);
-    has(CHEATCODE_ADDRESS.as_slice()) || has(CHEATCODE_PHRASE)
 }

@@ -2,6 +2,7 @@
 //! says what invariants call. What the calls of such a world find is not known here.
 
 mod failed_setup;
+mod foreign_code;
 mod made;
 mod plan;
 mod suite;

@@ -1,7 +1,7 @@
 //! The plan of a test contract's world: the contract is deployed, `setUp()` is called, and what that created becomes instances. There is
 //! nothing to vary in such a setup.
 
-use super::targets::Targets;
+use super::{foreign_code::by_selectors, targets::Targets};
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
@@ -242,7 +242,7 @@ fn contract_at(
         let mut functions = build.contract(*of).abi.functions();
         own.is_none_or(|own| functions.any(|function| !has(own, function.selector().0)))
     });
-    declared.or(own)
+    declared.or(own).or_else(|| by_selectors(&code, build))
 }
 
 /// The contract that an artifact is of, by its name: `Vault`, or `src/Vault.sol:Vault`.

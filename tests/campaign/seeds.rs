@@ -1,0 +1,127 @@
+//! The project's tests as seeds: the fuzzer goes on from states that only a test reaches.
+
+use crate::support::{campaign::fuzz_contracts, running::Running, sandbox::Sandbox};
+use alloy_primitives::keccak256;
+
+/// A safe that opens only for what no search guesses, and a test contract with these statements.
+fn project(set_up: &str, test: &str) -> Sandbox {
+    let secret = keccak256(keccak256("sesame"));
+    Sandbox::new(&format!(
+        "//- foundry.toml\n//- src/Safe.sol
+        pragma solidity ^0.8.0;
+        contract Safe {{
+            address holder;
+            function open(bytes32 key) external payable {{
+                require(keccak256(abi.encode(key)) == {secret} && msg.value == 3 && block.timestamp == 777);
+                require(address(0xFEE).balance == 0);
+                holder = msg.sender;
+            }}
+            function close() external {{ require(msg.sender == holder); assert(holder == address(0)); delete holder; }}
+        }}
+        //- lib/Token.sol
+        contract Token {{ uint public supply; function mint() external {{ supply++; }} }}
+        //- test/Safe.t.sol
+        pragma solidity 0.8.19;
+        import '../src/Safe.sol';
+        import '../lib/Token.sol';
+        interface Vm {{
+            function prank(address) external; function warp(uint) external; function deal(address, uint) external;
+            }}
+        contract SafeTest {{
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            Safe safe; address token;
+            function setUp() public {{ safe = new Safe(); token = address(new Token()); {set_up} }}
+            function open(address user) internal {{
+                vm.deal(user, 3); vm.warp(777); vm.prank(user); safe.open{{value: 3}}(keccak256('sesame'));
+            }}
+            function test_open() public {{ {test} }}
+        }}"
+    ))
+}
+
+/// The functions that each failing assertion takes.
+fn sequences(set_up: &str, test: &str) -> Vec<Vec<String>> {
+    let mut sandbox = project(set_up, test);
+    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 2_000, &["Safe"]);
+    assert_eq!(ended.errors, [""; 0]);
+    let failing = ended.findings.iter().filter(|it| it.violation.oracle == "assertion");
+    failing
+        .map(|it| {
+            it.sequence.transactions.iter().map(|call| it.harness.calls.function(call.call).name.clone()).collect()
+        })
+        .collect()
+}
+
+#[test]
+fn a_bug_one_call_beyond_a_test_is_found_with_its_sender_value_and_time() {
+    assert_eq!(sequences("", "open(address(0xABCDEF));"), [["open", "close"]]);
+    assert_eq!(sequences("", ""), [[""; 0]; 0]);
+}
+
+#[test]
+fn a_state_that_needs_cheatcodes_is_reached_through_the_test() {
+    assert_eq!(
+        sequences("vm.deal(address(0xFEE), 1);", "vm.deal(address(0xFEE), 0); open(address(this));"),
+        [["test_open", "close"]]
+    );
+}
+
+#[test]
+fn a_test_that_calls_as_a_contract_is_no_seed() {
+    assert_eq!(sequences("", "open(token);"), [[""; 0]; 0]);
+}
+
+#[test]
+fn contracts_of_dependencies_and_of_a_wider_pragma_are_callable() {
+    let running = Running::start(1);
+    running.turn_to(&mut project("", ""), 1);
+    let harness = running.campaign.harnesses().into_iter().find(|it| it.suite().is_some()).unwrap();
+    assert_eq!(harness.compiled().solc.patch, 19);
+    assert!(harness.calls.calls().iter().any(|call| harness.calls.function(*call).name == "mint"));
+}
+
+#[test]
+fn an_assertion_on_a_known_line_is_reported_before_fuzzing_resumes_and_a_new_test_runs() {
+    let mut sandbox = project("", "open(address(0xABCDEF));");
+    let running = Running::at_rest(1, &mut sandbox);
+    for (file, old, new) in [
+        ("src/Safe.sol", "holder = msg", "assert(key == 0); holder = msg"),
+        ("test/Safe.t.sol", "function test_open", "function test_new() public { revert(); }\nfunction test_open"),
+    ] {
+        sandbox.write(file, &std::fs::read_to_string(sandbox.root().join(file)).unwrap().replace(old, new));
+    }
+    running.turn_to(&mut sandbox, 2);
+    assert!(running.findings().contains(&(7, "Safe".to_owned())), "{:?}", running.findings());
+    running.rest(2);
+    assert!(running.campaign.findings().iter().any(|finding| finding.message.contains("test_new")));
+}
+
+#[test]
+fn a_sequence_that_reaches_an_edit_is_scaled_to_its_constant() {
+    let bank = "contract Bank { uint held;
+        function put(uint amount) external { require(amount > 0); held = amount; }
+        function take(uint amount) external { require(amount > 0 && amount <= held);
+            held -= amount; } }";
+    let mut sandbox = Sandbox::new(&format!("//- A.sol\n{bank}"));
+    let running = Running::at_rest(1, &mut sandbox);
+    sandbox.write("A.sol", &bank.replace("held -=", "assert(amount != 987654321987654321); held -="));
+    running.campaign.end();
+    running.turn_to(&mut sandbox, 2);
+    assert_eq!(running.findings(), [(4, "Bank".to_owned())]);
+}
+
+#[test]
+fn handlers_are_called_by_the_target_senders_only() {
+    let mut sandbox = Sandbox::new(
+        "//- foundry.toml\n[invariant]\nfail_on_revert = true\n//- test/A.t.sol
+        contract Shop { uint public stock; function add(uint8 n) external { require(msg.sender == address(0xC1E4)); stock += n; } }
+        contract ATest {
+            Shop shop;
+            function setUp() public { shop = new Shop(); }
+            function targetSenders() public pure returns (address[] memory all) { all = new address[](1); all[0] = address(0xC1E4); }
+            function invariant_bounded() public view { require(shop.stock() < 1e9); }
+        }",
+    );
+    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 5_000, &[]);
+    assert!(ended.findings.is_empty() && ended.progress[0].succeeded > 1_000);
+}
