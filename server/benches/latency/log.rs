@@ -16,8 +16,12 @@ pub(crate) struct Times {
 impl Times {
     /// Those of a log, but for the first build, which has to load the compiler.
     pub(crate) fn after_the_first_build(log: &str) -> Self {
+        Self::of(log.lines().skip_while(|line| !line.contains(" compiled ")).skip(1))
+    }
+
+    pub(crate) fn of<'a>(lines: impl Iterator<Item = &'a str>) -> Self {
         let mut times = Self::default();
-        for line in log.lines().skip_while(|line| !line.contains(" compiled ")).skip(1) {
+        for line in lines {
             let Some(took) = line.rsplit_once("took=").and_then(|(_, took)| duration(took)) else { continue };
             if line.contains(" solc answered ") {
                 times.solc.push(took);

@@ -235,6 +235,27 @@ impl Client {
         self.diagnostics_until(path, Instant::now() + PATIENCE, &format!("diagnostics of {}", path.display()))
     }
 
+    /// The first thing that `pick` takes from diagnostics of a file, or `None` after `limit`. Other messages are dropped.
+    pub(crate) fn diagnostics_within<T>(
+        &mut self,
+        path: &Path,
+        limit: Duration,
+        pick: impl Fn(&[Value]) -> Option<T>,
+    ) -> Option<T> {
+        let deadline = Instant::now() + limit;
+        loop {
+            while let Some(message) = self.unread.pop_front() {
+                let diagnostics =
+                    message["params"]["diagnostics"].as_array().filter(|_| message["params"]["uri"] == uri(path));
+                if let Some(picked) = diagnostics.and_then(|all| pick(all)) {
+                    return Some(picked);
+                }
+            }
+            let message = self.messages.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok()?;
+            self.sort(message);
+        }
+    }
+
     fn diagnostics_until(&mut self, path: &Path, deadline: Instant, what: &str) -> Vec<Value> {
         let uri = uri(path);
         let mut message = self.wait_until(deadline, what, |message| {

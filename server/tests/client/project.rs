@@ -154,7 +154,7 @@ pub(crate) fn place(path: &Path, position: &Value) -> Value {
     json!({ "textDocument": { "uri": uri(path) }, "position": position })
 }
 
-fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
         let path = entry.unwrap().path();

@@ -1,0 +1,129 @@
+//! An [`Editor`] saves plants in a running server, and times what it shows.
+
+use crate::{
+    client::{Client, is_shrunk},
+    copy::ProjectCopy,
+    log::Times,
+    plants::Plant,
+    process::Memory,
+};
+use serde_json::{Value, json};
+use std::{
+    path::PathBuf,
+    time::{Duration, Instant, SystemTime},
+};
+
+/// How long a squiggle is waited for, beyond the compiler's time.
+pub(crate) const LIMIT: Duration = Duration::from_secs(30);
+/// Fuzzing before the first edit.
+const WARM_UP: Duration = Duration::from_secs(20);
+/// Between two edits. The status is sent once a second.
+const PAUSE: Duration = Duration::from_millis(1_200);
+
+/// What the editor showed for one plant.
+#[derive(Default)]
+pub(crate) struct Shown {
+    pub(crate) squiggle: Option<Duration>,
+    pub(crate) cleared: Option<Duration>,
+    /// The file and text of the generated test, or why there is none.
+    pub(crate) test: Option<Result<(PathBuf, String), String>>,
+    /// From the server's log: the build, and solc's part of it.
+    pub(crate) build: Duration,
+    pub(crate) solc: Duration,
+}
+
+pub(crate) struct Editor<'a> {
+    client: Client,
+    copy: &'a ProjectCopy,
+    shown: Vec<Shown>,
+}
+
+impl<'a> Editor<'a> {
+    pub(crate) fn open(copy: &'a ProjectCopy, seed: u64) -> Self {
+        let client = Client::open_folder(&copy.root, json!({ "workers": 1, "seed": seed }));
+        let mut editor = Self { client, copy, shown: Vec::new() };
+        editor.wait_for_compilers();
+        std::thread::sleep(WARM_UP);
+        editor
+    }
+
+    fn wait_for_compilers(&mut self) {
+        let is_done = |status: &Value| !status.to_string().contains("compiling");
+        let mut done = 0;
+        while done < 2 {
+            std::thread::sleep(PAUSE);
+            self.client.discard_unread();
+            done = if self.client.statuses.last().is_some_and(is_done) { done + 1 } else { 0 };
+        }
+    }
+
+    /// Three saves: the plant, its fix, and the original text. `solc` is what compiling the contract takes.
+    pub(crate) fn try_plant(&mut self, plant: &Plant, solc: Duration, wants_test: bool) {
+        let path = self.copy.root.join(&plant.site.file);
+        let original = self.client.open(&path);
+        let save = |client: &mut Client, text: &str| {
+            client.change(&path, json!([{ "text": text }]));
+            client.save(&path, text);
+            Instant::now()
+        };
+        let planted = |all: &[Value]| {
+            let is_it = |it: &&Value| it["code"] == "assertion" && it["range"]["start"]["line"] == plant.site.line;
+            all.iter().filter(is_it).find(|it| it["severity"].as_u64() <= Some(2)).cloned()
+        };
+        let (client, limit, mut shown) = (&mut self.client, LIMIT + 2 * solc, Shown::default());
+        let saved = save(client, &unseen(&plant.insert_into(&original)));
+        if let Some(first) = client.diagnostics_within(&path, limit, planted) {
+            shown.squiggle = Some(saved.elapsed());
+            let shrunk = |all: &[Value]| planted(all).filter(|it| is_shrunk(std::slice::from_ref(it)));
+            let last =
+                shrunk(std::slice::from_ref(&first)).or_else(|| client.diagnostics_within(&path, LIMIT / 3, shrunk));
+            shown.test = wants_test.then(|| generated_test(client, &last.unwrap_or(first)["data"]));
+        }
+        client.discard_unread();
+        // The line stays, so that only a replay can remove its diagnostic.
+        let fixed = Plant { condition: format!("{} || true", plant.condition), ..plant.clone() };
+        let saved = save(client, &unseen(&fixed.insert_into(&original)));
+        if shown.squiggle.is_some() {
+            let is_claimed = |it: &Value| {
+                it["range"]["start"]["line"] == plant.site.line
+                    && it["code"] == "assertion"
+                    && !it["message"].to_string().contains("not rechecked")
+            };
+            let cleared = client.diagnostics_within(&path, limit, |all| (!all.iter().any(is_claimed)).then_some(()));
+            shown.cleared = cleared.map(|()| saved.elapsed());
+        }
+        save(client, &original);
+        self.wait_for_compilers();
+        self.shown.push(shown);
+    }
+
+    /// Ends the server. Returns what it showed, its memory, and its log.
+    pub(crate) fn close(mut self) -> (Vec<Shown>, Memory, String) {
+        let memory = Memory::of(self.client.id());
+        self.client.discard_unread();
+        self.client.complaints.clear();
+        self.client.shown.clear();
+        let log = self.client.shut_down_while_fuzzing();
+        for (shown, part) in self.shown.iter_mut().zip(log.split(": saved ").skip(1).step_by(3)) {
+            let own: Vec<&str> = part.lines().filter(|line| !line.contains("background:")).collect();
+            let built = own.iter().position(|line| line.contains(" compiled ")).map_or(0, |at| at + 1);
+            let times = Times::of(own[..built].iter().copied());
+            (shown.build, shown.solc) = (times.build.iter().sum(), times.solc.iter().sum());
+        }
+        (self.shown, memory, log)
+    }
+}
+
+/// The text with a comment that keeps it out of every cache.
+pub(crate) fn unseen(text: &str) -> String {
+    format!("{text}\n// {:?}\n", SystemTime::now())
+}
+
+fn generated_test(client: &mut Client, id: &Value) -> Result<(PathBuf, String), String> {
+    let command = json!({ "command": "bellwether.writeRegressionTest", "arguments": [id] });
+    client.try_request("workspace/executeCommand", command).map_err(|error| error["message"].to_string())?;
+    let edit = client.edit();
+    let change = edit["documentChanges"].as_array().and_then(|changes| changes.last()).unwrap();
+    let path = change["textDocument"]["uri"].as_str().unwrap().trim_start_matches("file://");
+    Ok((path.into(), change["edits"][0]["newText"].as_str().unwrap().to_owned()))
+}

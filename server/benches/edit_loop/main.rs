@@ -1,0 +1,152 @@
+//! Save, squiggle, fix and regression test on any project, with the real server over stdio and the real forge:
+//! `cargo bench --bench edit_loop -- FOLDER`. `BENCHMARKS.md` has the method. The folder itself is not changed.
+
+#[path = "../../tests/client/mod.rs"]
+mod client;
+mod copy;
+mod editor;
+#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
+#[path = "../../../tests/support/forge.rs"]
+mod forge;
+#[allow(dead_code, reason = "shared with another benchmark")]
+#[path = "../latency/log.rs"]
+mod log;
+mod plants;
+#[allow(dead_code, reason = "shared with another benchmark")]
+#[path = "../latency/process.rs"]
+mod process;
+mod sites;
+mod table;
+
+use bellwether::compile::{Build, Compiler, Contract, default_cache};
+use clap::Parser;
+use copy::ProjectCopy;
+use editor::{Editor, Shown, unseen};
+use plants::{Kind, Plant};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    time::{Duration, Instant},
+};
+use table::{Row, Verdict};
+
+#[derive(Parser)]
+struct Arguments {
+    /// A project with its dependencies in place, and without tests that fork or use FFI.
+    folder: PathBuf,
+    /// Chooses the plants, and seeds the server.
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Plants of each kind.
+    #[arg(long, default_value_t = 10)]
+    plants: usize,
+    /// Delete the test contracts first.
+    #[arg(long)]
+    without_tests: bool,
+    /// Do not generate and run regression tests.
+    #[arg(long)]
+    skip_forge: bool,
+    /// Passed by cargo.
+    #[arg(long, hide = true)]
+    bench: bool,
+}
+
+fn main() {
+    let Arguments { folder, seed, plants: count, without_tests, skip_forge, .. } = Arguments::parse();
+    let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("edit_loop").join(folder.file_name().unwrap());
+    let copy = ProjectCopy::new(&folder, work.join("project"));
+    let mut compiler = Compiler::new(&default_cache(), &copy.root, false);
+    let texts = copy.project().files().into_iter().map(|file| (file.clone(), copy.read(file)));
+    let build = copy.compile(&mut compiler, texts);
+
+    let stored = work.join(format!("plants-{seed}-{}.json", build.id));
+    if !stored.is_file() {
+        let logging = ProjectCopy::new(&folder, work.join("logging"));
+        let plants = plants::plants(&logging, sites::sites(&copy.project(), &build), seed);
+        fs::write(&stored, serde_json::to_string_pretty(&plants).unwrap()).unwrap();
+    }
+    let all: Vec<Plant> = serde_json::from_slice(&fs::read(stored).unwrap()).unwrap();
+    let mut chosen = Vec::new();
+    for kind in [Kind::Line].into_iter().chain((!without_tests).then_some(Kind::Value)) {
+        let timed = |plant| Some((plant, solc_time(&copy, &mut compiler, &build, plant)?));
+        chosen.extend(all.iter().filter(|plant| plant.kind == kind).filter_map(timed).take(count));
+    }
+    drop(compiler);
+    if without_tests {
+        copy.test_files().into_iter().for_each(|file| fs::remove_file(file).unwrap());
+    }
+
+    let has_tests = !copy.test_files().is_empty();
+    let mut editor = Editor::open(&copy, seed);
+    chosen.iter().for_each(|(plant, solc)| editor.try_plant(plant, *solc, !skip_forge));
+    let (shown, memory, log) = editor.close();
+    fs::write(work.join("server.log"), log).unwrap();
+    let rows = chosen.into_iter().zip(shown).map(|((plant, solc_alone), shown)| {
+        let verdict = run_red(&copy, plant, &shown);
+        Row { plant, solc_alone, shown, verdict }
+    });
+    let mut rows: Vec<Row<'_>> = rows.collect();
+    run_green(&copy, &mut rows);
+    table::print(&rows, has_tests, &memory);
+}
+
+/// What a warm solc needs for the planted file without via-IR; for a library or a base, with the smallest contract that has
+/// its code. `None` if the plant does not compile.
+fn solc_time(copy: &ProjectCopy, compiler: &mut Compiler, build: &Build, plant: &Plant) -> Option<Duration> {
+    let path = copy.root.join(&plant.site.file);
+    let source = build.source_at(&path);
+    let has_code = |it: &&Contract| it.is_deployable() && it.runtime.map.iter().any(|element| element.source == source);
+    let holders = build.contracts.iter().map(AsRef::as_ref).filter(has_code);
+    let holder = holders.min_by_key(|it| (Some(it.source) != source, it.runtime.code.len()));
+    let holder = holder.map(|it| build.source(it.source)).map(|it| (it.path.clone(), it.text.to_string()));
+    let planted = (path, unseen(&plant.insert_into(&copy.read(&plant.site.file))));
+    let started = Instant::now();
+    let build = copy.compile(compiler, holder.into_iter().chain([planted]));
+    (!build.has_errors()).then(|| started.elapsed())
+}
+
+/// Runs the generated test with the plant in place.
+fn run_red(copy: &ProjectCopy, plant: &Plant, shown: &Shown) -> Option<Verdict> {
+    let (path, test) = match shown.test.as_ref()? {
+        Ok(test) => test,
+        Err(why) => return Some(Verdict::Refused(why.clone())),
+    };
+    let original = copy.read(&plant.site.file);
+    copy.write(&plant.site.file, &plant.insert_into(&original));
+    copy.write(path, test);
+    let results = run_generated(copy);
+    copy.write(&plant.site.file, &original);
+    fs::remove_file(path).unwrap();
+    Some(match results {
+        Err(output) => Verdict::DoesNotCompile(output),
+        Ok(results) if results.iter().all(|(_, passed)| *passed) => Verdict::GreenWithBug,
+        Ok(_) => Verdict::StaysRed,
+    })
+}
+
+/// Runs all tests that were red on the original sources, in one compilation.
+fn run_green(copy: &ProjectCopy, rows: &mut [Row<'_>]) {
+    let mut red = Vec::new();
+    for (number, row) in rows.iter_mut().enumerate() {
+        if let (Some(Ok((path, test))), Some(Verdict::StaysRed)) = (&row.shown.test, &row.verdict) {
+            let name = format!("Plant{number}.bellwether.t.sol");
+            copy.write(path.with_file_name(&name), test);
+            red.push((name, row));
+        }
+    }
+    let results = if red.is_empty() { Vec::new() } else { run_generated(copy).unwrap() };
+    for (name, row) in red {
+        let mut own = results.iter().filter(|(test, _)| test.contains(&name)).peekable();
+        if own.peek().is_some() && own.all(|(_, passed)| *passed) {
+            row.verdict = Some(Verdict::RedThenGreen);
+        }
+    }
+}
+
+/// Whether each generated test passes.
+fn run_generated(copy: &ProjectCopy) -> Result<Vec<(String, bool)>, String> {
+    let mut forge = copy.forge();
+    forge.args(["--match-path", "*.bellwether.t.sol"]);
+    Ok(copy::results(forge)?.into_iter().map(|(test, result)| (test, result["status"] == "Success")).collect())
+}
