@@ -77,10 +77,11 @@ fn harnesses(build: &Arc<Build>) -> Vec<Harness> {
 fn configured(configure: impl Fn(&mut Project)) -> Vec<Arc<Build>> {
     projects()
         .iter()
-        .map(|root| {
+        .filter_map(|root| {
             let mut project = Project::load(root).unwrap();
             configure(&mut project);
-            campaign::build(&project)
+            // The many similar test contracts of `harness` take longer to compile than all other fixtures together.
+            (!project.compiler.via_ir || !root.ends_with("harness")).then(|| campaign::build(&project))
         })
         .collect()
 }
