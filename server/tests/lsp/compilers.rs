@@ -169,3 +169,42 @@ fn on_the_command_line_all_compilers_are_fetched_at_the_same_time_and_one_that_i
         assert!(said.contains(&format!("npm package solc@{version}: no network")), "{version}: {said}");
     }
 }
+
+#[test]
+fn a_save_is_answered_while_tests_compile_and_their_killed_compiler_is_reported() {
+    let test = "import '../src/Counter.sol';\ncontract T { function test_it() public { new Counter().add(11); } }";
+    let project = Project::files(&[
+        ("foundry.toml", ""),
+        ("bellwether.toml", "solc = \"tools/solc\"\n"),
+        ("src/Counter.sol", COUNTER),
+        ("test/T.t.sol", test),
+        ("hangs", ""),
+        ("dies", ""),
+    ]);
+    let (version, package) = newest_compiler();
+    let script = format!(
+        r#"#!/bin/sh
+        if [ "$1" = --version ]; then echo 'Version: {version}'; exit; fi
+        cd '{}'; input=$(cat)
+        case "$input" in *T.t.sol*) while [ -e hangs ]; do sleep 0.1; done; if [ -e dies ]; then kill -9 $$; fi;; esac
+        printf %s "$input" | node '{}' '{}' --standard-json"#,
+        project.root().display(),
+        package.ancestors().nth(3).unwrap().join("solc_worker.js").display(),
+        package.display()
+    );
+    write_script(&project.path("tools/solc"), &script);
+    let (file, mut options) = (project.path("src/Counter.sol"), project.options());
+    options["trusted"] = json!(true);
+    let mut client = Client::open_folder(&project.root(), options);
+    client.status_with(|status| status["message"] == "compiling test/T.t.sol in the background", "the test's name");
+    client.save(&file, &format!("\n{COUNTER}"));
+    client.diagnostics_with(&file, "the assertion on line 5", |shown| is_assertion(shown, 5));
+
+    std::fs::remove_file(project.path("hangs")).unwrap();
+    client.wait_for_complaint("was killed by signal 9 while it compiled test/T.t.sol");
+    std::fs::remove_file(project.path("dies")).unwrap();
+    client.save(&file, COUNTER);
+    client.diagnostics_with(&project.path("test/T.t.sol"), "the failing test", |shown| shown.len() == 1);
+    client.complaints.clear();
+    client.shut_down_while_fuzzing();
+}
