@@ -2,6 +2,7 @@
 //! exists, and passes once it is gone. Changes to the test file are returned; no file is written.
 
 mod abi;
+mod artifacts;
 mod calls;
 mod error;
 mod existing;
@@ -166,6 +167,9 @@ fn append(text: &str, suite: &Suite, test: &mut Test) -> Result<TestChange, Stri
         && !existing.knows(&import.alias, &import.path)
     {
         return Err(format!("does not import {} from \"{}\"", import.alias, import.path));
+    }
+    if let Some(path) = suite.artifacts.iter().find(|path| !existing.mentions(&layout::path_string(path))) {
+        return Err(format!("does not import \"{path}\", which `vm.getCode` needs"));
     }
     test.name = existing.free_name(&test.name);
     let mut members = rename(suite.members(test, |name| existing.declares(name)), &renames);

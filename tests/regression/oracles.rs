@@ -26,7 +26,9 @@ fn several_findings_of_one_contract_share_a_file() {
         of("Notebook", step("alice", "undo()", [])),
         of("Calculator", step("alice", "compute(uint256)", ["0"])),
     ];
-    checks.check(&findings, &[SOLC], &[], |root| take_twin(&root.join("src"), "Checks"));
+    checks.check_rejecting(&findings, (&[SOLC], &[]), Some("LastMember()"), |root| {
+        take_twin(&root.join("src"), "Checks")
+    });
     let text = std::fs::read_to_string(checks.project.root.join("test/Splitter.bellwether.t.sol")).unwrap();
     let names: Vec<_> = text
         .split("function test_regression_compiler_check_")

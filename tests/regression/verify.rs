@@ -42,3 +42,21 @@ fn only_a_test_that_fails_for_the_finding_is_accepted() {
     let second = book.finding("Book", deployed([]), [cancel]);
     book.check(&[finding, second], &[SOLC], &[], |_| require_instead(&path));
 }
+
+#[test]
+fn a_mock_in_the_test_folder_is_compiled_when_forge_runs_one_file() {
+    let source = "pragma solidity ^0.8.20;
+        interface IGauge { function level() external view returns (uint256); function raise() external; }
+        contract Dam {
+            IGauge gauge;
+            constructor(IGauge gauge_) { gauge = gauge_; }
+            function check() external view { assert(gauge.level() != 7); }
+        }";
+    let mock =
+        "pragma solidity ^0.8.0; contract Gauge { uint256 public level = 6; function raise() external { level++; } }";
+    let dam = Workplace::of_files([FOUNDRY, ("src/Dam.sol", source), ("test/mocks/Gauge.sol", mock)]);
+    let finding = dam.first_found("Dam", 1, |finding| finding.message.contains("raise()")).unwrap();
+    dam.check(&[finding], &[SOLC], &["--match-path", "test/Dam.bellwether.t.sol"], |root| {
+        require_instead(&root.join("src/Dam.sol"))
+    });
+}

@@ -202,6 +202,17 @@ impl Workplace {
 
     /// Writes all tests and sees them fail; then makes the changes to the sources and sees them pass.
     pub fn check(&self, findings: &[Finding], solc: &[&str], options: &[&str], fix: impl Fn(&Path)) {
+        self.check_rejecting(findings, (solc, options), None, fix);
+    }
+
+    /// The same for a fix that makes preparing calls revert with this reason: their tests then fail with it.
+    pub fn check_rejecting(
+        &self,
+        findings: &[Finding],
+        (solc, options): (&[&str], &[&str]),
+        rejection: Option<&str>,
+        fix: impl Fn(&Path),
+    ) {
         let expected: BTreeMap<_, _> = findings.iter().map(|finding| self.add(finding)).collect();
         let red = forge_test(&self.project.root, solc, options);
         assert_eq!(red.failed.iter().cloned().collect::<BTreeMap<_, _>>(), expected, "{}", red.output);
@@ -210,8 +221,9 @@ impl Workplace {
         assert_eq!(complaint, None, "{}", red.output);
         fix(&self.project.root);
         let green = forge_test(&self.project.root, solc, options);
-        assert_eq!(green.failed, [], "{}", green.output);
-        assert_eq!(green.passed, expected.into_keys().collect::<Vec<_>>(), "{}", green.output);
+        assert!(green.failed.iter().all(|(_, reason)| Some(reason.as_str()) == rejection), "{}", green.output);
+        let passing = expected.into_keys().filter(|name| green.failed.iter().all(|(failed, _)| failed != name));
+        assert_eq!(green.passed, passing.collect::<Vec<_>>(), "{}", green.output);
     }
 }
 

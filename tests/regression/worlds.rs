@@ -92,7 +92,8 @@ fn check_what_is_found(name: &str, contract: &str) {
     // How soon a defect is found is not the point here.
     let of_seed = |seed| system.first_found(contract, seed, |finding| finding.violation.oracle == "assertion");
     let found = (1..=24).find_map(of_seed).expect("it is found with some seed");
-    system.check(&[found], &[SOLC], &[], |root| take_twin(&root.join("src"), contract));
+    let rejection = (name == "lending").then_some("LendingMarket: not enough collateral");
+    system.check_rejecting(&[found], (&[SOLC], &[]), rejection, |root| take_twin(&root.join("src"), contract));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The lines of a test, laid out like those of `forge fmt`: a statement too long for one line is broken in the same places.
 
+use super::tokens::tokens;
 use crate::{
     evm::Moment,
     input::print::{self, solidity_string},
@@ -103,6 +104,10 @@ impl Lines {
     /// `receiver.function(arguments)tail`, broken before the dot if it is too long and has no call options.
     pub(super) fn member_call(&mut self, receiver: &str, function: &str, arguments: &[String], tail: &str) {
         let head = format!("{receiver}.{function}");
+        if let Some(tail) = tail.strip_suffix(" catch {}").filter(|_| wrapped(8, &head, arguments, tail).len() > 1) {
+            self.member_call(receiver, function, arguments, tail);
+            return self.line("    catch {}");
+        }
         if function.contains('{') || wrapped(8, &head, arguments, tail).len() == 1 {
             return self.call(&head, arguments, tail);
         }
@@ -159,10 +164,34 @@ pub(super) fn wrapped(column: usize, head: &str, arguments: &[String], tail: &st
     } else {
         let last = arguments.len() - 1;
         let comma = |index| if index == last { "" } else { "," };
-        lines.extend(arguments.iter().enumerate().map(|(index, argument)| format!("    {argument}{}", comma(index))));
+        for (index, argument) in arguments.iter().enumerate() {
+            let parts = match split_call(argument) {
+                Some((head, inner)) => wrapped(column + 4, head, &inner, comma(index)),
+                None => vec![format!("{argument}{}", comma(index))],
+            };
+            lines.extend(parts.iter().map(|line| format!("    {line}")));
+        }
     }
     lines.push(format!("){tail}"));
     lines
+}
+
+/// The callee and the arguments of an expression that is one call with several arguments, or with a call as its argument.
+fn split_call(expression: &str) -> Option<(&str, Vec<String>)> {
+    let (mut depth, mut cuts) = (0, Vec::new());
+    for token in tokens(expression) {
+        depth += i32::from(token.text == "(");
+        if depth == 1 && matches!(token.text, "(" | "," | ")") {
+            cuts.push(token.start);
+        }
+        depth -= i32::from(token.text == ")");
+        if depth == 0 && !cuts.is_empty() {
+            break;
+        }
+    }
+    let arguments = cuts.windows(2).map(|pair| expression[pair[0] + 1..pair[1]].trim().to_owned());
+    let is_call = cuts.last()? + 1 == expression.len() && (cuts.len() > 2 || expression.ends_with("))"));
+    is_call.then(|| (&expression[..cuts[0]], arguments.collect()))
 }
 
 /// The width in bytes, which `forge fmt` counts.

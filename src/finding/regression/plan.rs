@@ -2,6 +2,7 @@
 //! calls with their times, and the failure that the last call must not show.
 
 use super::{
+    artifacts,
     calls::{RESERVED, Writer, instance_name, source_arguments},
     error::RegressionError,
     inheriting,
@@ -53,7 +54,7 @@ impl Plan {
             None => replay.evidence()?,
         };
         let is_old = contract.solc < Version::new(0, 8, 0);
-        let suite = match inheriting::parent(harness) {
+        let mut suite = match inheriting::parent(harness) {
             Some(parent) => inheriting(path, harness, parent),
             None if is_old => {
                 check_compiler(project)?;
@@ -65,6 +66,10 @@ impl Plan {
             }
             None => importing(path, harness),
         };
+        if suite.parent.is_none() {
+            let sources = artifacts::sources(harness).into_iter();
+            suite.artifacts = sources.map(|id| import_path(path, &harness.build.source(id).path)).collect();
+        }
         let alias = alias(&contract.name, &suite.accounts);
         let place = format!("{}:{}", finding.file, finding.lines.line);
         let what = &finding.what;
@@ -152,6 +157,7 @@ fn of_code(harness: &Harness, note: String) -> Suite {
         pragmas: vec![format!("solidity >={OLDEST} <0.9.0"), "abicoder v2".to_owned()],
         import: None,
         parent: None,
+        artifacts: Vec::new(),
         start: harness.world.genesis.moment(),
         note,
         accounts: accounts(harness),

@@ -18,6 +18,7 @@ fn suite() -> Suite {
         pragmas: vec!["solidity ^0.8.20".to_owned()],
         import: Some(Import { alias: "Vault".to_owned(), path: "../src/Vault.sol".to_owned() }),
         parent: None,
+        artifacts: Vec::new(),
         accounts: vec![account("owner", 1), account("alice", 2)],
         start: Moment::new(1_700_000_000, 18_500_000),
         note: String::new(),

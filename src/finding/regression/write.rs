@@ -36,6 +36,8 @@ pub(super) struct Suite {
     pub(super) import: Option<Import>,
     /// The test contract that sets the world up, and is inherited for that.
     pub(super) parent: Option<String>,
+    /// Files that are imported only so that forge compiles them.
+    pub(super) artifacts: Vec<String>,
     /// All named accounts.
     pub(super) accounts: Vec<Account>,
     /// The block in which the session starts.
@@ -258,7 +260,10 @@ impl Suite {
             let name = if alias == imported { alias.clone() } else { format!("{imported} as {alias}") };
             let _ = writeln!(text, "import {{{name}}} from {};", path_string(path));
         }
-        if self.import.is_some() {
+        for (number, path) in (1..).zip(&self.artifacts) {
+            let _ = writeln!(text, "import {} as Artifacts{number}; // For vm.getCode.", path_string(path));
+        }
+        if self.import.is_some() || !self.artifacts.is_empty() {
             text.push('\n');
         }
         let (interface, vm) = self.vm();
@@ -283,6 +288,7 @@ impl Suite {
     fn comment(&self) -> String {
         let mut text =
             format!("// Bellwether's regression tests for {}. Each fails until its bug is fixed.\n", self.contract);
+        text.push_str("// If the fix makes a preparing call revert, change the test to expect that revert.\n");
         if let Some(parent) = &self.parent {
             let _ = writeln!(text, "// The contract inherits {parent} for its setUp(), so those tests run here too.");
         }

@@ -9,6 +9,7 @@ fn suite() -> Suite {
         pragmas: vec!["solidity ^0.8.20".to_owned()],
         import: Some(Import { alias: "Vault".to_owned(), path: "../src/Vault.sol".to_owned() }),
         parent: None,
+        artifacts: Vec::new(),
         accounts: vec![Account {
             name: "owner".to_owned(),
             address: address!("0x000000000000000000000000000000000000f00d"),
@@ -93,7 +94,7 @@ fn a_contract_for_an_older_compiler_is_had_by_its_name() {
     let suite = Suite { import: None, note: "Run them with `forge test --contracts .`.".to_owned(), ..suite() };
     let file = suite.file(&test);
     assert!(file.contains("function getCode(") && !file.contains("import"));
-    assert!(file.contains("is fixed.\n// Run them with `forge test --contracts .`.\ncontract"));
+    assert!(file.contains("that revert.\n// Run them with `forge test --contracts .`.\ncontract"));
     let expected = expect![[""]];
     expected.assert_eq(&body(&test));
     assert!(file.contains("    function _deploy("));
