@@ -15,6 +15,7 @@ mod repeats;
 mod together;
 
 use crate::{
+    evm::{DEFAULT_SENDER, TEST_ADDRESS},
     harness::{Harness, HarnessKind},
     input::{
         BlockWords, CallId, Deed, EnvStep, Field, FunctionKind, Position, Reaction, Sequence, Setup, SetupStep, Shape,
@@ -154,7 +155,10 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
 
     /// Keeps the candidate if it differs and still fails.
     fn keep(&mut self, candidate: Sequence) -> bool {
-        if self.interrupted || candidate == self.best {
+        if self.interrupted
+            || candidate == self.best
+            || (self.misplaces_test(&candidate) && !self.misplaces_test(&self.best))
+        {
             return false;
         }
         let fails = match self.answers.get(self.asked) {
@@ -175,6 +179,15 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
             self.best = candidate;
         }
         fails
+    }
+
+    /// Whether a test function that seeds a sequence is not called as forge calls it: first, and by the default sender.
+    fn misplaces_test(&self, sequence: &Sequence) -> bool {
+        let is_misplaced = |(index, call): (usize, &Transaction)| {
+            self.harness.calls.instance(call.call.target).address == TEST_ADDRESS
+                && (index > 0 || call.sender != DEFAULT_SENDER)
+        };
+        self.harness.suite().is_some() && sequence.transactions.iter().enumerate().any(is_misplaced)
     }
 
     /// Removes the instances of a large world that no call reaches, at once. Everything that follows replays the setup, too.

@@ -4,8 +4,14 @@ use crate::{
     support::{campaign::fuzz_contracts, forge::forge_test},
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
-use bellwether::finding::Finding;
+use bellwether::{
+    finding::{Finding, shrink},
+    harness::Harness,
+    input::Sequence,
+};
 use expect_test::expect;
+use serde_json::json;
+use std::sync::Arc;
 
 const SOURCE: &str = r#"pragma solidity ^0.8.20;
 contract Ledger {
@@ -131,4 +137,28 @@ fn direct_calls_end_an_open_prank_and_name_contracts_by_expression() {
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }
+}
+
+#[test]
+fn a_sequence_may_begin_with_a_test_that_leaves_a_prank_open() {
+    let seeded =
+        "contract Seeded is Base { function test_fill() public { vm.startPrank(address(7)); safe.ledger().add(5); } }";
+    let place =
+        Workplace::of_files([FOUNDRY, ("src/Safe.sol", SOURCE), ("test/Safe.t.sol", &[TESTS, seeded].concat())]);
+    let harness = Arc::new(
+        Harness::made_in(&place.harness("", "Seeded"), place.build.find_contract("", "Safe").unwrap()).unwrap(),
+    );
+    let mut sequence = Sequence { setup: harness.setup.clone(), transactions: Vec::new() }.to_json(&harness.calls);
+    let call = |contract: &str, function: &str, sender: &str| json!({ "contract": contract, "function": function, "args": [], "sender": sender, "value": "0", "delay_seconds": 0, "delay_blocks": 0 });
+    let calls = [
+        call("Seeded", "test_fill()", sequence[1]["sender"].as_str().unwrap()),
+        call("safe", "audit()", "0x00000000000000000000000000000000beef0001"),
+    ];
+    sequence.as_array_mut().unwrap().extend(calls);
+    let finding = place.finding_by(&harness, &sequence);
+    let shrunk = shrink(&harness, &finding.sequence, |candidate| candidate.transactions.len() == 2);
+    assert_eq!(shrunk.transactions[0].sender, finding.sequence.transactions[0].sender);
+    red_then_green(&place, &[finding]);
+    let text = std::fs::read_to_string(place.project.root.join("test/SafeInSeeded.bellwether.t.sol")).unwrap();
+    assert!(text.contains("test_fill();\n        BELLWETHER_VM.stopPrank();"), "{text}");
 }

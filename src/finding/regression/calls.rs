@@ -144,7 +144,9 @@ impl<'a> Writer<'a> {
         let then = self.harness.call(Action::Call(transaction), now).moment;
         let callee = transaction.at.unwrap_or(self.harness.calls.instance(transaction.call.target).address);
         let created = step.created.filter(|_| !matches!(expect, Expect::Finding(_)));
-        let is_test = self.suite.parent.is_some() && callee == TEST_ADDRESS && transaction.sender == DEFAULT_SENDER;
+        let is_test = self.suite.parent.is_some()
+            && callee == TEST_ADDRESS
+            && (transaction.sender == DEFAULT_SENDER || self.harness.suite().is_some());
         let stop = step.before.stop_cheatcode().filter(|_| self.may_prank);
         let form = match is_test {
             true => self.test_function(transaction, expect, stop.is_some()),
