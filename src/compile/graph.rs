@@ -121,7 +121,7 @@ impl Graph {
         let data = SolData::parse(&text, &path);
         let mut imports = BTreeSet::new();
         for import in &data.imports {
-            let target = import.data().path();
+            let target = &super::unescape::import_path(import.data().path());
             let statement = MissingImport {
                 importer: name.clone(),
                 span: Span::new(import.span().start as u32, import.span().end as u32),

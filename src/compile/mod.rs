@@ -39,6 +39,7 @@ mod storage_layout;
 mod stub;
 mod toolchain;
 mod tree;
+mod unescape;
 mod versions;
 
 pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};

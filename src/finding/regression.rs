@@ -48,6 +48,13 @@ impl RegressionTest {
         existing: Option<&str>,
         compiler: &mut Compiler,
     ) -> Result<Verified, VerifyError> {
+        if !self.path.starts_with(&project.root) {
+            // Its imports do not resolve as part of this project, so the same test is run in a file of its own at the root.
+            let path = project.root.join("Outside.bellwether.t.sol");
+            let inside = regression_test_at(&path, finding, project, None)
+                .map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
+            return inside.verify(finding, project, None, compiler);
+        }
         let text = self.change.apply(existing.unwrap_or_default());
         verify::verify(finding, project, compiler, (&self.path, &text), &self.name)
     }

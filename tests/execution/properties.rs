@@ -195,56 +195,51 @@ fn the_test_of_a_property_is_in_a_contract_that_inherits_the_tests() {
         import {VaultInvariants} from "./Handler.t.sol";
 
         interface BellwetherVm {
+            function chainId(uint256 id) external;
+            function coinbase(address account) external;
+            function deal(address account, uint256 balance) external;
+            function etch(address account, bytes calldata code) external;
+            function fee(uint256 amount) external;
+            function getCode(string calldata artifact) external view returns (bytes memory code);
+            function prank(address sender) external;
             function prank(address sender, address origin) external;
+            function prevrandao(uint256 word) external;
             function roll(uint256 number) external;
+            function setNonceUnsafe(address account, uint64 nonce) external;
+            function stopBroadcast() external;
+            function stopPrank() external;
+            function store(address account, bytes32 slot, bytes32 value) external;
             function warp(uint256 timestamp) external;
         }
 
-        // What Bellwether found in VaultInvariants. A test fails as long as its defect is there; the tests of VaultInvariants run here once more.
+        // Bellwether's regression tests for VaultInvariants. Each fails until its bug is fixed.
+        // If the fix makes a preparing call revert, change the test to expect that revert.
+        // The contract inherits VaultInvariants for its setUp(), so those tests run here too.
         contract VaultInvariantsBellwetherTest is VaultInvariants {
             BellwetherVm private constant BELLWETHER_VM = BellwetherVm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
-            ///    1. forge: new VaultInvariants() → ok
-            ///    2. forge: setUp() → ok
-            ///         token: totalSupply: 0 → 3e24
-            ///         token: balanceOf[carol]: 0 → 1e24
-            ///         token: balanceOf[alice]: 0 → 1e24
-            ///         token: balanceOf[bob]: 0 → 1e24
-            ///         _targetContracts: length 0 → length 1
-            ///         token: address(0) → token
-            ///         vault: address(0) → vault
-            ///         handler: address(0) → handler
-            ///         _targetContracts[0]: address(0) → handler
-            ///         handler: _actors: length 0 → length 3
-            ///         handler: _actors[0]: address(0) → alice
-            ///         handler: _actors[1]: address(0) → bob
-            ///         handler: _actors[2]: address(0) → carol
-            ///    3. bob: handler.deposit(1, 0) → ok
-            ///         vault: totalShares: 0 → 1
-            ///         vault: sharesOf[bob]: 0 → 1
-            ///         token: balanceOf[bob]: 1e24 → 999999999999999999999999
-            ///         token: balanceOf[vault]: 0 → 1
-            ///         handler: ghostDeposited: 0 → 1
-            ///    4. bob: handler.transferShares(1, 1, 1) → ok
-            ///         vault: sharesOf[bob]: 1 → 2
-            ///    5. forge: invariant_sharesAddUp() → revert "shares do not add up: 2 != 1"
+            //   1. forge: VaultInvariants.setUp() → ok
+            //   2. bob: handler.deposit(1, 0) → ok
+            //        vault: totalShares: 0 → 1
+            //        vault: sharesOf[bob]: 0 → 1
+            //   3. bob: handler.transferShares(1, 1, 1) → ok
+            //        vault: sharesOf[bob]: 1 → 2
+            //   4. forge: invariant_sharesAddUp() → revert "shares do not add up: 2 != 1"
             function test_regression_property_invariant_sharesAddUp() public {
-                address target;
-                bool success;
-                // handler.deposit
-                target = 0xF62849F9A0B5Bf2913b396098F7c7019b51A820a;
-                (success,) = target.call(abi.encodeWithSignature("deposit(uint256,uint256)", uint256(1), uint256(0)));
+                VaultHandlerAbi(address(handler)).deposit(1, 0);
 
-                // handler.transferShares
-                target = 0xF62849F9A0B5Bf2913b396098F7c7019b51A820a;
-                (success,) = target.call(
-                    abi.encodeWithSignature("transferShares(uint256,uint256,uint256)", uint256(1), uint256(1), uint256(1))
-                );
+                VaultHandlerAbi(address(handler)).transferShares(1, 1, 1);
 
-                this.invariant_sharesAddUp();
+                invariant_sharesAddUp();
             }
         }
-    "#]].assert_eq(&text);
+
+        interface VaultHandlerAbi {
+            function deposit(uint256, uint256) external;
+            function transferShares(uint256, uint256, uint256) external;
+        }
+    "#]]
+    .assert_eq(&text);
 }
 
 #[test]

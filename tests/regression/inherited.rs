@@ -113,7 +113,40 @@ fn production_asserts_that_fail_under_tests() {
     found.sort_by_key(|finding| (finding.file.clone(), finding.span));
     let told =
         |it: &Finding| format!("{} {}:{}\n{}", it.violation.oracle, it.file, it.lines.line, it.summary().to_text());
-    expect![[""]].assert_eq(&(found.iter().map(told).collect::<String>() + &ended.errors.join("\n")));
+    expect![[r#"
+        assertion src/Safe.sol:15
+          1. forge: Pranked.setUp() → ok
+          2. forge: test_unit() → panic 0x01: assertion failed, when Pranked.hidden calls safe.unit(1)
+        assertion src/Safe.sol:16
+          1. forge: Plain.setUp() → ok
+          2. forge: test_fuzz(2) → panic 0x01: assertion failed, when Plain calls safe.fuzz(2)
+        assertion src/Safe.sol:17
+          1. forge: Plain.setUp() → ok
+          2. forge: test_masked() → panic 0x01: assertion failed, when Plain calls safe.masked(3); the test expects another error
+        assertion src/Safe.sol:18
+          1. forge: Invariants.setUp() → ok
+          2. bob: handler.poke() × 3 → ok
+               handler: calls: 0 → 3
+          3. bob: handler.poke() → panic 0x01: assertion failed, when handler calls safe.handled(4)
+               before the revert, handler: calls: 3 → 4
+        assertion src/Safe.sol:19
+          1. forge: Unopened.setUp() → panic 0x01: assertion failed
+        property test/Safe.t.sol:24
+          1. forge: Pranked.setUp() → ok
+          2. forge: test_unit() → panic 0x01: assertion failed, when Pranked.hidden calls safe.unit(1)
+        property test/Safe.t.sol:28
+          1. forge: Plain.setUp() → ok
+          2. forge: test_fuzz(2) → panic 0x01: assertion failed, when Plain calls safe.fuzz(2)
+        property test/Safe.t.sol:29
+          1. forge: Plain.setUp() → ok
+          2. forge: test_masked() → panic 0x01: assertion failed, when Plain calls safe.masked(3); the test expects another error
+        property test/Safe.t.sol:31
+          1. forge: Plain.setUp() → ok
+          2. forge: test_own() → panic 0x01: assertion failed
+        property test/Safe.t.sol:32
+          1. forge: Plain.setUp() → ok
+          2. forge: test_error() → revert TooMuch(Plain, 9), when Plain calls safe.masked(9)
+        Unopened: setUp() fails: panic 0x01, at src/Safe.sol:19"#]].assert_eq(&(found.iter().map(told).collect::<String>() + &ended.errors.join("\n")));
 
     found.retain(|finding| finding.violation.oracle == "assertion");
     red_then_green(&place, &found);

@@ -319,10 +319,8 @@ fn variables_that_are_written_as_others() {
     let calls: Vec<&str> = text.lines().map(str::trim).filter(|line| line.contains("target.")).collect();
     expect![[r#"
         (, bytes memory before) = target.staticcall(abi.encodeWithSignature("keeper()"));
-        (success,) = target.call(abi.encodeWithSignature("begin(uint256)", uint256(5)));
         (, bytes memory afterwards) = target.staticcall(abi.encodeWithSignature("keeper()"));
         (, bytes memory before) = target.staticcall(abi.encodeWithSignature("points(address)", bob));
-        (success,) = target.call(abi.encodeWithSignature("mark(address)", bob));
         (, bytes memory afterwards) = target.staticcall(abi.encodeWithSignature("points(address)", bob));"#]]
     .assert_eq(&calls.join("\n"));
 }

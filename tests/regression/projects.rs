@@ -29,15 +29,22 @@ fn ether_in_a_foundry_project() {
             function chainId(uint256 id) external;
             function coinbase(address account) external;
             function deal(address account, uint256 balance) external;
+            function etch(address account, bytes calldata code) external;
             function fee(uint256 amount) external;
+            function getCode(string calldata artifact) external view returns (bytes memory code);
             function prank(address sender) external;
             function prank(address sender, address origin) external;
             function prevrandao(uint256 word) external;
             function roll(uint256 number) external;
+            function setNonceUnsafe(address account, uint64 nonce) external;
+            function stopBroadcast() external;
+            function stopPrank() external;
+            function store(address account, bytes32 slot, bytes32 value) external;
             function warp(uint256 timestamp) external;
         }
 
-        // What Bellwether found in Vault. A test fails as long as its defect is there.
+        // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
+        // If the fix makes a preparing call revert, change the test to expect that revert.
         contract VaultBellwetherTest {
             Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
@@ -45,6 +52,8 @@ fn ether_in_a_foundry_project() {
             address constant alice = 0x00000000000000000000000000000000000A11cE;
             address constant bob = 0x0000000000000000000000000000000000000B0b;
             address constant carol = 0x00000000000000000000000000000000000ca401;
+
+            address target;
 
             function setUp() public {
                 vm.chainId(1);
@@ -60,36 +69,34 @@ fn ether_in_a_foundry_project() {
             //   1. owner: new Vault(carol) → ok
             //   2. alice: deposit{value: 1 wei}() → ok
             //        totalShares: 0 → 1
-            //        sharesOf[alice]: 0 → 1
             //        balance: 0 → 1 wei
             //   3. alice: requestWithdrawal(1) → ok
             //        totalShares: 1 → 0
             //        totalQueued: 0 → 1
-            //        queuedOf[alice]: 0 → 1
-            //        sharesOf[alice]: 1 → 0
             //   4. bob: skim() → panic 0x01: assertion failed
             function test_regression_assertion_skim() public {
-                address target;
                 vm.prank(owner);
-                try new Vault(carol) returns (Vault deployed) {
-                    target = address(deployed);
-                } catch {
-                    return; // The constructor refuses this now.
-                }
-                bool success;
-                bytes memory result;
+                target = address(new Vault(carol));
 
                 vm.prank(alice);
-                (success,) = target.call{value: 1 wei}(abi.encodeWithSignature("deposit()"));
+                VaultAbi(target).deposit{value: 1 wei}();
 
                 vm.prank(alice);
-                (success,) = target.call(abi.encodeWithSignature("requestWithdrawal(uint256)", uint256(1)));
+                VaultAbi(target).requestWithdrawal(1);
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(bob);
-                (success, result) = target.call(abi.encodeWithSignature("skim()"));
-                require(success || keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
+                try VaultAbi(target).skim() {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
+                }
             }
+        }
+
+        interface VaultAbi {
+            function deposit() external payable;
+            function requestWithdrawal(uint256) external;
+            function skim() external;
         }
     "#]]
     .assert_eq(&text);
@@ -113,15 +120,37 @@ fn time_constructor_arguments_and_forge_std() {
         // SPDX-License-Identifier: UNLICENSED
         pragma solidity ^0.8.20;
 
-        import {Test} from "forge-std/Test.sol";
         import {Auction} from "../src/Auction.sol";
 
-        // What Bellwether found in Auction. A test fails as long as its defect is there.
-        contract AuctionBellwetherTest is Test {
+        interface Vm {
+            function chainId(uint256 id) external;
+            function coinbase(address account) external;
+            function deal(address account, uint256 balance) external;
+            function etch(address account, bytes calldata code) external;
+            function fee(uint256 amount) external;
+            function getCode(string calldata artifact) external view returns (bytes memory code);
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
+            function prevrandao(uint256 word) external;
+            function roll(uint256 number) external;
+            function setNonceUnsafe(address account, uint64 nonce) external;
+            function stopBroadcast() external;
+            function stopPrank() external;
+            function store(address account, bytes32 slot, bytes32 value) external;
+            function warp(uint256 timestamp) external;
+        }
+
+        // Bellwether's regression tests for Auction. Each fails until its bug is fixed.
+        // If the fix makes a preparing call revert, change the test to expect that revert.
+        contract AuctionBellwetherTest {
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+
             address constant owner = 0x000000000000000000000000000000000000F00D;
             address constant alice = 0x00000000000000000000000000000000000A11cE;
             address constant bob = 0x0000000000000000000000000000000000000B0b;
             address constant carol = 0x00000000000000000000000000000000000ca401;
+
+            address target;
 
             function setUp() public {
                 vm.chainId(1);
@@ -136,40 +165,38 @@ fn time_constructor_arguments_and_forge_std() {
             // Finding 5af45d8303ad0078: assertion can fail, src/Auction.sol:87.
             //   1. owner: new Auction(bob, 3600) → ok
             //   2. alice: bid{value: 1 wei}() → ok
-            //        highestBidder: address(0) → alice
             //        highestBid: 0 → 1
             //        balance: 0 → 1 wei
             //   3. after 25 hours, alice: reclaim() → ok
-            //        highestBidder: alice → address(0)
             //        totalPending: 0 → 1
-            //        pendingReturns[alice]: 0 → 1
             //   4. bob: settle() → panic 0x01: assertion failed
-            //        until it failed, settled: false → true
+            //        before the revert, settled: false → true
             function test_regression_assertion_settle() public {
-                address target;
                 vm.prank(owner);
-                try new Auction(payable(bob), uint256(3600)) returns (Auction deployed) {
-                    target = address(deployed);
-                } catch {
-                    return; // The constructor refuses this now.
-                }
-                bool success;
-                bytes memory result;
+                target = address(new Auction(payable(bob), uint256(3600)));
 
                 vm.prank(alice);
-                (success,) = target.call{value: 1 wei}(abi.encodeWithSignature("bid()"));
+                AuctionAbi(target).bid{value: 1 wei}();
 
                 // 25 hours later
                 vm.warp(1_700_090_000);
                 vm.roll(18_507_500);
                 vm.prank(alice);
-                (success,) = target.call(abi.encodeWithSignature("reclaim()"));
+                AuctionAbi(target).reclaim();
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(bob);
-                (success, result) = target.call(abi.encodeWithSignature("settle()"));
-                require(success || keccak256(result) != keccak256(panic), "assertion can fail: src/Auction.sol:87");
+                try AuctionAbi(target).settle() {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Auction.sol:87");
+                }
             }
+        }
+
+        interface AuctionAbi {
+            function bid() external payable;
+            function reclaim() external;
+            function settle() external;
         }
     "#]]
     .assert_eq(&text);

@@ -63,24 +63,30 @@ fn a_contract_at_an_address_that_stands_in_the_source() {
     expect![[r#"
         regression_assertion_check() public {
                 bool success;
+                bytes memory code;
 
-                bytes memory registryCode = vm.getCode("src/C.sol:Registry");
-                address registry = 0x1820a4B7618BdE71Dce8cdc73aAB6C95905faD24;
-                vm.etch(registry, registryCode);
+                code = vm.getCode("src/C.sol:Registry");
+                registry = 0x1820a4B7618BdE71Dce8cdc73aAB6C95905faD24;
+                vm.etch(registry, code);
                 vm.prank(owner);
-                (success, registryCode) = registry.call("");
-                if (!success) return; // The constructor refuses this now.
-                vm.etch(registry, registryCode);
+                (success, code) = registry.call("");
+                require(success, "a deployment reverted");
+                vm.etch(registry, code);
 
                 vm.prank(owner);
-                address target = address(new C());
-                bytes memory result;
+                target = address(new C());
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(alice);
-                (success, result) = target.call(abi.encodeWithSignature("check()"));
-                require(success || keccak256(result) != keccak256(panic), "assertion can fail: src/C.sol:8");
+                try CAbi(target).check() {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/C.sol:8");
+                }
             }
+        }
+
+        interface CAbi {
+            function check() external;
         }
     "#]]
     .assert_eq(function);

@@ -155,15 +155,22 @@ fn a_saved_finding_becomes_a_regression_test() {
             function chainId(uint256 id) external;
             function coinbase(address account) external;
             function deal(address account, uint256 balance) external;
+            function etch(address account, bytes calldata code) external;
             function fee(uint256 amount) external;
+            function getCode(string calldata artifact) external view returns (bytes memory code);
             function prank(address sender) external;
             function prank(address sender, address origin) external;
             function prevrandao(uint256 word) external;
             function roll(uint256 number) external;
+            function setNonceUnsafe(address account, uint64 nonce) external;
+            function stopBroadcast() external;
+            function stopPrank() external;
+            function store(address account, bytes32 slot, bytes32 value) external;
             function warp(uint256 timestamp) external;
         }
 
-        // What Bellwether found in Counter. A test fails as long as its defect is there.
+        // Bellwether's regression tests for Counter. Each fails until its bug is fixed.
+        // If the fix makes a preparing call revert, change the test to expect that revert.
         contract CounterBellwetherTest {
             Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
@@ -171,6 +178,8 @@ fn a_saved_finding_becomes_a_regression_test() {
             address constant alice = 0x00000000000000000000000000000000000A11cE;
             address constant bob = 0x0000000000000000000000000000000000000B0b;
             address constant carol = 0x00000000000000000000000000000000000ca401;
+
+            address target;
 
             function setUp() public {
                 vm.chainId(1);
@@ -189,18 +198,23 @@ fn a_saved_finding_becomes_a_regression_test() {
             //   3. owner: check() → panic 0x01: assertion failed
             function test_regression_assertion_check() public {
                 vm.prank(owner);
-                address target = address(new Counter());
-                bool success;
-                bytes memory result;
+                target = address(new Counter());
 
                 vm.prank(owner);
-                (success,) = target.call(abi.encodeWithSignature("add(uint256)", uint256(5)));
+                CounterAbi(target).add(5);
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(owner);
-                (success, result) = target.call(abi.encodeWithSignature("check()"));
-                require(success || keccak256(result) != keccak256(panic), "assertion can fail: Counter.sol:6");
+                try CounterAbi(target).check() {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: Counter.sol:6");
+                }
             }
+        }
+
+        interface CounterAbi {
+            function add(uint256) external;
+            function check() external;
         }
     "#]]
     .assert_eq(&test);

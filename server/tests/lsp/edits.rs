@@ -52,13 +52,10 @@ fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
         1. **owner** deploys `new Vault(owner)` → ok
         2. **owner** calls `deposit{value: 1 wei}()` → ok
            - `totalShares`: 0 → 1
-           - `sharesOf[owner]`: 0 → 1
            - `balance`: 0 → 1 wei
         3. **owner** calls `requestWithdrawal(1)` → ok
            - `totalShares`: 1 → 0
            - `totalQueued`: 0 → 1
-           - `sharesOf[owner]`: 1 → 0
-           - `queuedOf[owner]`: 0 → 1
         4. **owner** calls `skim()` → panic 0x01: assertion failed
 
         *Found after … with seed 1.*

@@ -91,13 +91,10 @@ fn a_day_in_the_vault() {
         1. **owner** deploys `new Vault(owner)` → ok
         2. **owner** calls `deposit{value: 1 wei}()` → ok
            - `totalShares`: 0 → 1
-           - `sharesOf[owner]`: 0 → 1
            - `balance`: 0 → 1 wei
         3. **owner** calls `requestWithdrawal(1)` → ok
            - `totalShares`: 1 → 0
            - `totalQueued`: 0 → 1
-           - `sharesOf[owner]`: 1 → 0
-           - `queuedOf[owner]`: 0 → 1
         4. **owner** calls `skim()` → panic 0x01: assertion failed
 
         *Found after … with seed 1.*
@@ -317,13 +314,10 @@ fn beside_its_diagnostic_a_hover_tells_only_what_that_does_not() {
         1. owner: new Vault(owner) → ok
         2. owner: deposit{value: 1 wei}() → ok
              totalShares: 0 → 1
-             sharesOf[owner]: 0 → 1
              balance: 0 → 1 wei
         3. owner: requestWithdrawal(1) → ok
              totalShares: 1 → 0
              totalQueued: 0 → 1
-             sharesOf[owner]: 1 → 0
-             queuedOf[owner]: 0 → 1
         4. owner: skim() → panic 0x01: assertion failed"#]]
     .assert_eq(&calls.join("\n"));
     let hover = client.request("textDocument/hover", place(&vault, &found[0]["range"]["start"]));

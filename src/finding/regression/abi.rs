@@ -13,9 +13,9 @@ use std::collections::BTreeMap;
 /// The most arguments, fields or array elements in one expression. More can be "stack too deep" without the optimizer.
 const MAX_VALUES: usize = 8;
 
-/// Identifiers of older Solidity that newer versions reserve.
+/// Identifiers of older Solidity that newer versions reserve, or warn about.
 const KEYWORDS: &str = "alias apply auto calldata constructor copyof define emit fallback immutable implements macro mutable \
-    override partial promise receive reference sealed sizeof supports typedef unchecked virtual";
+    override partial promise receive reference sealed sizeof supports typedef unchecked virtual at error layout leave super this transient";
 
 /// An interface or a struct at file level.
 #[derive(Debug, Clone, PartialEq, Eq)]
