@@ -300,51 +300,44 @@ fn a_finding_there_is_a_test_that_inherits_the_test_contract() {
             function prevrandao(uint256 word) external;
             function roll(uint256 number) external;
             function setNonceUnsafe(address account, uint64 nonce) external;
+            function stopBroadcast() external;
+            function stopPrank() external;
             function store(address account, bytes32 slot, bytes32 value) external;
             function warp(uint256 timestamp) external;
         }
 
-        // What Bellwether found in Vault in the world of VaultTest. A test fails as long as its defect is there; the tests of VaultTest run here once more.
+        // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
+        // If the fix makes a preparing call revert, change the test to expect that revert.
+        // The contract inherits VaultTest for its setUp(), so those tests run here too.
         contract VaultInVaultTestBellwetherTest is VaultTest {
             BellwetherVm private constant BELLWETHER_VM = BellwetherVm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
             // Finding ba09e3d3a5caef8a: assertion can fail, src/Vault.sol:42.
-            //   1. forge: new VaultTest() → ok
-            //        VaultTest: alice: address(0) → VaultTest.alice
-            //   2. forge: VaultTest.setUp() → ok
-            //        token: address(0) → token
-            //        owner: address(0) → VaultTest
-            //        fee: 0 → 777
-            //        total: 0 → 1200
-            //        shares[VaultTest.alice]: 0 → 423
-            //        token: minter: address(0) → VaultTest
-            //        token: balanceOf[VaultTest.alice]: 0 → 10000
-            //        VaultTest: token: address(0) → token
-            //        VaultTest: vault: address(0) → vault
-            //        VaultTest: cheater: address(0) → cheater
-            //        cheater: vault: address(0) → vault
-            //   3. VaultTest: token.mint(VaultTest, 777) → ok
+            //   1. forge: VaultTest.setUp() → ok
+            //   2. VaultTest: token.mint(VaultTest, 777) → ok
             //        token: balanceOf[VaultTest]: 0 → 777
-            //   4. VaultTest: deposit(777) → panic 0x01: assertion failed
-            //        until it failed, total: 1200 → 1977
+            //   3. VaultTest: deposit(777) → panic 0x01: assertion failed
+            //        before the revert, total: 1200 → 1977
             function test_regression_assertion_deposit() public {
-                address target = 0x2e234DAe75C793f67A35089C9d99245E1C58470b;
-                address tokenInstance = 0x5615dEB798BB3E4dFa0139dFa1b3D433Cc23b72f;
-                bool success;
-                bytes memory result;
-
-                BELLWETHER_VM.prank(0x7FA9385bE102ac3EAc297483Dd6233D62b3e1496);
-                (success,) = tokenInstance.call(
-                    abi.encodeWithSignature("mint(address,uint256)", 0x7FA9385bE102ac3EAc297483Dd6233D62b3e1496, uint256(777))
-                );
+                TokenAbi(address(token)).mint(address(this), 777);
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
-                BELLWETHER_VM.prank(0x7FA9385bE102ac3EAc297483Dd6233D62b3e1496);
-                (success, result) = target.call(abi.encodeWithSignature("deposit(uint256)", uint256(777)));
-                require(success || keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:42");
+                try VaultAbi(address(vault)).deposit(777) {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:42");
+                }
             }
         }
-    "#]].assert_eq(&text);
+
+        interface TokenAbi {
+            function mint(address, uint256) external;
+        }
+
+        interface VaultAbi {
+            function deposit(uint256) external;
+        }
+    "#]]
+    .assert_eq(&text);
 }
 
 #[test]

@@ -316,7 +316,8 @@ fn variables_that_are_written_as_others() {
         ["Vault", "PointLedger", "Switch"].iter().for_each(|name| take_twin(root, name));
     });
     let text = std::fs::read_to_string(slots.project.root.join("test/PointLedger.bellwether.t.sol")).unwrap();
-    let calls: Vec<&str> = text.lines().map(str::trim).filter(|line| line.contains("target.")).collect();
+    let calls: Vec<&str> =
+        text.lines().map(str::trim).filter(|line| line.contains("target.") || line.contains("(target).")).collect();
     expect![[r#"
         (, bytes memory before) = target.staticcall(abi.encodeWithSignature("keeper()"));
         (, bytes memory afterwards) = target.staticcall(abi.encodeWithSignature("keeper()"));

@@ -127,6 +127,7 @@ impl Offer {
                     assert!(known || command == "", "the server does not know its own command: {lens}");
                 }
             }
+            "codeAction/resolve" => self.check_action(result),
             "textDocument/codeAction" => {
                 result.as_array().into_iter().flatten().for_each(|action| self.check_action(action));
             }
@@ -172,7 +173,7 @@ impl Offer {
                 self.needs(&format!("/textDocument/codeAction/{offered}"), action);
             }
         }
-        let does = action.get("edit").is_some() || action.get("command").is_some();
+        let does = ["edit", "command", "data"].iter().any(|field| action.get(field).is_some());
         assert!(action.get("disabled").is_some() != does, "what would it do? {action}");
         if let Some(command) = action.get("command") {
             let known = self.knows(&command["command"]);

@@ -105,7 +105,8 @@ fn a_day_in_the_vault() {
     // Written as a test by the client.
     let params = json!({ "textDocument": { "uri": uri(&vault) }, "range": finding["range"], "context": { "diagnostics": [finding] } });
     let actions = client.request("textDocument/codeAction", params.clone());
-    let action = &actions[0];
+    assert!(actions[0]["edit"].is_null(), "the test is verified first");
+    let action = &client.request("codeAction/resolve", actions[0].clone());
     assert_eq!((&action["title"], &action["kind"]), (&json!("Generate regression test"), &json!("quickfix")));
     assert_eq!(action["diagnostics"], json!([finding]));
     assert_eq!(action["edit"]["documentChanges"][0]["kind"], "create");

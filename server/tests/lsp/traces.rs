@@ -29,7 +29,7 @@ fn a_finding_is_replayed_for_its_trace_and_copied_as_json() {
     let params =
         json!({ "textDocument": { "uri": uri(&file) }, "range": found[0]["range"], "context": { "diagnostics": [] } });
     let actions = client.request("textDocument/codeAction", params);
-    let own = actions.as_array().unwrap().iter().filter(|action| action.get("edit").is_none());
+    let own = actions.as_array().unwrap().iter().filter(|action| action.get("edit").or(action.get("data")).is_none());
     let own: Vec<&Value> = own.map(|action| &action["command"]).collect();
     let command = |title: &str, command: &str| json!({ "title": title, "command": command, "arguments": [id] });
     assert_eq!(
