@@ -320,8 +320,10 @@ fn variables_that_are_written_as_others() {
         text.lines().map(str::trim).filter(|line| line.contains("target.") || line.contains("(target).")).collect();
     expect![[r#"
         (, bytes memory before) = target.staticcall(abi.encodeWithSignature("keeper()"));
+        try PointLedgerAbi(target).begin(5) {} catch {}
         (, bytes memory afterwards) = target.staticcall(abi.encodeWithSignature("keeper()"));
         (, bytes memory before) = target.staticcall(abi.encodeWithSignature("points(address)", bob));
+        try PointLedgerAbi2(target).mark(bob) {} catch {}
         (, bytes memory afterwards) = target.staticcall(abi.encodeWithSignature("points(address)", bob));"#]]
     .assert_eq(&calls.join("\n"));
 }

@@ -1,7 +1,9 @@
 //! Contracts that need others beside them.
 
+use crate::support::counterexamples::replay;
 use crate::workplace::{SOLC, Step, Workplace, address, step, take_twin, write};
 use bellwether::{
+    finding::Finding,
     input::{InstanceId, Sequence},
     world::World,
 };
@@ -92,12 +94,13 @@ fn a_contract_at_an_address_that_stands_in_the_source() {
     .assert_eq(function);
 }
 
-/// What fuzzing a contract of a fixture finds becomes a test, red with the defect and green with the repaired twin.
+/// The bug in a contract of a fixture becomes a test, red with the defect and green with the repaired twin.
 fn check_what_is_found(name: &str, contract: &str) {
     let system = Workplace::of_fixture(name);
     // How soon a defect is found is not the point here.
-    let of_seed = |seed| system.first_found(contract, seed, |finding| finding.violation.oracle == "assertion");
-    let found = (1..=24).find_map(of_seed).expect("it is found with some seed");
+    let found = replay(name, &system.build, &system.project.config, 500).findings;
+    let found = found.iter().find(|finding| finding.violation.oracle == "assertion" && finding.contract == contract);
+    let found = Finding::clone(found.expect("its recorded counterexample shows it"));
     let rejection = (name == "lending").then_some("LendingMarket: not enough collateral");
     system.check_rejecting(&[found], (&[SOLC], &[]), rejection, |root| take_twin(&root.join("src"), contract));
 }

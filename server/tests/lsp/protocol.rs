@@ -123,15 +123,22 @@ fn a_day_in_the_vault() {
             function chainId(uint256 id) external;
             function coinbase(address account) external;
             function deal(address account, uint256 balance) external;
+            function etch(address account, bytes calldata code) external;
             function fee(uint256 amount) external;
+            function getCode(string calldata artifact) external view returns (bytes memory code);
             function prank(address sender) external;
             function prank(address sender, address origin) external;
             function prevrandao(uint256 word) external;
             function roll(uint256 number) external;
+            function setNonceUnsafe(address account, uint64 nonce) external;
+            function stopBroadcast() external;
+            function stopPrank() external;
+            function store(address account, bytes32 slot, bytes32 value) external;
             function warp(uint256 timestamp) external;
         }
 
-        // What Bellwether found in Vault. A test fails as long as its defect is there.
+        // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
+        // If the fix makes a preparing call revert, change the test to expect that revert.
         contract VaultBellwetherTest {
             Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
 
@@ -139,6 +146,8 @@ fn a_day_in_the_vault() {
             address constant alice = 0x00000000000000000000000000000000000A11cE;
             address constant bob = 0x0000000000000000000000000000000000000B0b;
             address constant carol = 0x00000000000000000000000000000000000ca401;
+
+            address target;
 
             function setUp() public {
                 vm.chainId(1);
@@ -154,36 +163,34 @@ fn a_day_in_the_vault() {
             //   1. owner: new Vault(owner) → ok
             //   2. owner: deposit{value: 1 wei}() → ok
             //        totalShares: 0 → 1
-            //        sharesOf[owner]: 0 → 1
             //        balance: 0 → 1 wei
             //   3. owner: requestWithdrawal(1) → ok
             //        totalShares: 1 → 0
             //        totalQueued: 0 → 1
-            //        sharesOf[owner]: 1 → 0
-            //        queuedOf[owner]: 0 → 1
             //   4. owner: skim() → panic 0x01: assertion failed
             function test_regression_assertion_skim() public {
-                address target;
                 vm.prank(owner);
-                try new Vault(owner) returns (Vault deployed) {
-                    target = address(deployed);
-                } catch {
-                    return; // The constructor refuses this now.
-                }
-                bool success;
-                bytes memory result;
+                target = address(new Vault(owner));
 
                 vm.prank(owner);
-                (success,) = target.call{value: 1 wei}(abi.encodeWithSignature("deposit()"));
+                VaultAbi(target).deposit{value: 1 wei}();
 
                 vm.prank(owner);
-                (success,) = target.call(abi.encodeWithSignature("requestWithdrawal(uint256)", uint256(1)));
+                VaultAbi(target).requestWithdrawal(1);
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(owner);
-                (success, result) = target.call(abi.encodeWithSignature("skim()"));
-                require(success || keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
+                try VaultAbi(target).skim() {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
+                }
             }
+        }
+
+        interface VaultAbi {
+            function deposit() external payable;
+            function requestWithdrawal(uint256) external;
+            function skim() external;
         }
     "#]]
     .assert_eq(&test);

@@ -80,7 +80,69 @@ fn a_whole_file() {
     let deposit = Call { value: U256::from(1), ..call(["\"deposit()\""]) };
     let moment = Some((Moment::new(1_700_086_400, 18_507_200), "1 day".to_owned()));
     let skim = Call { moment, form: Form::LowLevel(Data::Raw(vec![0xab])), ..call([]) };
-    let expected = expect![[""]];
+    let expected = expect![[r#"
+        // SPDX-License-Identifier: UNLICENSED
+        pragma solidity ^0.8.20;
+
+        import {Vault} from "../src/Vault.sol";
+
+        interface Vm {
+            function chainId(uint256 id) external;
+            function coinbase(address account) external;
+            function deal(address account, uint256 balance) external;
+            function etch(address account, bytes calldata code) external;
+            function fee(uint256 amount) external;
+            function getCode(string calldata artifact) external view returns (bytes memory code);
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
+            function prevrandao(uint256 word) external;
+            function roll(uint256 number) external;
+            function setNonceUnsafe(address account, uint64 nonce) external;
+            function stopBroadcast() external;
+            function stopPrank() external;
+            function store(address account, bytes32 slot, bytes32 value) external;
+            function warp(uint256 timestamp) external;
+        }
+
+        // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
+        // If the fix makes a preparing call revert, change the test to expect that revert.
+        contract VaultBellwetherTest {
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+
+            address constant owner = 0x000000000000000000000000000000000000F00D;
+
+            address target;
+
+            function setUp() public {
+                vm.chainId(1);
+                vm.warp(1_700_000_000);
+                vm.roll(18_500_000);
+                vm.deal(owner, 1_000_000 ether);
+            }
+
+            // Finding 00: assertion can fail, src/Vault.sol:7.
+            //   1. owner: skim() → panic
+            function test_regression_assertion_skim() public {
+                bool success;
+                bytes memory result;
+
+                vm.prank(owner);
+                target = address(new Vault());
+
+                vm.prank(owner);
+                (success,) = target.call{value: 1 wei}(abi.encodeWithSignature("deposit()"));
+                require(success, "a preparing call reverted");
+
+                // 1 day later
+                vm.warp(1_700_086_400);
+                vm.roll(18_507_200);
+                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
+                vm.prank(owner);
+                (success, result) = target.call(hex"ab");
+                require(success || keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:7");
+            }
+        }
+    "#]];
     expected.assert_eq(&suite().file(&test(code([]), vec![deposit, skim], Evidence::Reverts(1))));
 }
 
@@ -95,31 +157,84 @@ fn a_contract_for_an_older_compiler_is_had_by_its_name() {
     let file = suite.file(&test);
     assert!(file.contains("function getCode(") && !file.contains("import"));
     assert!(file.contains("that revert.\n// Run them with `forge test --contracts .`.\ncontract"));
-    let expected = expect![[""]];
-    expected.assert_eq(&body(&test));
+    let expected = expect![[r#"
+                bool success;
+                bytes memory code;
+
+                code = vm.getCode("src/Vault.sol:Vault");
+                vm.prank(owner);
+                target = _deploy(code, 0);
+
+                uint256 gas = gasleft();
+                vm.prank(owner);
+                (success,) = target.call{gas: 10_000_000}(abi.encodeWithSignature("skim()"));
+                require(gas - gasleft() < 9_000_000, "assertion can fail: src/Vault.sol:7");
+    "#]];
+    expected.assert_eq(&unindented(&test));
     assert!(file.contains("    function _deploy("));
 }
 
 #[test]
 fn a_deployment_must_succeed() {
-    let expected = expect![[""]];
+    let expected = expect![[r#"
+                bool success;
+
+                vm.prank(owner);
+                target = address(new Vault{value: 2 ether}(payable(owner), uint256(1)));
+
+                _recordLogs();
+                vm.prank(owner);
+                (success,) = target.call(abi.encodeWithSignature("skim()"));
+                require(!_hasLoggedFailure(), "assertion can fail: src/Vault.sol:7");
+    "#]];
     let mut test = test(code(["payable(owner)", "uint256(1)"]), vec![call(["\"skim()\""])], Evidence::Logs);
     test.creation.as_mut().unwrap().value = U256::from(2_000_000_000_000_000_000u64);
-    expected.assert_eq(&body(&test));
+    expected.assert_eq(&unindented(&test));
 }
 
 #[test]
 fn a_constructor_that_fails() {
-    let reverts = expect![[""]];
+    let reverts = expect![[r#"
+                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x12);
+                vm.prank(owner, owner);
+                try new Vault(uint256(1)) {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:7");
+                }
+    "#]];
     let one = Test { origin: true, ..test(code(["uint256(1)"]), Vec::new(), Evidence::Reverts(0x12)) };
-    reverts.assert_eq(&body(&one));
+    reverts.assert_eq(&unindented(&one));
     let bytes = || Code::Bytes { creation: "type(Vault).creationCode".to_owned(), arguments: Data::Raw(vec![1, 2]) };
-    let raw = expect![[""]];
-    raw.assert_eq(&body(&test(bytes(), Vec::new(), Evidence::Reverts(1))));
-    let burns = expect![[""]];
-    burns.assert_eq(&body(&test(bytes(), Vec::new(), Evidence::Burns)));
-    let inside = expect![[""]];
-    inside.assert_eq(&body(&test(code([]), Vec::new(), Evidence::RevertsInside(1))));
+    let raw = expect![[r#"
+                bytes memory result;
+                bytes memory code;
+
+                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
+                code = abi.encodePacked(type(Vault).creationCode, hex"0102");
+                vm.prank(owner);
+                (target, result) = _create(code, 0);
+                require(target != address(0) || keccak256(result) != keccak256(panic), "assertion can fail: src/Vault.sol:7");
+    "#]];
+    raw.assert_eq(&unindented(&test(bytes(), Vec::new(), Evidence::Reverts(1))));
+    let burns = expect![[r#"
+                bytes memory result;
+                bytes memory code;
+
+                uint256 gas = gasleft();
+                code = abi.encodePacked(type(Vault).creationCode, hex"0102");
+                vm.prank(owner);
+                (target, result) = _create(code, 0);
+                require(gasleft() > gas / 32, "assertion can fail: src/Vault.sol:7");
+    "#]];
+    burns.assert_eq(&unindented(&test(bytes(), Vec::new(), Evidence::Burns)));
+    let inside = expect![[r#"
+                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
+                _recordAccesses();
+                vm.prank(owner);
+                try new Vault() {} catch {}
+                require(!_revertsInside(panic), "assertion can fail: src/Vault.sol:7");
+    "#]];
+    inside.assert_eq(&unindented(&test(code([]), Vec::new(), Evidence::RevertsInside(1))));
 }
 
 #[test]
@@ -204,4 +319,9 @@ fn digits_in_threes() {
         ["1", "12", "123", "1234", "1000000 ether", "1.5 ether"].map(grouped),
         ["1", "12", "123", "1_234", "1_000_000 ether", "1.5 ether"]
     );
+}
+
+/// The body without its indentation, which `expect!` strips too.
+fn unindented(test: &Test) -> String {
+    body(test).split_inclusive('\n').map(|line| line.strip_prefix("        ").unwrap_or(line)).collect()
 }
