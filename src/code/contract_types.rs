@@ -197,7 +197,7 @@ impl ContractTypes {
     }
 
     /// The one of some types that has the most functions.
-    fn largest(&self, types: &BTreeSet<String>) -> Option<String> {
+    pub(crate) fn largest(&self, types: &BTreeSet<String>) -> Option<String> {
         let size = |name: &str| {
             self.named(name).iter().map(|id| self.selectors[id.0 as usize].len()).max().unwrap_or_default()
         };
@@ -206,7 +206,7 @@ impl ContractTypes {
     }
 
     /// A source and those that it imports, directly or not.
-    fn closure(&self, build: &Build, source: SourceId) -> Arc<[SourceId]> {
+    pub(crate) fn closure(&self, build: &Build, source: SourceId) -> Arc<[SourceId]> {
         self.closures.get(source, |source| {
             let (mut found, mut seen) = (vec![*source], BTreeSet::from([*source]));
             let mut next = 0;

@@ -5,6 +5,10 @@
 //! State variables, struct members and functions are known by name, since a source may be compiled apart from the one that
 //! declares them; parameters and local variables by the number that the compiler gave them.
 
+mod indirect;
+
+pub(crate) use indirect::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
+
 use super::tree::text;
 use alloy_primitives::Address;
 use serde::{Deserialize, Serialize};
@@ -105,6 +109,21 @@ pub struct Uses {
 /// What is known of an address over these sources, of which the first declares its holder.
 pub fn used_as(sources: &[&AddressFlow], holder: Holder) -> Uses {
     let mut found = Uses::default();
+    for (source, holder) in reached(sources, [(0, holder)], |_| None) {
+        found.types.extend(sources[source].uses_of(&holder).map(str::to_owned));
+        if matches!(holder, Holder::Result(_) | Holder::Key(_)) {
+            found.given_as.insert(holder);
+        }
+    }
+    found
+}
+
+/// The holders that addresses are copied to, each with the index of a source. `alias` gives a holder's other name in its source.
+fn reached(
+    sources: &[&AddressFlow],
+    from: impl IntoIterator<Item = (usize, Holder)>,
+    alias: fn(&Holder) -> Option<Holder>,
+) -> BTreeSet<(usize, Holder)> {
     // A local variable means something in its own source only.
     let mut seen: BTreeSet<(usize, Holder)> = BTreeSet::new();
     // Where a holder means something.
@@ -127,19 +146,16 @@ pub fn used_as(sources: &[&AddressFlow], holder: Holder) -> Uses {
             }
         }
     };
-    let mut open = places(0, &holder);
+    let mut open: Vec<_> = from.into_iter().flat_map(|(source, holder)| places(source, &holder)).collect();
     while let Some((source, holder)) = open.pop() {
         if !seen.insert((source, holder.clone())) {
             continue;
         }
-        if matches!(holder, Holder::Result(_) | Holder::Key(_)) {
-            found.given_as.insert(holder.clone());
+        for name in alias(&holder).iter().chain([&holder]) {
+            open.extend(sources[source].copied_from(name).flat_map(|to| places(source, to)));
         }
-        let flow = sources[source];
-        found.types.extend(flow.uses_of(&holder).map(str::to_owned));
-        open.extend(flow.copied_from(&holder).flat_map(|to| places(source, to)));
     }
-    found
+    seen
 }
 
 #[derive(Default)]
@@ -260,6 +276,7 @@ impl Reader {
     }
 
     fn visit(&mut self, json: &Value) {
+        self.visit_indirect(json);
         if matches!(text(json, "nodeType"), "FunctionCall" | "IndexAccess")
             && let Some(Holder::Key(name)) = self.holder(json)
         {

@@ -68,6 +68,8 @@ pub struct Fuzzer {
     pub(super) first_setup: Checkpoints,
     /// Steps of setups that were run.
     pub(super) setup_steps: usize,
+    /// How many seeds of the world it has run.
+    pub(super) rehearsed: usize,
     /// The instance that stands for the contract at each address where a run created one.
     pub(super) created_kinds: HashMap<Address, Option<InstanceId>>,
     /// Functions whose calls are known by hashes that they computed.
@@ -149,6 +151,7 @@ impl Fuzzer {
             deployment_gas: 0,
             first_setup: Checkpoints::default(),
             setup_steps: 0,
+            rehearsed: 0,
             created_kinds: HashMap::default(),
             hashing: HashSet::default(),
             wanted_keys: WantedKeys::default(),

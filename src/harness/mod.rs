@@ -146,7 +146,8 @@ impl Harness {
         let wanted = config.world.get(&build.contract(contract).name).unwrap_or(&unchanged);
         let Plan { world, calls, setup, configured_calls, blueprints } =
             plans.plan(&build, &programs, contract, wanted)?;
-        let contracts: Vec<ContractId> = blueprints.iter().flat_map(Blueprint::code).collect();
+        let used = (0..).map(InstanceId).zip(&blueprints).filter(|(id, _)| calls.is_used(*id));
+        let contracts: Vec<ContractId> = used.flat_map(|(_, blueprint)| blueprint.code()).collect();
         let code = code_of(&build, &programs, &contracts);
         let kind = HarnessKind::of(&build, contract);
         let config = build.properties.of_contract(build.contract(contract).abi.functions.keys());
@@ -293,7 +294,17 @@ impl Harness {
 
     /// The instances of its world, the main one first.
     pub fn members(&self) -> Vec<Member> {
-        (0..self.calls.instances().len() as u16).map(|id| self.member(InstanceId(id))).collect()
+        let ids = (0..self.calls.instances().len() as u16).map(InstanceId);
+        ids.filter(|id| self.calls.is_used(*id)).map(|id| self.member(id)).collect()
+    }
+
+    /// The planned setup that `setup` is a variation of. A stored finding may use dependencies that mocks have replaced since.
+    pub(crate) fn planned_setup(&self, setup: &Setup) -> &Setup {
+        let covers = |declared: &&Setup| {
+            setup.deployments().count() > 1
+                && setup.deployments().all(|own| declared.deployments().any(|it| it.instance == own.instance))
+        };
+        self.world.declared_setup.as_ref().filter(covers).unwrap_or(&self.setup)
     }
 
     /// The world in one line: `Pool(stakeToken_ = token, feed_ = a stand-in for IPriceFeed)`.

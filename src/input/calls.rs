@@ -57,7 +57,7 @@ pub struct Instance {
 /// How an instance came to be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// A contract of the build was deployed.
+    /// A contract of the build, or a built-in mock, was deployed.
     Deployed,
     /// It answers for a contract that the build does not have.
     StandIn,
@@ -120,6 +120,8 @@ pub struct CallTable {
     state_changing: Vec<CallId>,
     fitting: Fitting,
     rules: CallRules,
+    /// The instances that the planned setup does not deploy. Stored sequences may.
+    unused: BTreeSet<InstanceId>,
 }
 
 impl CallTable {
@@ -142,7 +144,40 @@ impl CallTable {
         };
         let calls = all(|interface| interface.functions.iter().map(|function| function.id).collect());
         let state_changing = all(|interface| interface.state_changing().to_vec());
-        Self { block_reads, instances, calls, state_changing, fitting, rules: CallRules::default() }
+        Self {
+            block_reads,
+            instances,
+            calls,
+            state_changing,
+            fitting,
+            rules: CallRules::default(),
+            unused: BTreeSet::new(),
+        }
+    }
+
+    /// The same table, from which only fuzzed functions of used instances are drawn.
+    pub(crate) fn restricted(
+        mut self,
+        unused: BTreeSet<InstanceId>,
+        is_fuzzed: impl Fn(InstanceId, &Function) -> bool,
+    ) -> Self {
+        for calls in [&mut self.calls, &mut self.state_changing] {
+            calls.retain(|CallId { target, function }| {
+                let interface = &self.instances[usize::from(target.0)].interface;
+                !unused.contains(target) && is_fuzzed(*target, interface.function(*function))
+            });
+        }
+        Self { unused, ..self }
+    }
+
+    /// Whether an instance belongs to the planned world.
+    pub(crate) fn is_used(&self, id: InstanceId) -> bool {
+        !self.unused.contains(&id)
+    }
+
+    /// The instances that exist after the planned setup, the main one first.
+    pub(crate) fn deployed(&self) -> impl Iterator<Item = (InstanceId, &Instance)> {
+        (0..).map(InstanceId).zip(&self.instances).filter(|(id, _)| self.is_used(*id) && !self.is_created(*id))
     }
 
     /// The same calls by these rules: of the functions that state something, those that are not about every state are no calls that can
@@ -219,8 +254,8 @@ impl CallTable {
     /// The instance at this address.
     #[must_use]
     pub fn at(&self, address: Address) -> Option<InstanceId> {
-        let mut all = (0..).map(InstanceId).zip(&self.instances);
-        all.find(|(id, instance)| instance.address == address && !self.is_created(*id)).map(|(id, _)| id)
+        let there = self.deployed().find(|(_, instance)| instance.address == address).map(|(id, _)| id);
+        there.or_else(|| self.unused.iter().copied().find(|id| self.instance(*id).address == address))
     }
 
     /// The calls among `calls`, which are those of one of the table's lists, that go to the main instance.
@@ -265,6 +300,7 @@ impl CallTable {
         };
         self.block_reads == other.block_reads
             && self.rules == other.rules
+            && self.unused == other.unused
             && self.fitting == other.fitting
             && self.instances.len() == other.instances.len()
             && self.instances.iter().zip(&other.instances).all(|(a, b)| same(a, b))

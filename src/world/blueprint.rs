@@ -1,6 +1,6 @@
 //! A [`Blueprint`] says what an instance of a world is made of.
 
-use super::stand_in;
+use super::{mocks::Mock, stand_in};
 use crate::{
     compile::{Build, ContractId},
     input::{InstanceId, Origin},
@@ -34,7 +34,7 @@ const PROXY_CREATION: [&[u8]; 2] = [
 pub enum Blueprint {
     /// A contract of the build.
     Contract(ContractId),
-    /// A stand-in for a contract of this type that the build does not have.
+    /// A stand-in for a contract of this type that the build does not have, or a built-in mock.
     StandIn(String),
     /// A proxy that delegates to an instance.
     Proxy {
@@ -59,6 +59,15 @@ pub enum Blueprint {
 }
 
 impl Blueprint {
+    pub(super) fn of_mock(mock: Mock) -> Self {
+        Self::StandIn(mock.type_name())
+    }
+
+    /// The built-in mock that it is, if any.
+    pub(super) fn mock(&self) -> Option<Mock> {
+        if let Self::StandIn(name) = self { Mock::of_type_name(name) } else { None }
+    }
+
     /// The contract that it is used as; none for a stand-in.
     pub fn contract(&self) -> Option<ContractId> {
         match self {
@@ -101,6 +110,7 @@ impl Blueprint {
     pub(super) fn origin(&self) -> Origin {
         match self {
             Self::Contract(_) | Self::Delegator { .. } => Origin::Deployed,
+            Self::StandIn(_) if self.mock().is_some() => Origin::Deployed,
             Self::StandIn(_) => Origin::StandIn,
             Self::Proxy { implementation, .. } => Origin::Proxy(*implementation),
             Self::Created(_) => Origin::Created,
@@ -119,7 +129,7 @@ impl Blueprint {
             Self::Contract(contract) | Self::Delegator { contract, .. } | Self::Proxy { by: Some(contract), .. } => {
                 build.contract(*contract).creation.linked(libraries)
             }
-            Self::StandIn(_) => stand_in::creation(),
+            Self::StandIn(_) => self.mock().map_or_else(stand_in::creation, Mock::creation),
             Self::Proxy { implementation, by: None, .. } => proxy_creation(address_of(*implementation)),
             Self::Created(_) | Self::SetUp(_) => Bytes::new(),
         }

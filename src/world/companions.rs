@@ -2,18 +2,23 @@
 //! `IERC20`, or an `address` that the source uses as one, is given a contract of the build that has its functions, and a stand-in
 //! where there is none. Nothing is deployed here.
 
+mod alternatives;
+
+pub(super) use alternatives::{Alternatives, Picks};
+
 use super::{
     actors::ACTORS,
     blueprint::{Blueprint, holds_minimal_proxy},
     configured,
     ground::World,
     implementations::created_implementation,
+    mocks::Mock,
     registration::registers,
     wanted_type::{ANYTHING, IMPLEMENTATION, declared, exactly, only_contract},
 };
 use crate::{
     code::{Kept, Programs, Stage},
-    compile::{Build, ContractId},
+    compile::{Build, ContractId, TRANSFERRED_TOKEN},
     input::{BlockReads, CallTable, Fitting, Function, FunctionKind, Instance, InstanceId, Interface, Parameter, Type},
     project::WorldConfig,
 };
@@ -64,6 +69,8 @@ pub(super) struct Companions {
     placed: BTreeMap<InstanceId, Address>,
     /// The address of the main instance, where another instance creates it.
     pub(super) created_at: Option<Address>,
+    /// The instances that only other candidate worlds deploy.
+    unused: BTreeSet<InstanceId>,
 }
 
 impl Companions {
@@ -77,6 +84,7 @@ impl Companions {
             callers: Vec::new(),
             placed: BTreeMap::new(),
             created_at: None,
+            unused: BTreeSet::new(),
         };
         match factory {
             None => drop(companions.add(Blueprint::Contract(main), choice)),
@@ -334,7 +342,7 @@ impl Companions {
     /// The instances in an order in which they can be deployed: those that a constructor wants come before it, as far as they do
     /// not want each other, and the main instance comes after all that do not want it.
     pub(super) fn deployment_order(&self) -> Vec<InstanceId> {
-        let (mut seen, mut order) = (BTreeSet::new(), Vec::new());
+        let (mut seen, mut order) = (self.unused.clone(), Vec::new());
         self.visit(InstanceId::MAIN, &mut seen, &mut order);
         let (mut before, mut after) = (Vec::new(), Vec::new());
         for id in (1..self.blueprints.len() as u16).map(InstanceId) {
@@ -373,7 +381,11 @@ impl Companions {
 
     /// The calls of the world.
     pub(super) fn calls(&self, build: &Build) -> CallTable {
+        let is_fuzzed = |id: InstanceId, function: &Function| {
+            self.blueprints[usize::from(id.0)].mock().is_none_or(|mock| mock.is_fuzzed(&function.name))
+        };
         CallTable::new(self.instances(build), self.fitting(), BlockReads::default())
+            .restricted(self.unused.clone(), is_fuzzed)
     }
 
     /// The address of an instance.
@@ -388,21 +400,24 @@ impl Companions {
         for ((blueprint, interface), at) in self.blueprints.iter().zip(&self.interfaces).zip(0..) {
             let contract = blueprint.contract().map(|contract| build.contract(contract));
             let of = match blueprint {
-                Blueprint::StandIn(name) if name.is_empty() => "StandIn",
+                Blueprint::StandIn(name) if name.is_empty() || name == TRANSFERRED_TOKEN => "StandIn",
                 Blueprint::StandIn(name) => declared(name),
                 _ => contract.map_or("", |contract| &contract.name),
             };
+            let (of, called) = blueprint.mock().map_or((of, of), |mock| mock.names());
             // What passes on the arguments of its constructor is whoever creates it.
             let interface = match blueprint {
                 Blueprint::Created(_) => Arc::new(interface.as_ref().clone().with_constructor_of(None)),
                 _ => interface.clone(),
             };
             let instance = Instance {
-                name: name(of, &instances),
+                name: name(called, &instances),
                 contract: of.to_owned(),
                 address: self.address(InstanceId(at)),
                 interface,
-                layout: contract.and_then(|contract| contract.storage.clone()),
+                layout: contract
+                    .and_then(|contract| contract.storage.clone())
+                    .or_else(|| blueprint.mock().map(Mock::layout)),
                 origin: blueprint.origin(),
             };
             instances.push(instance);
@@ -496,7 +511,7 @@ fn interface_of(blueprint: &Blueprint, choice: Choice<'_>) -> Interface {
             let delegates = by.map(|by| interface(by, choice).with_types_of_parameters(&implementation));
             interface(*contract, choice).with_constructor_of(delegates)
         }
-        Blueprint::StandIn(name) => answers(name, choice),
+        Blueprint::StandIn(name) => blueprint.mock().map_or_else(|| answers(name, choice), Mock::interface),
     }
 }
 

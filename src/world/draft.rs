@@ -14,7 +14,7 @@ use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::U256;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use std::{collections::BTreeSet, mem, sync::Arc};
+use std::{mem, sync::Arc};
 
 /// How often the deployment of a companion is tried, each time with other words; chosen by hand.
 const COMPANION_TRIES: usize = 24;
@@ -138,7 +138,7 @@ impl<'a> Draft<'a> {
     pub(super) fn plain_call(&mut self, call: CallId) -> Transaction {
         let mut transaction = self.generator.transaction(&mut self.rng, call);
         let instance = self.generator.calls.instance(call.target);
-        let mut plain = Plain { generator: &self.generator, own: instance.address, used: BTreeSet::new() };
+        let mut plain = Plain::new(&self.generator, instance.address);
         plain.replace_all(&mut transaction.arguments, &instance.interface.function(call.function).inputs);
         Transaction { value: U256::ZERO, env: EnvStep::default(), ..transaction }
     }
@@ -157,7 +157,7 @@ impl<'a> Draft<'a> {
     pub(super) fn first_deployment(&mut self, id: InstanceId) -> Deployment {
         let mut deployment = self.other_deployment(id);
         let instance = self.generator.calls.instance(id);
-        let mut plain = Plain { generator: &self.generator, own: instance.address, used: BTreeSet::new() };
+        let mut plain = Plain::new(&self.generator, instance.address);
         plain.replace_all(&mut deployment.arguments, &instance.interface.constructor.inputs);
         deployment.value = U256::ZERO;
         deployment
@@ -168,8 +168,7 @@ impl<'a> Draft<'a> {
 fn generator(companions: &Companions, build: &Build, programs: &Programs) -> Generator {
     let calls = companions.calls(build);
     let mut accounts = World::senders();
-    let there = (0..).map(InstanceId).zip(calls.instances()).filter(|(id, _)| !calls.is_created(*id));
-    accounts.extend(there.map(|(_, instance)| instance.address));
+    accounts.extend(calls.deployed().map(|(_, instance)| instance.address));
     let mut generator = Generator::new(Arc::new(calls), vec![World::owner()], accounts);
     let code = companions.blueprints.iter().flat_map(Blueprint::code);
     let stages = code.flat_map(|contract| [Stage::Creation, Stage::Runtime].map(|stage| programs.id(contract, stage)));

@@ -4,6 +4,7 @@
 
 use super::{
     action::Action,
+    collections::APPROVE_ALL,
     draft::{Draft, Prepared},
     ground::World,
 };
@@ -14,7 +15,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 
 /// Tokens of one world of which everybody gets some; chosen by hand.
-const MAX_TOKENS: usize = 3;
+const MAX_TOKENS: usize = 6;
 /// What everybody gets: a thousand, with 18 decimals. Chosen by hand.
 const SOME: u128 = 1_000_000_000_000_000_000_000;
 /// The ether that is sent where tokens are bought with it: a hundred. Chosen by hand.
@@ -22,30 +23,28 @@ const ETHER: u128 = 100_000_000_000_000_000_000;
 
 impl Draft<'_> {
     /// Finds the calls that give everyone some of each token.
-    pub(super) fn fund(&mut self, mut state: Snapshot) -> Prepared {
+    pub(super) fn fund(&mut self, state: Snapshot) -> Prepared {
         let table = self.generator.calls.clone();
-        let others = (1..table.instances().len() as u16).map(InstanceId).filter(|id| !table.is_created(*id));
-        let tokens: Vec<Token> = others.filter_map(|id| self.token(id)).take(MAX_TOKENS).collect();
+        let others = || table.deployed().skip(1).map(|(id, _)| id);
+        let tokens: Vec<Token> = others().filter_map(|id| self.token(id)).take(MAX_TOKENS).collect();
         let callers = self.companions.callers.iter().map(|id| table.instance(*id).address);
         let spenders: Vec<Address> = [table.main().address].into_iter().chain(callers).collect();
-        let mut calls = Vec::new();
+        let mut prepared = Prepared { calls: Vec::new(), state };
         for token in tokens {
             for holder in World::senders() {
-                let Some((funding, after)) = self.funding_call(token, holder, &state) else { continue };
-                calls.extend(funding);
-                state = after;
+                if let Some((funding, after)) = self.funding_call(token, holder, &prepared.state) {
+                    prepared.calls.extend(funding);
+                    prepared.state = after;
+                }
+                // A holder without tokens may get some from the main instance.
                 for spender in &spenders {
                     let allowance = vec![Value::Address(*spender), Value::Uint(U256::MAX, 256)];
-                    let allowance = transaction(token.approve, holder, allowance);
-                    let (outcome, after) = self.act(Action::Call(&allowance), &state);
-                    if outcome.status == Status::Success {
-                        calls.push(allowance);
-                        state = after;
-                    }
+                    self.prepare(transaction(token.approve, holder, allowance), &mut prepared);
                 }
             }
         }
-        Prepared { calls, state }
+        others().for_each(|id| self.fund_collection(id, &spenders, &mut prepared));
+        prepared
     }
 
     /// A call after which a holder has tokens, and the state after it. No call where the holder has some already.
@@ -108,7 +107,7 @@ impl Draft<'_> {
             let function = interface.by_signature(signature)?;
             Some(CallId { target: id, function: function.id })
         };
-        call("transferFrom(address,address,uint256)")?;
+        call("transferFrom(address,address,uint256)").filter(|_| call(APPROVE_ALL).is_none())?;
         Some(Token { approve: call("approve(address,uint256)")?, balance_of: call("balanceOf(address)")? })
     }
 }

@@ -9,7 +9,7 @@ use crate::{
     code::Programs,
     compile::{Build, ContractId},
     evm::{Artifacts, BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, Executor, START, Snapshot, Status, TEST_GAS},
-    input::{CallTable, InstanceId},
+    input::{CallTable, InstanceId, Setup, Transaction},
     project::TestConfig,
 };
 use alloy_primitives::{Address, Bytes, U256, address};
@@ -89,6 +89,10 @@ pub struct World {
     pub creations: Vec<Bytes>,
     /// Accounts without code whose addresses a test contract keeps.
     pub people: Vec<Address>,
+    /// Sequences that succeed after the planned setup.
+    pub(crate) seeds: Arc<[Vec<Transaction>]>,
+    /// The setup with the dependencies that declared types give, where the planned setup has others.
+    pub(crate) declared_setup: Option<Setup>,
     /// The names of libraries, of who calls tests, and of these people.
     names: BTreeMap<Address, String>,
     /// The rules of the EVM.
@@ -173,6 +177,8 @@ impl World {
             genesis,
             creations,
             people,
+            seeds: Arc::default(),
+            declared_setup: None,
             names,
             version,
             artifacts,

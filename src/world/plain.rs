@@ -6,13 +6,15 @@ use crate::{
     evm::START,
     input::{Generator, Parameter, Type, Value},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, I256, U256};
 use std::collections::BTreeSet;
 
 /// An amount of tokens of which there is enough for everybody: a million with 18 decimals. Chosen by hand.
 const PLENTY: u128 = 1_000_000_000_000_000_000_000_000;
 /// A number that is too small for an amount, and what a fee is: one in a hundred if it is told in basis points. Chosen by hand.
 const PLAIN_NUMBER: u64 = 100;
+/// A feed's answer: 2,000 with eight decimals.
+const PRICE: u64 = 200_000_000_000;
 /// The decimals of a token.
 const DECIMALS: u64 = 18;
 /// The length of a list: lists that belong together are equally long. Chosen by hand.
@@ -69,9 +71,18 @@ pub(super) struct Plain<'a> {
     pub(super) own: Address,
     /// The instances that were given: each parameter of the same type has another one.
     pub(super) used: BTreeSet<Address>,
+    /// The value of a plain address.
+    pub(super) account: Address,
+    /// The value of an amount, where it fits its type.
+    pub(super) amount: Option<U256>,
 }
 
-impl Plain<'_> {
+impl<'a> Plain<'a> {
+    /// The deployer's arguments for the instance at `own`.
+    pub(super) fn new(generator: &'a Generator, own: Address) -> Self {
+        Self { generator, own, used: BTreeSet::new(), account: World::owner(), amount: None }
+    }
+
     /// Replaces the words of the values of these parameters.
     pub(super) fn replace_all(&mut self, values: &mut [Value], parameters: &[Parameter]) {
         for (value, parameter) in values.iter_mut().zip(parameters) {
@@ -84,9 +95,17 @@ impl Plain<'_> {
             (Value::Bool(bit), Type::Bool) => *bit = true,
             (Value::Uint(word, bits), Type::Uint(_)) => {
                 let largest = U256::MAX >> (256 - *bits);
-                *word = number(name, *bits).filter(|number| *number <= largest).unwrap_or_else(|| by_size(*bits));
+                *word = number(name, *bits)
+                    .or(self.amount)
+                    .filter(|number| *number <= largest)
+                    .unwrap_or_else(|| by_size(*bits));
             }
-            (Value::Address(address), Type::Address) => *address = World::owner(),
+            (Value::Int(word, bits), Type::Int(_)) => {
+                let is_price = words(name).iter().any(|word| matches!(word.as_str(), "price" | "answer"));
+                let number = self.amount.or(is_price.then(|| U256::from(PRICE)));
+                *word = number.filter(|number| number.bit_len() < *bits).map_or(*word, I256::from_raw);
+            }
+            (Value::Address(address), Type::Address) => *address = self.account,
             (Value::Address(address), Type::Contract { name, .. }) => {
                 let fitting = self.generator.calls.fitting().get(name).map_or(&[][..], Vec::as_slice);
                 let others = || fitting.iter().filter(|fits| **fits != self.own);

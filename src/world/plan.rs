@@ -4,6 +4,7 @@
 use super::{
     action::Action,
     blueprint::Blueprint,
+    companions::Companions,
     draft::Draft,
     factories::FACTORY,
     ground::{World, WorldError},
@@ -14,7 +15,6 @@ use crate::{
     project::WorldConfig,
 };
 use alloy_json_abi::Function as AbiFunction;
-use alloy_primitives::Address;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Functions of which a stand-in's answers are set at the start; chosen by hand.
@@ -39,8 +39,8 @@ pub struct Plan {
 pub(super) struct Settled {
     /// The plan; an error if it cannot be as it is configured.
     pub(super) plan: Result<Plan, WorldError>,
-    /// The address of the main instance, where another instance creates it.
-    pub(super) created_at: Option<Address>,
+    /// Its instances.
+    pub(super) companions: Companions,
     /// Whether the main instance was made.
     pub(super) is_deployed: bool,
     /// Whether it can be initialized by nobody.
@@ -96,7 +96,7 @@ impl Draft<'_> {
             state = funding.state;
         }
         let refused = if is_deployed { self.refused_functions(&state) } else { BTreeSet::new() };
-        let created_at = self.companions.created_at;
+        let companions = self.companions.clone();
         let configured = self.configured_calls(config, is_deployed.then_some(state));
         let plan = configured.map(|calls| {
             let configured_calls = calls.len();
@@ -105,7 +105,7 @@ impl Draft<'_> {
             let calls = Arc::unwrap_or_clone(self.generator.calls);
             Plan { world: self.world, calls, setup, configured_calls, blueprints: self.companions.blueprints }
         });
-        Ok(Settled { plan, created_at, is_deployed, is_locked, refused, asked: self.asked })
+        Ok(Settled { plan, companions, is_deployed, is_locked, refused, asked: self.asked })
     }
 
     /// Whether another instance creates the main one.

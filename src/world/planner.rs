@@ -13,6 +13,7 @@ use super::{
     implementations::implementations,
     plan::{Plan, Settled},
     proxies::{is_made_for_a_proxy, proxies},
+    ranking::{Winner, best_world},
     tried::TriedWorlds,
 };
 use crate::{
@@ -33,40 +34,49 @@ pub(super) fn find_plan(
     main: ContractId,
     config: &WorldConfig,
     tried: &mut TriedWorlds,
+    winner: &mut Option<Winner>,
 ) -> Result<Plan, WorldError> {
     if is_suite(build, main) {
         return foundry::plan(build, programs, main);
     }
     configured::check(build, main, config)?;
     let mut planner = Planner { build, programs, main, config, refused: BTreeSet::new(), tried };
+    let declared = declared_world(&mut planner)?;
+    let choice = Choice { build, programs, refused: &planner.refused, asked: None, configured: (main, config) };
+    best_world(declared, choice, programs, planner.tried, winner)
+}
+
+/// The world in which each declared type gets the project's best match. Stored sequences rely on the order of its instances.
+fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
+    let Planner { build, programs, main, .. } = *planner;
     let plain = planner.settled(Making::Deploy)?;
     // A constructor may keep its deployer, and call it later.
     if !plain.is_deployed || programs.contract_types(build).uses_deployer(build, main) {
         for factory in factories(build, programs, main) {
             let created = planner.settled(Making::Factory(factory))?;
             if created.is_deployed {
-                return created.plan;
+                return Ok(created);
             }
         }
     }
     for code in implementations(build, programs, main) {
         let Ok(delegating) = planner.settled(Making::Delegator(code)) else { continue };
         if delegating.is_deployed {
-            return delegating.plan;
+            return Ok(delegating);
         }
     }
     if !plain.is_deployed {
         if takes_addresses(build, main)
             && let Some(found) = planner.among_anything()?
         {
-            return found.plan;
+            return Ok(found);
         }
     } else if plain.is_locked || is_made_for_a_proxy(build, main) {
         for by in proxies(build, programs, main).into_iter().map(Some).chain([None]) {
             // What cannot be linked is no proxy of this contract.
             let Ok(proxied) = planner.settled(Making::Proxy(by)) else { continue };
             if proxied.is_deployed && !proxied.is_locked {
-                return proxied.plan;
+                return Ok(proxied);
             }
         }
     } else if !plain.refused.is_empty() {
@@ -76,10 +86,10 @@ pub(super) fn find_plan(
             && proxied.refused.len() < plain.refused.len()
             && proxied.refused.is_subset(&plain.refused)
         {
-            return proxied.plan;
+            return Ok(proxied);
         }
     }
-    plain.plan
+    Ok(plain)
 }
 
 /// Tries out worlds for a contract.

@@ -5,6 +5,7 @@ use super::{
     ground::WorldError,
     plan::Plan,
     planner::find_plan,
+    ranking::Winner,
     tried::{Tried, TriedWorlds},
 };
 use crate::{
@@ -20,10 +21,13 @@ use std::{
 /// The file and the name of a contract.
 type QualifiedName = (String, String);
 
+/// The worlds that were tried for a contract, and the best one.
+type Planned = (Vec<Arc<Tried>>, Option<Winner>);
+
 /// How the worlds of the last build were planned.
 #[derive(Debug, Default)]
 pub struct Plans {
-    tried: Mutex<HashMap<QualifiedName, Vec<Arc<Tried>>>>,
+    tried: Mutex<HashMap<QualifiedName, Planned>>,
 }
 
 impl Plans {
@@ -41,10 +45,10 @@ impl Plans {
     ) -> Result<Plan, WorldError> {
         let (file, name) = build.qualified_name(main);
         let key = (file.to_owned(), name.to_owned());
-        let before = self.lock().get(&key).cloned().unwrap_or_default();
+        let (before, mut winner) = self.lock().get(&key).cloned().unwrap_or_default();
         let mut tried = TriedWorlds::after(before);
-        let plan = find_plan(build, programs, main, config, &mut tried);
-        self.lock().insert(key, tried.into_tried());
+        let plan = find_plan(build, programs, main, config, &mut tried, &mut winner);
+        self.lock().insert(key, (tried.into_tried(), winner));
         plan
     }
 
@@ -53,7 +57,7 @@ impl Plans {
         self.lock().retain(|(file, name), _| build.find_contract(file, name).is_some());
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<QualifiedName, Vec<Arc<Tried>>>> {
+    fn lock(&self) -> MutexGuard<'_, HashMap<QualifiedName, Planned>> {
         self.tried.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -88,6 +88,9 @@ impl TriedWorlds {
             genesis: world.genesis.clone(),
             config: config.clone(),
         };
+        if let Some(tried) = self.now.iter().find(|tried| tried.ground == ground) {
+            return Ok(tried.result.clone()?.settled(&companions, world, build));
+        }
         let similar = self.similar(&ground);
         self.now.extend(similar.iter().cloned());
         let known = self.before.iter().find(|tried| tried.ground == ground).cloned();
@@ -150,7 +153,7 @@ impl Found {
         Some(Self {
             setup: plan.setup.clone(),
             configured_calls: plan.configured_calls,
-            created_at: settled.created_at,
+            created_at: settled.companions.created_at,
             is_deployed: settled.is_deployed,
             is_locked: settled.is_locked,
             refused: settled.refused.clone(),
@@ -183,9 +186,14 @@ impl Found {
     /// The world as it was found.
     fn settled(self, planned: &Companions, world: World, build: &Build) -> Settled {
         let companions = self.companions(planned);
-        let Self { setup, configured_calls, created_at, is_deployed, is_locked, refused, asked } = self;
-        let plan =
-            Plan { world, calls: companions.calls(build), setup, configured_calls, blueprints: companions.blueprints };
-        Settled { plan: Ok(plan), created_at, is_deployed, is_locked, refused, asked }
+        let Self { setup, configured_calls, is_deployed, is_locked, refused, asked, .. } = self;
+        let plan = Plan {
+            world,
+            calls: companions.calls(build),
+            setup,
+            configured_calls,
+            blueprints: companions.blueprints.clone(),
+        };
+        Settled { plan: Ok(plan), companions, is_deployed, is_locked, refused, asked }
     }
 }

@@ -1,7 +1,7 @@
 //! Wiring: the calls that make the instances of a world known to each other, and that initialize them. They are found by trying.
 //! A call wires if it stores the address of an instance where there was nothing; a call of an initializer, if it succeeds once.
 
-use super::{action::Action, draft::Draft};
+use super::{action::Action, codeless::replace_codeless, draft::Draft, initializer::is_called_initializer};
 use crate::{
     compile::{ContractId, NodeKind},
     evm::{Snapshot, Status},
@@ -60,11 +60,12 @@ impl Draft<'_> {
     /// A call of a function that wires, and the state after it.
     fn wiring_call(&mut self, call: CallId, initializes: bool, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
         for attempt in 0..if initializes { INITIALIZER_TRIES } else { TRIES } {
-            let transaction = match attempt {
+            let mut transaction = match attempt {
                 0 => self.plain_call(call),
                 _ if attempt % 2 == 1 => self.mixed_call(call),
                 _ => self.generator.transaction(&mut self.rng, call),
             };
+            replace_codeless(&mut transaction, &self.generator.calls);
             let (outcome, after) = self.act(Action::Call(&transaction), state);
             if outcome.status != Status::Success {
                 continue;
@@ -111,12 +112,6 @@ impl Draft<'_> {
             inside.into_iter().any(|invocation| is_modifier(&invocation.name))
         })
     }
-}
-
-/// `initialize`, `init`, `initializeV2`, `setup`, `__Token_init`.
-fn is_called_initializer(name: &str) -> bool {
-    let name = name.trim_start_matches('_');
-    name.starts_with("init") || name.eq_ignore_ascii_case("setup") || name.ends_with("_init")
 }
 
 /// Whether a function takes contracts.

@@ -9,7 +9,7 @@ use crate::{
         refusal::{Refusal, Refusals},
     },
     input::{Deployment, Instance, InstanceId, Sequence, Setup, SetupStep},
-    world::World,
+    world::{World, replace_codeless},
 };
 use rand::RngExt;
 use std::{mem, sync::Arc};
@@ -110,7 +110,10 @@ impl Fuzzer {
             self.roots.push(root);
         } else {
             let at = self.rng.random_range(0..self.tuning.roots);
-            self.roots[at] = root;
+            // The first root is the planned world, which stays if it is known to work.
+            if at > 0 || self.session.harness.world.seeds.is_empty() {
+                self.roots[at] = root;
+            }
         }
     }
 
@@ -156,6 +159,7 @@ impl Fuzzer {
                 let mut transaction = transaction.clone();
                 if self.rng.random_range(0..calls.max(4)) == 0 {
                     self.generator.mutate_transaction(&mut self.rng, &mut transaction);
+                    replace_codeless(&mut transaction, &self.generator.calls);
                 }
                 SetupStep::Call(transaction)
             }
@@ -189,8 +193,8 @@ impl Fuzzer {
     /// Adds the instances to the accounts that arguments may name.
     pub(super) fn know_instances(&mut self) {
         let calls = &self.session.harness.calls;
-        for (id, instance) in (0..).map(InstanceId).zip(calls.instances()) {
-            if !calls.is_created(id) && !self.generator.accounts.contains(&instance.address) {
+        for (_, instance) in calls.deployed() {
+            if !self.generator.accounts.contains(&instance.address) {
                 self.generator.accounts.push(instance.address);
             }
         }

@@ -7,6 +7,7 @@ mod deploy;
 mod mutate_last;
 mod mutate_sequence;
 mod pay_in;
+mod rehearsed;
 mod replay;
 mod search;
 mod seed;
@@ -91,6 +92,9 @@ impl Fuzzer {
         }
         if !self.unrun_properties.is_empty() {
             return self.check_all_properties(executor, &self.roots[0].clone(), budget);
+        }
+        if self.run_rehearsed(executor, budget) {
+            return;
         }
         if self.rng.random_range(0..self.tuning.redeploy_interval) == 0 && self.has_choice() {
             // A constructor may well refuse these arguments.

@@ -30,7 +30,7 @@ impl Trial<'_> {
         if !is_other {
             return true;
         }
-        let (own, planned) = (self.sequence.setup.clone(), self.harness.setup.clone());
+        let (own, planned) = (self.sequence.setup.clone(), self.harness.planned_setup(&self.sequence.setup).clone());
         let planned = (planned != own).then_some(planned);
         std::iter::once(own).chain(planned).any(|setup| {
             let ended = self.end_in(setup, transactions.clone(), violation);

@@ -78,7 +78,7 @@ impl Trial<'_> {
     }
 
     pub(super) fn strangers_who(&mut self, violation: &Violation, all: &[Replaced]) -> Strangers {
-        let planned = &self.harness.setup;
+        let planned = self.harness.planned_setup(&self.sequence.setup);
         let own = &self.sequence.setup;
         // A setup that was shortened may lack the call that gives the contract its owner.
         let is_whole = own != planned && own.steps().len() >= planned.steps().len();

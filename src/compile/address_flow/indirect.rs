@@ -1,0 +1,106 @@
+//! Indirect evidence of an address's type: `push`, constructor arguments, mapping keys, encoded calls and transfer libraries.
+//!
+//! It is recorded under an alias of the holder, which [`used_as`](super::used_as) does not follow. The types that `used_as` finds decide
+//! the order of a world's instances, and stored sequences rely on that order.
+
+use super::{AddressFlow, Holder, Reader, contract_type, is_attached, is_value, list, reached};
+use crate::compile::tree::text;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// The type of an address on which ERC-20 transfers are made without an interface.
+pub(crate) const TRANSFERRED_TOKEN: &str = "an ERC-20 token";
+/// Starts the use of an address as a mapping key.
+const KEY: &str = "key of ";
+
+/// The direct and indirect uses of an address.
+pub(crate) struct Indirect {
+    /// The contract types that it is used as.
+    pub(crate) types: BTreeSet<String>,
+    /// The mapping keys that it is used as.
+    pub(crate) keys: BTreeSet<String>,
+}
+
+/// The uses of these holders, each given with the index of its source.
+pub(crate) fn used_indirectly(sources: &[&AddressFlow], from: impl IntoIterator<Item = (usize, Holder)>) -> Indirect {
+    let mut uses = BTreeSet::new();
+    for (source, holder) in reached(sources, from, |holder| Some(alias(holder))) {
+        for name in [alias(&holder), holder] {
+            uses.extend(sources[source].uses_of(&name).map(str::to_owned));
+        }
+    }
+    let (keys, types) = uses.into_iter().partition(|name| name.starts_with(KEY));
+    Indirect { types, keys }
+}
+
+fn alias(holder: &Holder) -> Holder {
+    Holder::Named(format!("{holder:?}"))
+}
+
+impl Reader {
+    pub(super) fn visit_indirect(&mut self, json: &Value) {
+        match text(json, "nodeType") {
+            "IndexAccess" if is_value(&json["indexExpression"]) => {
+                let (mut mapping, mut depth) = (&json["baseExpression"], 0);
+                while text(mapping, "nodeType") == "IndexAccess" {
+                    (mapping, depth) = (&mapping["baseExpression"], depth + 1);
+                }
+                self.use_indirectly(&json["indexExpression"], &format!("{KEY}{}[{depth}]", name(mapping)));
+            }
+            "FunctionCall" => self.call_indirect(json),
+            _ => {}
+        }
+    }
+
+    fn call_indirect(&mut self, json: &Value) {
+        let callee = &json["expression"];
+        let (receiver, first) = (&callee["expression"], &json["arguments"][0]);
+        let arguments: Vec<&Value> =
+            is_attached(callee).then_some(receiver).into_iter().chain(list(json, "/arguments")).collect();
+        let is_external = text(&callee["typeDescriptions"], "typeIdentifier").starts_with("t_function_external");
+        let is_library = text(callee, "nodeType") == "MemberAccess" && !is_external && name(receiver) != "super";
+        match (name(callee), arguments.len()) {
+            ("push", _) => self.copy_indirectly(first, self.holder(receiver)),
+            ("add" | "contains", 2) if is_attached(callee) && is_value(first) => {
+                self.use_indirectly(first, &format!("{KEY}{}", name(receiver)))
+            }
+            ("safeTransfer" | "safeApprove", 3) | ("safeTransferFrom", 4) if is_library => {
+                self.use_indirectly(arguments[0], TRANSFERRED_TOKEN)
+            }
+            ("call" | "staticcall", 1) => {
+                let function = &first["arguments"][0];
+                let is_transfer = matches!(
+                    text(function, "value"),
+                    "transfer(address,uint256)" | "transferFrom(address,address,uint256)" | "0xa9059cbb" | "0x23b872dd"
+                );
+                if let Some(used_as) =
+                    contract_type(&function["expression"]).or(is_transfer.then_some(TRANSFERRED_TOKEN))
+                {
+                    self.use_indirectly(receiver, used_as);
+                }
+            }
+            _ if [callee, receiver].iter().any(|it| text(it, "nodeType") == "NewExpression") => {
+                for (index, argument) in (0..).zip(arguments) {
+                    self.copy_indirectly(
+                        argument,
+                        contract_type(json).map(|it| Holder::Parameter(it.to_owned(), index)),
+                    );
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn use_indirectly(&mut self, json: &Value, used_as: &str) {
+        self.flow.uses.extend(self.holder(json).map(|holder| (alias(&holder), used_as.to_owned())));
+    }
+
+    fn copy_indirectly(&mut self, from: &Value, to: Option<Holder>) {
+        self.flow.copies.extend(self.holder(from).as_ref().map(alias).zip(to));
+    }
+}
+
+/// The name of an identifier or a member.
+fn name(json: &Value) -> &str {
+    text(json, if text(json, "nodeType") == "MemberAccess" { "memberName" } else { "name" })
+}

@@ -1,0 +1,198 @@
+//! Ranks the candidate worlds of a contract by how many of its state-changing functions can succeed. The [`Winner`] is kept from build
+//! to build while its seeds hold, so an edit of a function body costs one replay of them and no search.
+
+use super::{
+    companions::{Alternatives, Choice, Picks},
+    ground::{World, WorldError},
+    plan::{Plan, Settled},
+    rehearsal::{Rehearsal, is_grant},
+    tried::TriedWorlds,
+};
+use crate::{
+    code::Programs,
+    input::{CallTable, InstanceId, Setup, SetupStep, Transaction},
+};
+use alloy_primitives::Bytes;
+use std::sync::Arc;
+
+/// The most candidates that are rehearsed for one contract. A heuristic.
+const MAX_CANDIDATES: usize = 6;
+
+/// The best candidate of a build.
+#[derive(Debug, Clone)]
+pub(super) struct Winner {
+    picks: Picks,
+    /// The table that the grants and seeds refer to, and the code that they last ran on.
+    calls: CallTable,
+    creations: Vec<Bytes>,
+    grants: Grants,
+    rehearsal: Rehearsal,
+}
+
+/// Permissions that the setup gives the main instance.
+#[derive(Debug, Clone, Default)]
+struct Grants {
+    calls: Vec<Transaction>,
+    /// Whether the tokens that it now controls start without a supply. Tokens minted behind its back would be unbacked.
+    unfunded: bool,
+}
+
+struct Candidate {
+    picks: Picks,
+    plan: Plan,
+    is_locked: bool,
+    rehearsal: Rehearsal,
+}
+
+/// The best world, given the one that declared types lead to. `winner` is that of the last build, and is updated.
+pub(super) fn best_world(
+    declared: Settled,
+    choice: Choice<'_>,
+    programs: &Arc<Programs>,
+    tried: &mut TriedWorlds,
+    winner: &mut Option<Winner>,
+) -> Result<Plan, WorldError> {
+    let alternatives = Alternatives::of(&declared.companions, choice);
+    if alternatives.pick(&Picks::new()).deployment_order() == [InstanceId::MAIN] {
+        return declared.plan;
+    }
+    let mut ranking = Ranking { alternatives, choice, programs, tried };
+    let kept = winner.as_mut().and_then(|winner| ranking.keep(winner));
+    let found = kept.or_else(|| {
+        let (plan, found) = ranking.rank(winner.as_ref().map(|winner| &winner.picks))?;
+        *winner = Some(found);
+        Some(plan)
+    });
+    let (Some(mut plan), Some(winner)) = (found, winner) else { return declared.plan };
+    plan.world.seeds = winner.rehearsal.seeds.as_slice().into();
+    let has_more =
+        |declared: &Plan| plan.setup.deployments().any(|it| usize::from(it.instance.0) >= declared.blueprints.len());
+    plan.world.declared_setup = declared.plan.ok().filter(has_more).map(|declared| declared.setup);
+    Ok(plan)
+}
+
+struct Ranking<'a> {
+    alternatives: Alternatives,
+    choice: Choice<'a>,
+    programs: &'a Arc<Programs>,
+    tried: &'a mut TriedWorlds,
+}
+
+impl Ranking<'_> {
+    /// The last build's world, if it still works.
+    fn keep(&mut self, winner: &mut Winner) -> Option<Plan> {
+        let (mut plan, _) = self.plan(&winner.picks).filter(|(plan, _)| plan.calls.takes_the_same(&winner.calls))?;
+        if plan.configured_calls > 0 && !winner.grants.calls.is_empty() {
+            return None;
+        }
+        plan.setup = winner.grants.added_to(&plan);
+        let Rehearsal { score, full_score, .. } = winner.rehearsal;
+        // Where little worked, the edit may be what makes another candidate work.
+        let holds = plan.world.creations == winner.creations
+            || (2 * score > full_score && winner.rehearsal.holds(&plan, self.programs));
+        holds.then(|| {
+            winner.creations.clone_from(&plan.world.creations);
+            plan
+        })
+    }
+
+    /// The best candidate. A tie goes to the incumbent, then to the project's own contracts.
+    fn rank(&mut self, incumbent: Option<&Picks>) -> Option<(Plan, Winner)> {
+        let swaps = &self.alternatives.swaps;
+        let own: Picks = swaps.iter().map(|swap| swap.is_needed.then_some(0)).collect();
+        let mocked: Picks = swaps.iter().map(|swap| swap.is_mock.then_some(0)).collect();
+        let changes = swaps.iter().enumerate().flat_map(|(at, swap)| {
+            let options = (0..swap.options.len()).map(Some).chain((!swap.is_needed).then_some(None));
+            options.map(move |pick| (at, pick))
+        });
+        let changes: Vec<(usize, Option<usize>)> = changes.collect();
+        let incumbent = incumbent.filter(|picks| picks.iter().zip(&own).all(|(pick, own)| pick >= own));
+        let (mut best, mut seen) = (None, Vec::new());
+        for picks in incumbent.into_iter().chain([&own, &mocked]) {
+            self.challenge(&mut best, &mut seen, picks.clone());
+        }
+        for (at, pick) in changes {
+            // Some functions, such as `permit`, succeed in no world.
+            let is_good = |it: &Candidate| !it.is_locked && 4 * it.rehearsal.score > 3 * it.rehearsal.full_score;
+            if seen.len() >= MAX_CANDIDATES || best.as_ref().is_some_and(is_good) {
+                break;
+            }
+            let mut picks = best.as_ref().map_or(&mocked, |best| &best.picks).clone();
+            picks[at] = pick;
+            self.challenge(&mut best, &mut seen, picks);
+        }
+        if best.as_ref().is_none_or(|best| best.is_locked) {
+            self.challenge(&mut best, &mut seen, vec![None; own.len()]);
+        }
+        let mut best = best?;
+        let grants = self.move_grants_to_setup(&mut best);
+        let Candidate { picks, plan, rehearsal, .. } = best;
+        let (calls, creations) = (plan.calls.clone(), plan.world.creations.clone());
+        Some((plan, Winner { picks, calls, creations, grants, rehearsal }))
+    }
+
+    /// Rehearses a candidate, which replaces the best one if it is better.
+    fn challenge(&mut self, best: &mut Option<Candidate>, seen: &mut Vec<Picks>, picks: Picks) {
+        if seen.contains(&picks) || best.as_ref().is_some_and(|best| best.rehearsal.score == best.rehearsal.full_score)
+        {
+            return;
+        }
+        seen.push(picks.clone());
+        let Some((plan, is_locked)) = self.plan(&picks) else { return };
+        let rehearsal = Rehearsal::of(&plan, self.programs);
+        let Rehearsal { score, full_score, .. } = rehearsal;
+        tracing::debug!(contract = %plan.calls.main().name, ?picks, score, full_score, "world rehearsed");
+        if best.as_ref().is_none_or(|best| (!is_locked, score) > (!best.is_locked, best.rehearsal.score)) {
+            *best = Some(Candidate { picks, plan, is_locked, rehearsal });
+        }
+    }
+
+    /// The plan of a candidate and whether its initializers all revert; `None` if it cannot be deployed.
+    fn plan(&mut self, picks: &Picks) -> Option<(Plan, bool)> {
+        let Self { choice: Choice { build, configured: (_, config), .. }, programs, .. } = *self;
+        let swaps = &self.alternatives.swaps;
+        if picks.len() != swaps.len() || picks.iter().zip(swaps).any(|(pick, swap)| *pick >= Some(swap.options.len())) {
+            return None;
+        }
+        let companions = self.alternatives.pick(picks);
+        let world = World::new(build, programs, &companions.blueprints).ok()?;
+        let settled = self.tried.settle(companions, world, build, programs, config).ok()?;
+        Some((settled.plan.ok().filter(|_| settled.is_deployed)?, settled.is_locked))
+    }
+
+    /// Makes the grants that the seeds needed part of the setup, unless fewer functions succeed then or the user wrote the setup calls.
+    fn move_grants_to_setup(&self, Candidate { plan, rehearsal, .. }: &mut Candidate) -> Grants {
+        let mut calls: Vec<Transaction> = Vec::new();
+        for call in rehearsal.seeds.iter().flatten().filter(|call| is_grant(call, &plan.calls)) {
+            if plan.configured_calls == 0 && !calls.contains(call) {
+                calls.push(call.clone());
+            }
+        }
+        let without = plan.setup.clone();
+        for unfunded in [true, false].into_iter().filter(|_| !calls.is_empty()) {
+            let grants = Grants { calls: calls.clone(), unfunded };
+            plan.setup = grants.added_to(plan);
+            let again = Rehearsal::of(plan, self.programs);
+            if again.score >= rehearsal.score {
+                *rehearsal = again;
+                return grants;
+            }
+            plan.setup = without.clone();
+        }
+        Grants::default()
+    }
+}
+
+impl Grants {
+    fn added_to(&self, plan: &Plan) -> Setup {
+        let is_dropped = |step: &SetupStep| {
+            let SetupStep::Call(call) = step else { return false };
+            self.unfunded
+                && self.calls.iter().any(|grant| grant.call.target == call.call.target)
+                && plan.calls.function(call.call).name.to_lowercase().contains("mint")
+                && !call.names(plan.calls.main().address, &plan.calls)
+        };
+        let kept = plan.setup.steps().iter().filter(|step| !is_dropped(step)).cloned();
+        Setup::new(kept.chain(self.calls.iter().cloned().map(SetupStep::Call)).collect()).expect("only calls change")
+    }
+}
