@@ -96,6 +96,12 @@ equal('source', { 'bellwether', 'assertion' }, { finding.source, finding.code })
 equal('the line of the note', finding.lnum, (place('//~ ERROR')))
 assert(finding.message:find('^assertion can fail: deposit') and finding.message:find('→ skim()', 1, true), finding.message)
 
+step('lenses')
+await('a lens with the finding on the screen', function()
+  vim.cmd.redraw({ bang = true })
+  return vim.inspect(vim.api.nvim_buf_get_extmarks(vault, -1, 0, -1, { details = true })):find('1 finding', 1, true)
+end)
+
 step('paused and resumed')
 -- Where nothing is left to look for it is quiet, paused or not.
 local function await_status(state, words)

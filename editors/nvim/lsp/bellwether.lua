@@ -13,6 +13,7 @@ return {
     '.git',
   },
   init_options = { findingCommands = true },
+  capabilities = { workspace = { codeLens = { refreshSupport = true } } },
   commands = {
     ['bellwether.openTrace'] = function(command, context)
       require('bellwether.findings').open_trace(command, context)
@@ -22,6 +23,9 @@ return {
     end,
   },
   handlers = {
+    ['workspace/codeLens/refresh'] = function(...)
+      return require('bellwether.lenses').refresh(...)
+    end,
     ['bellwether/status'] = function(_, status, context)
       require('bellwether')._told(context.client_id, status)
     end,

@@ -24,6 +24,16 @@ end, { nargs = 1, complete = names, desc = 'Bellwether: pause, resume, clear, ta
 
 local group = vim.api.nvim_create_augroup('bellwether', {})
 
+vim.api.nvim_create_autocmd('LspAttach', {
+  group = group,
+  callback = function(event)
+    local client = vim.lsp.get_client_by_id(event.data.client_id)
+    if client and client.name == 'bellwether' then
+      require('bellwether.lenses').show(event.buf)
+    end
+  end,
+})
+
 vim.api.nvim_create_autocmd('LspDetach', {
   group = group,
   callback = function(event)
