@@ -179,8 +179,7 @@ impl Fuzzer {
         let mut keys = Keys::default();
         if covers_more {
             self.search.approach.forget_taken(&session.coverage);
-        }
-        if new_path || covers_more {
+            // New paths through covered code never run out, so they do not keep a session awake.
             session.refresh();
         }
         if new_path || covers_more || comes_nearer {

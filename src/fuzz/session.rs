@@ -345,8 +345,16 @@ impl Session {
     /// Whether nothing new has been seen for long, or the contract cannot be deployed. Where nothing is left to be reached, a tenth of
     /// the transactions is long.
     pub fn is_quiet(&self) -> bool {
-        let is_sooner = || self.shared.is_quiet(self.quiet_after / QUIET_SHARE) && self.has_reached_everything();
+        let is_sooner = || {
+            self.shared.is_quiet(self.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
+        };
         self.shared.is_quiet(self.quiet_after) || is_sooner()
+    }
+
+    /// Whether it is a mock, or a test contract without call sequences.
+    fn is_minor(&self) -> bool {
+        self.is_support()
+            || (self.harness.kind() == HarnessKind::Test && self.harness.calls.state_changing().is_empty())
     }
 
     /// Whether each branch in the source of the contract went both ways, and it is no test or property, which stays true however much
