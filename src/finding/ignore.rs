@@ -159,6 +159,34 @@ pub fn ignore_comments(source: &Source) -> (Vec<IgnoreComment>, Vec<IgnoreMistak
     (found, mistakes)
 }
 
+/// The oracles that the comments of an uncompiled text ignore, each with the line of code (from 1) that its comment is on or above.
+/// Without a syntax tree, a comment above a declaration covers only its first line.
+pub fn ignored_lines(text: &str) -> Vec<(u32, &'static str)> {
+    let mut found = Vec::new();
+    if !text.contains(MARK) {
+        return found;
+    }
+    let comments = Comments::of(text);
+    for comment in comments.spans() {
+        for (oracles, _) in marks(comment.text(text)).filter_map(|(_, written)| read(written).ok()) {
+            let code = if follows_code(text, &comments, comment) {
+                Some(comment.start)
+            } else {
+                comments.next_code(text, comment.end)
+            };
+            let line = code.map(|at| text[..at as usize].matches('\n').count() as u32 + 1);
+            found.extend(oracles.into_iter().filter_map(|oracle| Some((line?, oracle))));
+        }
+    }
+    found
+}
+
+/// Whether there is code before a comment on its line.
+fn follows_code(text: &str, comments: &Comments, comment: Span) -> bool {
+    let start = text[..comment.start as usize].rfind('\n').map_or(0, |end| end as u32 + 1);
+    !comments.fill(text, Span::new(start, comment.start))
+}
+
 /// The lines of a comment that begin with the mark, each with its offset and what follows the mark.
 fn marks(comment: &str) -> impl Iterator<Item = (usize, &str)> {
     let is_frame = |letter: char| letter.is_whitespace() || matches!(letter, '/' | '*');
@@ -202,8 +230,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
 /// The code that a comment is about; `None` if there is none.
 fn scope(source: &Source, comments: &Comments, comment: Span) -> Option<CommentScope> {
     let text = &*source.text;
-    let line_start = text[..comment.start as usize].rfind('\n').map_or(0, |end| end as u32 + 1);
-    if !comments.fill(text, Span::new(line_start, comment.start)) {
+    if follows_code(text, comments, comment) {
         return Some(CommentScope::On(source.lines.line(comment.start)));
     }
     let next = comments.next_code(text, comment.end)?;

@@ -34,7 +34,7 @@ pub(crate) use compared::Compared;
 pub use compared::{ComparedValue, Comparison};
 pub use confirm::{Unproven, describe, last_violations, shows, shows_while};
 pub use distinct::distinct;
-pub use ignore::{IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes};
+pub use ignore::{IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines};
 pub use line_values::LineValues;
 pub(crate) use mock_helpers::MockCalls;
 pub use model::{Discovery, Finding, TextRange};

@@ -8,8 +8,10 @@ pub(super) mod event;
 pub(super) mod results;
 pub(super) mod targets;
 mod test_verifier;
+mod typed_ignores;
 
 use super::client::{log::TOLD, settings::ClientSettings, status::Counts};
+use super::documents::Documents;
 use bellwether::{
     compile::CompilerEvent,
     finding::Finding,
@@ -164,6 +166,16 @@ impl FuzzedProject {
     /// Its results.
     pub(super) fn results(&self) -> &Arc<Results> {
         &self.results
+    }
+
+    /// Applies the ignore comments of open documents. Returns whether that hides or shows a finding.
+    pub(super) fn apply_typed_ignores(&mut self, documents: &Documents) -> bool {
+        let typed = typed_ignores::typed_ignores(&self.results, documents);
+        let changed = typed != self.results.typed_ignores;
+        if changed {
+            self.results_mut().typed_ignores = typed;
+        }
+        changed
     }
 
     fn config(&self) -> Option<&Config> {

@@ -6,6 +6,7 @@ use super::{
         settings::ClientSettings,
         status::{Counts, ServerState, StatusParams},
     },
+    documents::Documents,
     event::ServerEvent,
     exchange::EditorExchange,
     power::Power,
@@ -122,6 +123,11 @@ impl Projects {
         while threads.iter().any(|thread| !thread.is_finished()) && Instant::now() < end {
             std::thread::sleep(Duration::from_millis(2));
         }
+    }
+
+    /// Applies the ignore comments of open documents. Returns whether that hides or shows a finding.
+    pub(super) fn apply_typed_ignores(&mut self, documents: &Documents) -> bool {
+        self.open.values_mut().fold(false, |changed, project| project.apply_typed_ignores(documents) | changed)
     }
 
     /// Handles an event of a project's threads. Returns whether the shown results may have changed.

@@ -128,10 +128,11 @@ impl GlobalState {
     /// Carries out the consequences of the events so far, and what is due. Returns whether there is more to see in a view.
     pub(super) fn settle(&mut self, now: Instant) -> bool {
         let measured = self.projects.settle(now, self.attention.focus());
-        if measured && self.projects.iter().any(|project| project.shown_targets().is_some()) {
+        let ignored = self.projects.apply_typed_ignores(&self.documents);
+        if ignored || (measured && self.projects.iter().any(|project| project.shown_targets().is_some())) {
             self.publisher.touch_all();
         }
-        measured
+        measured || ignored
     }
 
     /// Tells the client what changed.

@@ -25,6 +25,8 @@ pub(crate) struct Results {
     /// The reason why the last attempt failed, if it did.
     pub(crate) failure: Option<Arc<BuildFailure>>,
     findings: BTreeMap<String, Arc<Finding>>,
+    /// The ids of findings that a comment ignores which is not compiled yet.
+    pub(super) typed_ignores: BTreeSet<String>,
     /// The ids of findings that were confirmed on this build.
     confirmed: BTreeSet<String>,
     /// The contracts that are fuzzed, with their worlds.
@@ -194,7 +196,7 @@ impl Results {
 
     /// Confirmed findings that nobody said are meant, one for each place and oracle, in the order of files and lines.
     pub(crate) fn findings(&self) -> impl Iterator<Item = &Arc<Finding>> {
-        let shown = self.findings.values().filter(|finding| finding.ignored.is_none());
+        let shown = self.unignored_in_build().filter(|finding| !self.typed_ignores.contains(&finding.id));
         let (mut outdated, current): (Vec<_>, Vec<_>) = shown.partition(|finding| self.is_outdated(finding));
         outdated.retain(|old| !current.iter().any(|new| place(old) == place(new)));
         distinct(current.into_iter().chain(outdated)).into_iter()
@@ -211,6 +213,11 @@ impl Results {
             return BTreeSet::new();
         };
         self.findings().flat_map(|finding| finding.awaits_via_ir(&compiled.project)).collect()
+    }
+
+    /// The findings that neither the compiled sources nor the settings ignore.
+    pub(super) fn unignored_in_build(&self) -> impl Iterator<Item = &Arc<Finding>> {
+        self.findings.values().filter(|finding| finding.ignored.is_none())
     }
 
     /// The same, with code that was copied told once in each file: who has that file open has to see it.

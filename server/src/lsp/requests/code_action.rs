@@ -2,8 +2,8 @@
 //! trace* and *Copy as JSON*. Only the client writes the file, and opens a test afterwards if it supports that. A client that knows only commands gets one, and gets the edit when it sends the command.
 
 use super::{
-    ignore::ignore,
     regression_test::{WrittenTest, draft_test, write_test},
+    ignore::{WrittenIgnore, ignore},
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
@@ -125,7 +125,7 @@ fn ignore_finding(
 ) -> Option<CodeActionOrCommand> {
     let capabilities = view.capabilities;
     let title = "Ignore this finding…".to_owned();
-    let edit = ignore(&view.documents, capabilities, results, finding).ok()?;
+    let WrittenIgnore { edit, uri, reason } = ignore(&view.documents, capabilities, results, finding).ok()?;
     if capabilities.actions_are_commands() {
         let arguments = Some(vec![Value::String(finding.id.clone())]);
         return Some(CodeActionOrCommand::Command(Command { title, command: WRITE_IGNORE.to_owned(), arguments }));
@@ -135,6 +135,11 @@ fn ignore_finding(
         kind: Some(CodeActionKind::QUICKFIX),
         diagnostics: diagnostics.clone(),
         edit: Some(edit),
+        command: capabilities.show_document.then(|| Command {
+            title: "Write the reason".to_owned(),
+            command: SHOW_TEST.to_owned(),
+            arguments: Some(vec![json!(uri), json!(reason)]),
+        }),
         ..CodeAction::default()
     }))
 }

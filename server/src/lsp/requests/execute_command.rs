@@ -3,7 +3,7 @@
 
 use super::{
     finding,
-    ignore::ignore,
+    ignore::{WrittenIgnore, ignore},
     regression_test::{WrittenTest, shown, write_test},
 };
 use crate::lsp::{
@@ -45,8 +45,8 @@ fn write(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
 /// Asks the client to write the comment that ignores the finding with this id.
 fn write_ignore(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
     let (results, finding, _) = find_for_edit(view, arguments)?;
-    let edit = ignore(&view.documents, view.capabilities, results, finding)?;
-    Ok(Outgoing::ApplyEdit(Box::new(edit), None))
+    let WrittenIgnore { edit, uri, reason } = ignore(&view.documents, view.capabilities, results, finding)?;
+    Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| shown(uri, reason))))
 }
 
 /// Asks the client to show the finding with this id.
@@ -72,7 +72,7 @@ fn find<'a>(view: &'a View, arguments: &[Value]) -> Result<(&'a Results, &'a Fin
     finding::find(view, id)
 }
 
-/// Asks the client to open a regression test that it has written.
+/// Asks the client to select what it has just written: a regression test, or an ignore's reason.
 fn show(arguments: &[Value]) -> Result<Outgoing, String> {
     let [uri, function] = arguments else { return Err("the arguments must be a file and a position".to_owned()) };
     let read = |error: serde_json::Error| format!("the arguments must be a file and a position: {error}");

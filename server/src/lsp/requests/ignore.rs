@@ -8,10 +8,18 @@ use bellwether::{
     finding::Finding,
 };
 use ropey::Rope;
-use tower_lsp_server::ls_types::{Position, Range, TextEdit, WorkspaceEdit};
+use tower_lsp_server::ls_types::{Position, Range, TextEdit, Uri, WorkspaceEdit};
 
 /// What stands for the reason.
 const PLACEHOLDER: &str = "<why this is intended>";
+
+/// An ignore comment, ready to be inserted.
+pub(crate) struct WrittenIgnore {
+    pub(crate) edit: WorkspaceEdit,
+    pub(crate) uri: Uri,
+    /// The placeholder after the edit. The client selects it, so that typing replaces it.
+    pub(crate) reason: Range,
+}
 
 /// The edit, or the reason why there is none.
 pub(crate) fn ignore(
@@ -19,7 +27,7 @@ pub(crate) fn ignore(
     capabilities: Capabilities,
     results: &Results,
     finding: &Finding,
-) -> Result<WorkspaceEdit, String> {
+) -> Result<WrittenIgnore, String> {
     let range = results.locate(finding, documents).and_then(|place| place.unedited());
     let range = range.ok_or("the finding's lines were edited: save the file first")?;
     let document = documents.get(&finding.path);
@@ -41,6 +49,10 @@ pub(crate) fn ignore(
     let new_text = format!("{indent}// bellwether-ignore {}: {PLACEHOLDER}{end}", finding.violation.oracle);
     let at = Position::new(range.start.line, 0);
     let uri = documents.uri(&finding.path).ok_or("the finding's file has no URI")?;
+    let reason_end = new_text.trim_end().len();
+    let column = |byte: usize| Position::new(at.line, byte as u32);
+    let reason = Range::new(column(reason_end - PLACEHOLDER.len()), column(reason_end));
     let edit = TextEdit { range: Range::new(at, at), new_text };
-    Ok(insertion(uri, document.map(|document| document.version), edit, false, capabilities))
+    let edit = insertion(uri.clone(), document.map(|document| document.version), edit, false, capabilities);
+    Ok(WrittenIgnore { edit, uri, reason })
 }
