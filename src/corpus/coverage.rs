@@ -266,6 +266,11 @@ impl<'a> ReachedBy<'a> {
         share
     }
 
+    /// Whether an edge was taken in a session of a contract.
+    pub(crate) fn has_edge(&self, contract: ContractId, program: ProgramId, pc: u32, taken: bool) -> bool {
+        self.ever(contract, program).any(|reached| reached.has_edge(pc, taken))
+    }
+
     /// Whether a block was entered in a session of a contract.
     pub fn has_block(&self, contract: ContractId, program: ProgramId, block: BlockId) -> bool {
         self.ever(contract, program).any(|reached| reached.blocks.has(block.0 as usize))

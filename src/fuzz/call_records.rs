@@ -29,11 +29,19 @@ pub(super) struct CallRecord {
     pub(super) reverted_at: Option<(ProgramId, u32)>,
     /// Whether another one reverted after another branch.
     pub(super) reverted_elsewhere: bool,
+    /// The revert after the most blocks, with their number.
+    pub(super) furthest: Option<(usize, Outcome)>,
     /// The largest number returned, with the calls that lead to it.
     pub(super) best: Option<(I256, Sequence)>,
 }
 
 impl CallRecord {
+    fn keep_if_furthest(&mut self, blocks: usize, outcome: &Outcome) {
+        if self.furthest.as_ref().is_none_or(|(most, _)| blocks > *most) {
+            self.furthest = Some((blocks, outcome.clone()));
+        }
+    }
+
     /// How the first call ended, if there were at least `many`, and none succeeded.
     pub(super) fn always_reverted(&self, many: u64) -> Option<&Outcome> {
         self.reverted.as_ref().filter(|_| self.succeeded == 0 && self.calls >= many)
@@ -58,6 +66,7 @@ impl CallRecords {
         record.succeeded += u64::from(outcome.status == Status::Success);
         record.given_up += u64::from(outcome.is_given_up());
         if outcome.status != Status::Success && record.succeeded == 0 {
+            record.keep_if_furthest(observation.blocks.len(), outcome);
             let last = observation.branches.iter().rfind(|branch| branch.in_source);
             let place = last.map(|branch| (branch.program, branch.pc));
             if record.reverted.is_none() {
@@ -86,6 +95,9 @@ impl CallRecords {
             record.calls += other.calls;
             record.succeeded += other.succeeded;
             record.given_up += other.given_up;
+            if let Some((blocks, outcome)) = &other.furthest {
+                record.keep_if_furthest(*blocks, outcome);
+            }
             if record.reverted.is_none() {
                 (record.reverted, record.lacks_cheatcode) = (other.reverted, other.lacks_cheatcode);
                 (record.reverted_at, record.reverted_elsewhere) = (other.reverted_at, other.reverted_elsewhere);

@@ -5,6 +5,7 @@
 
 use super::{
     call_records::CallRecord,
+    never_succeeded::NeverSucceeded,
     outlines::Outlines,
     session::Session,
     target::{At, asserting},
@@ -12,7 +13,7 @@ use super::{
 };
 use crate::{
     code::{BlockId, ProgramId, ProgramOutline, Programs, Stage},
-    compile::{Build, Source, SourceRange},
+    compile::{Build, ContractId, Source, SourceRange},
     corpus::{ReachedBy, Share},
     harness::Harness,
 };
@@ -56,12 +57,14 @@ pub struct ContractSurvey {
     pub succeeded: u64,
     /// Why it is no longer fuzzed, if so.
     pub given_up: Option<String>,
-    /// Edges of the branches in its source, as [`Progress`](super::Progress) has them.
+    /// Edges of the branches in its source that any session took, tests included.
     pub branches: Share,
     /// Whether it has assertions, and it is proved that none of them can fail, whatever is called.
     pub assertions_hold: bool,
     /// The functions and modifiers in its code, in the order of their sources.
     pub functions: Vec<FunctionSurvey>,
+    /// Its main functions whose every call reverted.
+    pub never_succeeded: Vec<NeverSucceeded>,
     /// What else can be asked about it, as long as it is fuzzed, in the world in which most of it was reached.
     pub(super) session: Weak<Session>,
 }
@@ -110,6 +113,9 @@ pub struct FileSurvey<'a> {
     pub lines: BTreeMap<u32, BlockState>,
 }
 
+/// For each program, the contract and the coverage of every session that runs it.
+type Runners<'a> = BTreeMap<ProgramId, Vec<(ContractId, ReachedBy<'a>)>>;
+
 impl Survey {
     /// The files with code that are wanted, in the order of their paths.
     pub fn files(&self, is_wanted: impl Fn(&Path) -> bool) -> Vec<FileSurvey<'_>> {
@@ -138,13 +144,15 @@ impl Survey {
         let programs = newest.harness.programs.clone();
         let is_newest = |session: &Session| Arc::ptr_eq(&session.harness.programs, &programs);
         let mut survey = Self::default();
-        for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
-            survey.contracts.push(worlds.survey(outlines));
-        }
+        let mut runners = Runners::new();
         for session in all().filter(|session| is_newest(session)) {
             for id in session.harness.code() {
                 survey.add(session, *id, outlines);
+                runners.entry(*id).or_default().push((session.harness.contract, session.coverage.alone()));
             }
+        }
+        for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
+            survey.contracts.push(worlds.survey(&survey.programs, &runners));
         }
         survey
     }
@@ -160,6 +168,7 @@ impl Survey {
             // What is proved of a program holds in all sessions.
             *state = match session.state_of((id, block)) {
                 BlockState::Open => *state,
+                _ if *state == BlockState::Reached => *state,
                 known => known,
             };
         }
@@ -246,7 +255,8 @@ impl Worlds<'_> {
         failing.peek().is_some() && failing.all(|at| self.state_of(&reached, at) == BlockState::Unreachable)
     }
 
-    fn survey(&self, outlines: &Outlines) -> ContractSurvey {
+    /// Coverage counts from every session, as it does for lines, so that lenses, gutter and hovers agree.
+    fn survey(&self, programs: &BTreeMap<ProgramId, ProgramSurvey>, runners: &Runners<'_>) -> ContractSurvey {
         let (harness, reached) = (&self.first().harness, self.reached());
         let ran = self.sessions().iter().filter(|session| session.executions() > 0);
         let reverting: Vec<_> = ran.map(|session| session.reverting()).collect();
@@ -255,27 +265,44 @@ impl Worlds<'_> {
             let all: Option<Vec<&AlwaysReverted>> = reverting.iter().map(|of_world| of_world.get(definition)).collect();
             all?.into_iter().next().cloned()
         };
-        let mut functions = BTreeMap::new();
+        let edges = |id: ProgramId, branches: &[u32]| {
+            let sides = branches.iter().flat_map(|pc| [(*pc, false), (*pc, true)]);
+            let is_taken = |(pc, taken): &(u32, bool)| {
+                runners[&id].iter().any(|(contract, reached)| reached.has_edge(*contract, id, *pc, *taken))
+            };
+            Share { covered: sides.filter(is_taken).count() as u32, known: 2 * branches.len() as u32 }
+        };
+        let (mut functions, mut passed_elsewhere) = (BTreeMap::new(), BTreeSet::new());
         // What is in both is told as deployed.
         for id in own_programs(harness) {
-            let outline = outlines.of(&harness.build, &harness.programs, id);
+            let ProgramSurvey { outline, blocks, .. } = &programs[&id];
+            let state = |block: &BlockId| blocks[block.0 as usize];
+            let only_elsewhere = |block: &BlockId| {
+                state(block) == BlockState::Reached && !reached.has_block(harness.contract, id, *block)
+            };
             for function in &outline.functions {
-                let states = function.blocks.iter().map(|block| self.state_of(&reached, (id, *block)));
+                let is_passed = function.blocks.iter().any(only_elsewhere);
+                passed_elsewhere.extend(is_passed.then_some(function.definition));
                 let survey = FunctionSurvey {
                     definition: function.definition,
-                    state: states.min().unwrap_or(BlockState::Open),
-                    branches: reached.edges(harness.contract, id, function.branches.iter().copied()),
-                    always_reverted: always_reverted(&function.definition),
+                    state: function.blocks.iter().map(state).min().unwrap_or(BlockState::Open),
+                    branches: edges(id, &function.branches),
+                    always_reverted: always_reverted(&function.definition).filter(|_| !is_passed),
                 };
                 functions.insert(function.definition, survey);
             }
         }
+        let [_, runtime] = own_programs(harness);
+        let program = harness.programs.get(runtime);
+        let written: Vec<u32> =
+            program.conditions.branches.keys().copied().filter(|pc| program.is_in_source(*pc)).collect();
         ContractSurvey {
             harness: harness.clone(),
             executions: self.executions(),
             succeeded: self.succeeded(),
             given_up: self.given_up(),
-            branches: reached.branches(harness.contract),
+            branches: edges(runtime, &written),
+            never_succeeded: self.never_succeeded(|definition| passed_elsewhere.contains(definition)),
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),
             session: Arc::downgrade(self.farthest()),

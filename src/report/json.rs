@@ -17,7 +17,7 @@ impl Report {
             "elapsed_ms": milliseconds(self.elapsed),
             "executions": self.executions(),
             "executions_per_second": self.rate(),
-            "contracts": self.contracts.iter().map(contract).collect::<Vec<_>>(),
+            "contracts": self.contracts.iter().map(|it| self.contract_json(it)).collect::<Vec<_>>(),
             "findings": self.findings.iter().map(ReportedFinding::to_json).collect::<Vec<_>>(),
             "ignored": self.ignored.iter().map(ReportedFinding::to_json).collect::<Vec<_>>(),
             "errors": self.errors.iter().map(problem).collect::<Vec<_>>(),
@@ -31,6 +31,15 @@ impl Report {
                 "dropped": dropped,
                 "replayed": self.replayed,
             });
+        }
+        json
+    }
+
+    fn contract_json(&self, result: &ContractResult) -> Value {
+        let (mut json, functions) = (contract(result), self.never_succeeded(result));
+        if !functions.is_empty() {
+            json["never_succeeded"] =
+                functions.iter().map(|it| json!({ "function": it.function, "revert": it.revert })).collect();
         }
         json
     }

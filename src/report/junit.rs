@@ -64,9 +64,10 @@ fn of_contract(report: &Report, contract: &ContractResult) -> Suite {
     let fuzzed = Case {
         name: "fuzzed".to_owned(),
         place: Some((path(&contract.project, &contract.file), contract.line)),
-        outcome: match contract.told_not_fuzzed() {
-            Some(reason) => CaseOutcome::Skipped(format!("not fuzzed: {reason}")),
-            None => {
+        outcome: match (contract.told_not_fuzzed(), report.partly_fuzzed(contract)) {
+            (Some(reason), _) => CaseOutcome::Skipped(format!("not fuzzed: {reason}")),
+            (None, Some(why)) => CaseOutcome::Skipped(format!("partly fuzzed: {why}")),
+            (None, None) => {
                 let transactions = counted(contract.executions, "transaction");
                 CaseOutcome::Passed(format!("{}, {transactions}", contract.told_branches()))
             }

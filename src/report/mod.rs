@@ -29,10 +29,10 @@ use crate::{
     compile::{Build, ContractId},
     corpus::exchange::Counts,
     finding::{Finding, ignore_mistakes, patterns},
-    fuzz::{Campaign, Event},
+    fuzz::{Campaign, Event, NeverSucceeded},
     project::{FileRole, Products, Project},
 };
-use std::{path::Path, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
 
 /// The result of a fuzzing run over one project or several.
 #[derive(Debug)]
@@ -67,6 +67,8 @@ pub struct Report {
     pub exchange: Option<Counts>,
     /// Of the transactions, those that ran again what was found before or elsewhere.
     replayed: u64,
+    /// The main functions that never succeeded, by project, file and contract.
+    never_succeeded: BTreeMap<[String; 3], Vec<NeverSucceeded>>,
 }
 
 /// A finding, with the project that it belongs to.
@@ -108,6 +110,7 @@ impl Report {
             coverage: Vec::new(),
             exchange: None,
             replayed: 0,
+            never_succeeded: BTreeMap::new(),
         }
     }
 
@@ -146,6 +149,10 @@ impl Report {
         self.errors.extend(campaign.remarks().into_iter().map(|remark| Problem::of_remark(project, remark)));
         self.replayed += progress.iter().map(|progress| progress.rerun).sum::<u64>();
         self.notes.extend(support::note(project, products, &progress));
+        for survey in campaign.survey().contracts {
+            let (file, name) = survey.harness.build.qualified_name(survey.harness.contract);
+            self.never_succeeded.insert([project, file, name].map(str::to_owned), survey.never_succeeded);
+        }
         let contracts = progress.into_iter().zip(campaign.reaching());
         self.contracts.extend(
             contracts.map(|(progress, reaching)| ContractResult::of_session(project, progress, &reaching, waited)),
@@ -202,6 +209,18 @@ impl Report {
             reported.project == contract.project && all.any(|finding| contract.has(finding))
         };
         self.findings.iter().filter(is_its)
+    }
+
+    /// The main functions of a contract whose every call reverted.
+    fn never_succeeded(&self, contract: &ContractResult) -> &[NeverSucceeded] {
+        let key = [&contract.project, &contract.file, &contract.name].map(String::clone);
+        self.never_succeeded.get(&key).map_or(&[], Vec::as_slice)
+    }
+
+    /// Why a fuzzed contract has no check mark, with the remedy.
+    fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
+        let functions: Vec<String> = self.never_succeeded(contract).iter().map(ToString::to_string).collect();
+        (!functions.is_empty()).then(|| format!("{}: {}", functions.join(", "), NeverSucceeded::REMEDY))
     }
 
     /// The number of transactions of all contracts.

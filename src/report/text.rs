@@ -107,9 +107,11 @@ fn finding(text: &mut String, paint: Paint, ReportedFinding { project, finding, 
 /// The line of a contract; only a fuzzed contract has a check mark.
 fn contract(text: &mut String, paint: Paint, report: &Report, contract: &ContractResult) {
     let found = report.findings_of(contract).count();
+    let partly = report.partly_fuzzed(contract);
     let mark = match (&contract.not_fuzzed, report.findings_of(contract).any(ReportedFinding::counts)) {
         (_, true) => paint.on(Paint::RED, "✗"),
         (Some(_), false) => paint.on(Paint::YELLOW, "–"),
+        (None, false) if partly.is_some() => paint.on(Paint::YELLOW, "!"),
         (None, false) => paint.on(Paint::GREEN, "✓"),
     };
     let mut parts = vec![format!("{mark} {}/{}:{}", contract.project, contract.file, contract.name)];
@@ -127,6 +129,9 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
         parts.push(counted(found as u64, "finding"));
     }
     let _ = writeln!(text, "{}", parts.join(" · "));
+    if let Some(why) = partly {
+        let _ = writeln!(text, "  partly fuzzed: {why}");
+    }
     if report.targeted && contract.not_fuzzed.is_none() {
         let _ = writeln!(text, "  {}", targets(contract));
     }

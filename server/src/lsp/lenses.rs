@@ -72,8 +72,9 @@ fn of_contract<'a>(contract: &'a ContractSurvey, path: &Path, findings: &[&'a Fi
     let its: Vec<&Finding> = findings.iter().filter(is_its).copied().collect();
     let title = words::of_contract(contract, its.len());
     let proof = contract.assertions_hold.then(|| words::PROVED.to_owned());
+    let notes = words::never_succeeded(&contract.never_succeeded).filter(|_| its.is_empty()).into_iter().chain(proof);
     let lens = |(title, finding)| Lens { source, span, title, finding };
-    [(title, its.first().copied())].into_iter().chain(proof.map(|title| (title, None))).map(lens).collect()
+    [(title, its.first().copied())].into_iter().chain(notes.map(|title| (title, None))).map(lens).collect()
 }
 
 /// What is known of one function in each contract that has it.
@@ -100,14 +101,14 @@ fn of_functions<'a>(results: &'a Results, path: &Path, findings: &[&'a Finding])
     functions.into_iter().filter_map(lens).collect()
 }
 
-/// Of the contracts that have a function, its own where that is fuzzed, else the one in which most of it was reached.
+/// Of the contracts that have a function, the one in which most of it was reached, as in the gutter; its own if they are equal.
 fn most_telling<'a>(span: Span, source: &Source, surveys: InContracts<'a>) -> Option<&'a FunctionSurvey> {
     let ran = surveys.into_iter().filter(|(contract, _)| contract.executions > 0);
     let rank = |(contract, function): &(&ContractSurvey, &FunctionSurvey)| {
         let compiled = contract.harness.compiled();
         let is_own = contract.harness.build.source(compiled.source).path == source.path && compiled.span.contains(span);
         let succeeded = function.always_reverted.is_none();
-        (is_own, function.branches.covered, succeeded, std::cmp::Reverse(function.state))
+        (std::cmp::Reverse(function.state), function.branches.covered, succeeded, is_own)
     };
     ran.max_by_key(rank).map(|(_, function)| function)
 }

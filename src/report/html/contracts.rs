@@ -24,9 +24,11 @@ pub(super) fn contracts(page: &mut String, report: &Report) {
 
 fn contract(page: &mut String, report: &Report, contract: &ContractResult) {
     let found = report.findings_of(contract).count() as u64;
+    let partly = report.partly_fuzzed(contract);
     let (class, mark) = match (&contract.not_fuzzed, report.findings_of(contract).any(ReportedFinding::counts)) {
         (_, true) => ("bad", "✗"),
         (Some(_), false) => ("unsure", "–"),
+        (None, false) if partly.is_some() => ("unsure", "!"),
         (None, false) => ("good", "✓"),
     };
     let place = path(&contract.project, &contract.file);
@@ -57,6 +59,9 @@ fn contract(page: &mut String, report: &Report, contract: &ContractResult) {
             }
             let _ = write!(page, "<p>{}</p>", parts.join(" · "));
         }
+    }
+    if let Some(why) = partly {
+        let _ = write!(page, "<p class=\"unsure\">Partly fuzzed: {}</p>", with_code(&why));
     }
     if report.targeted && contract.not_fuzzed.is_none() {
         targets(page, contract);

@@ -69,6 +69,14 @@ pub(super) fn notifications(report: &Report) -> Vec<Value> {
             let level = if contract.cannot_be_fuzzed { "error" } else { "warning" };
             let text = format!("{} was not fuzzed: {reason}", contract.name);
             notifications.push(notification(NOT_FUZZED, level, &text, Some(place)));
+        } else if let Some(why) = report.partly_fuzzed(contract) {
+            let place = of_line(&contract.project, &contract.file, contract.line);
+            notifications.push(notification(
+                NOT_FUZZED,
+                "warning",
+                &format!("{} was partly fuzzed: {why}", contract.name),
+                Some(place),
+            ));
         }
     }
     // The reason stands beside the contract already.

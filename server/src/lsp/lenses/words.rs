@@ -1,7 +1,7 @@
 //! The words of lenses. A check mark stands only where something ran.
 
 use bellwether::{
-    fuzz::{BlockState, ContractSurvey, FunctionSurvey, Share},
+    fuzz::{BlockState, ContractSurvey, FunctionSurvey, NeverSucceeded, Share},
     report::counted,
 };
 
@@ -33,9 +33,17 @@ pub(super) fn of_contract(contract: &ContractSurvey, findings: usize) -> String 
     let none_succeeded = *succeeded == 0 && *executions >= MANY_TRANSACTIONS;
     let verdict = match (findings, none_succeeded) {
         (0, true) => Some("every call reverted".to_owned()),
+        (0, false) if !contract.never_succeeded.is_empty() => Some("partly fuzzed".to_owned()),
         (findings, _) => found(findings),
     };
     joined(verdict, [covered(*branches), Some(transactions)])
+}
+
+/// Above a contract with functions that never succeeded: the first one's revert, and the remedy.
+pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
+    let (first, others) = functions.split_first()?;
+    let more = if others.is_empty() { String::new() } else { format!(", nor did {} more", others.len()) };
+    Some(format!("{first}{more}: {}", NeverSucceeded::REMEDY).replace('`', ""))
 }
 
 /// Above a function that has this number of findings; `None` where there is nothing to say.
