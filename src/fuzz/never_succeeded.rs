@@ -44,7 +44,10 @@ impl Worlds<'_> {
             Some(NeverSucceeded { function: function.name.clone(), revert })
         };
         let functions = harness.interface().functions.iter().filter(|_| harness.kind() != HarnessKind::Test);
-        functions.filter(|function| is_main(function)).filter_map(of).collect()
+        let mut found: Vec<_> = functions.filter(|function| is_main(function)).filter_map(of).collect();
+        // Overloads.
+        found.dedup();
+        found
     }
 }
 

@@ -17,6 +17,8 @@ use std::sync::Arc;
 
 /// The most candidates that are rehearsed for one contract. A heuristic.
 const MAX_CANDIDATES: usize = 6;
+/// A contract without dependencies is rehearsed if it has this many state-changing functions. Random calls soon cover fewer.
+const MANY_FUNCTIONS: usize = 8;
 
 /// The best candidate of a build.
 #[derive(Debug, Clone)]
@@ -53,7 +55,10 @@ pub(super) fn best_world(
     winner: &mut Option<Winner>,
 ) -> Result<Plan, WorldError> {
     let alternatives = Alternatives::of(&declared.companions, choice);
-    if alternatives.pick(&Picks::new()).deployment_order() == [InstanceId::MAIN] {
+    let is_small = |plan: &Plan| plan.calls.main().interface.state_changing().len() < MANY_FUNCTIONS;
+    if alternatives.pick(&Picks::new()).deployment_order() == [InstanceId::MAIN]
+        && declared.plan.as_ref().is_ok_and(is_small)
+    {
         return declared.plan;
     }
     let mut ranking = Ranking { alternatives, choice, programs, tried };
@@ -99,7 +104,7 @@ impl Ranking<'_> {
     /// The best candidate. A tie goes to the incumbent, then to the project's own contracts.
     fn rank(&mut self, incumbent: Option<&Picks>) -> Option<(Plan, Winner)> {
         let swaps = &self.alternatives.swaps;
-        let own: Picks = swaps.iter().map(|swap| swap.is_needed.then_some(0)).collect();
+        let own: Picks = swaps.iter().map(|swap| swap.is_preferred.then_some(0)).collect();
         let mocked: Picks = swaps.iter().map(|swap| swap.is_mock.then_some(0)).collect();
         let changes = swaps.iter().enumerate().flat_map(|(at, swap)| {
             let options = (0..swap.options.len()).map(Some).chain((!swap.is_needed).then_some(None));

@@ -7,6 +7,7 @@ mod attacker;
 mod cheatcodes;
 mod hostile_contracts;
 mod instruments;
+mod mocks;
 mod operands;
 mod properties;
 mod refusals;

@@ -175,3 +175,19 @@ fn a_pair_that_a_factory_creates() {
     let text = std::fs::read_to_string(system.project.root.join("test/Factory.bellwether.t.sol")).unwrap();
     expect_file!["Factory.bellwether.t.sol"].assert_eq(&text);
 }
+
+#[test]
+fn a_vault_on_a_built_in_token() {
+    let text = "pragma solidity ^0.8.20;
+        interface IERC20 { function transferFrom(address, address, uint256) external; }
+        library Lib { function pull(address t, uint256 n) internal {
+            (bool ok,) = t.call(abi.encodeCall(IERC20.transferFrom, (msg.sender, address(this), n))); require(ok && t.code.length > 0); } }
+        contract C { address t; uint256 held; constructor(address t_) { t = t_; }
+            function put(uint256 n) external { Lib.pull(t, n); held += n; assert(held == 0); } }\n";
+    let place = Workplace::of_files([("foundry.toml", ""), ("src/C.sol", text)]);
+    let found = fuzz_contracts(&place.build, &place.project.config, 1, 500, &["C"]).findings.remove(0);
+    assert!(found.sequence.to_json(&found.harness.calls).to_string().contains("mockToken"));
+    place.check(&[Finding::clone(&found)], &[SOLC], &[], |root| {
+        write(&root.join("src/C.sol"), &text.replace("== 0", ">= n"))
+    });
+}

@@ -32,6 +32,9 @@ fn a_finding_is_ignored_by_an_action_and_a_reason_until_nothing_is_left_to_ignor
     assert_eq!(titles, ["Generate regression test", "Ignore this finding…"]);
     assert_eq!(actions[1]["diagnostics"], json!(found));
     project.apply(&actions[1]["edit"]);
+    client.request("workspace/executeCommand", actions[1]["command"].clone());
+    let placeholder = json!({ "start": { "line": 5, "character": 40 }, "end": { "line": 5, "character": 62 } });
+    assert_eq!(client.document()["selection"], placeholder);
     let commented = std::fs::read_to_string(&file).unwrap();
     let comment = "        // bellwether-ignore assertion: <why this is intended>\n";
     assert_eq!(commented, SOURCE.replace("        assert", &format!("{comment}        assert")));
@@ -47,11 +50,11 @@ fn a_finding_is_ignored_by_an_action_and_a_reason_until_nothing_is_left_to_ignor
         ]
     );
 
-    // With its reason it does.
+    // With its reason it does, before the file is saved.
     let reasoned = commented.replace("<why this is intended>", "five is meant");
     client.change(&file, whole(&reasoned));
-    client.save(&file, &reasoned);
     client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
+    client.save(&file, &reasoned);
 
     // Once there is nothing to ignore, and nothing new is found, that is told.
     let fixed = reasoned.replace("by != 5", "by == by");

@@ -44,6 +44,8 @@ pub(in crate::world) struct Swap {
     pub(in crate::world) is_mock: bool,
     /// Whether the project has nothing better than a stand-in or a copy of the main contract.
     pub(in crate::world) is_needed: bool,
+    /// Whether a mock wins a tie: the project's match has another role, as a stablecoin that would be its own collateral.
+    pub(in crate::world) is_preferred: bool,
 }
 
 impl Alternatives {
@@ -64,7 +66,14 @@ impl Alternatives {
             let replacement = this.all.add(Blueprint::of_mock(mock), choice);
             this.all.placed.insert(replacement, address);
             let options = vec![vec![replacement]];
-            this.swaps.push(Swap { types: Vec::new(), retired: vec![id], options, is_mock: true, is_needed: true });
+            this.swaps.push(Swap {
+                types: Vec::new(),
+                retired: vec![id],
+                options,
+                is_mock: true,
+                is_needed: true,
+                is_preferred: true,
+            });
         }
         for (name, count) in others {
             let options =
@@ -122,6 +131,12 @@ impl Alternatives {
         let is_mock = options[0][0].mock().is_some();
         let is_makeshift = |id: &InstanceId| all.blueprint(*id).contract().is_none_or(|it| it == choice.configured.0);
         let is_needed = is_mock && replaced.iter().all(is_makeshift);
+        let mut own_types = counted(&all.interfaces[0].constructor)
+            .into_keys()
+            .filter(|name| !types.contains(name) && name != ANYTHING);
+        let has_role =
+            own_types.any(|name| all.fitting.get(&name).is_some_and(|ids| ids.iter().any(|id| replaced.contains(id))));
+        let is_preferred = is_needed || (is_mock && has_role);
         // With CREATE2 the main instance's address depends on its tokens', so a replacement takes over the address.
         let takes_address = all.has_factory();
         let can_retire = |id: &InstanceId| {
@@ -137,7 +152,7 @@ impl Alternatives {
             ids
         };
         let options = options.into_iter().map(add).collect();
-        self.swaps.push(Swap { types, retired, options, is_mock, is_needed });
+        self.swaps.push(Swap { types, retired, options, is_mock, is_needed, is_preferred });
     }
 
     /// Whether a call in `bellwether.toml` names one of these instances, which then has to stay.

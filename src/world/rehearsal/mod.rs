@@ -14,7 +14,7 @@ use super::{ground::World, plan::Plan};
 use crate::{
     code::Programs,
     evm::Snapshot,
-    input::{CallId, EnvStep, FunctionKind, Generator, SetupStep, Transaction, Type, Value},
+    input::{CallId, EnvStep, FunctionKind, Generator, Parameter, SetupStep, Transaction, Type, Value},
 };
 use alloy_primitives::U256;
 use arguments::{AMOUNTS, USER, default_call, structs, variations};
@@ -25,8 +25,10 @@ use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 /// Passes over all functions, improvements of one call, enablers tried for one improvement, and accumulated calls. Heuristics.
 const ROUNDS: usize = 5;
 const MAX_CLIMB: usize = 6;
-const MAX_ENABLERS: usize = 16;
+const MAX_ENABLERS: usize = 20;
 const MAX_HISTORY: usize = 18;
+/// Steps that narrow 128 bits down to about one percent.
+const BISECTIONS: usize = 13;
 
 /// The functions that can succeed in a world.
 #[derive(Debug, Clone, Default)]
@@ -129,7 +131,9 @@ impl<'a> Search<'a> {
         starts.extend((starts[0] != fresh).then_some(fresh));
         let (mut best, mut reads): (Option<Attempt>, _) = (None, Slots::new());
         for start in starts {
-            if self.runner.is_spent() || best.as_ref().is_some_and(|best| best.last.ending >= Ending::Asserted) {
+            if self.runner.is_spent()
+                || best.as_ref().is_some_and(|best| best.last.ending >= Ending::Asserted && !best.last.clears())
+            {
                 break;
             }
             let mut attempt = Attempt { enablers: Vec::new(), last: self.runner.run(start, &self.state) };
@@ -139,7 +143,10 @@ impl<'a> Search<'a> {
                 reads.extend(&better.last.reads);
                 attempt = better;
             }
-            if best.as_ref().is_none_or(|best| attempt.last.ending > best.last.ending) {
+            let attempt = self.bisect(&attempt).unwrap_or(attempt);
+            // A smaller amount that leaves something behind gives later calls more to work with.
+            let merit = |it: &Attempt| (it.last.ending, !it.last.clears());
+            if best.as_ref().is_none_or(|best| merit(&attempt) > merit(best)) {
                 best = Some(attempt);
             }
         }
@@ -156,8 +163,9 @@ impl<'a> Search<'a> {
         });
         // Spread the tries over the enabling functions: each one's first call comes before any second.
         let mut seen: BTreeMap<CallId, usize> = BTreeMap::new();
-        let mut related: Vec<(usize, &Enabler)> =
-            related.map(|it| (*seen.entry(it.calls[0].call).and_modify(|nth| *nth += 1).or_default(), it)).collect();
+        let mut related: Vec<(usize, &Enabler)> = related
+            .map(|it| (*seen.entry(it.calls[it.calls.len() - 1].call).and_modify(|nth| *nth += 1).or_default(), it))
+            .collect();
         related.sort_by_key(|(nth, _)| *nth);
         let enabled =
             related.iter().take(MAX_ENABLERS).map(|(_, it)| [&it.calls[..], std::slice::from_ref(&last.call)].concat());
@@ -177,6 +185,30 @@ impl<'a> Search<'a> {
             }
         }
         best
+    }
+
+    /// Where setting a dependency's number got a call past one check but not to its end, looks for a success near the largest number
+    /// that passes that check. A liquidation needs a price that is low, but not so low that the collateral is worthless.
+    fn bisect(&mut self, Attempt { enablers, last }: &Attempt) -> Option<Attempt> {
+        let (setter, earlier) = enablers.split_last().filter(|_| last.ending == Ending::Reverted)?;
+        let function = self.generator.calls.function(setter.call.call);
+        let [Parameter { ty: Type::Uint(bits) | Type::Int(bits), .. }] = function.inputs[..] else { return None };
+        let (field, word) =
+            setter.call.words(&self.generator.calls).into_iter().find(|(it, _)| it.leaf(function).is_some())?;
+        let state = earlier.last().map_or(&self.state, |ran| &ran.after);
+        let blocked = self.runner.run(last.call.clone(), state).depth;
+        let (mut low, mut high) = (word, U256::ONE << (bits.min(128) - 1));
+        for _ in 0..BISECTIONS {
+            let (middle, mut call) = (low.checked_mul(high)?.root(2), setter.call.clone());
+            call.set_word(function, &field, middle);
+            let set = self.runner.run(call, state);
+            let last = self.runner.run(last.call.clone(), &set.after);
+            if last.ending > Ending::Reverted {
+                return Some(Attempt { enablers: [earlier, &[set]].concat(), last });
+            }
+            if last.depth > blocked { low = middle } else { high = middle }
+        }
+        None
     }
 
     /// The calls of an attempt, after those of the history that it depends on.
@@ -210,13 +242,14 @@ impl<'a> Search<'a> {
         let enabler = Enabler::of(&all);
         let has_new_arguments = self.structs.len() + self.ids.len() > known;
         self.blocked.retain(|_, reads| !has_new_arguments && reads.is_disjoint(&enabler.writes));
-        let clears = last.writes.iter().any(|(address, slot)| last.after.slot(*address, *slot).is_zero());
-        let is_ordinary = last.call.sender != World::owner() && last.call.env == EnvStep::default() && !clears;
+        let is_ordinary = last.call.sender != World::owner() && last.call.env == EnvStep::default() && !last.clears();
         if is_ordinary && self.history.len() + all.len() <= MAX_HISTORY {
             self.history.extend(all);
             self.state = last.after.clone();
             self.transfers = enablers::transfers(&self.generator, &mut self.runner, &self.state);
+            self.enablers.push(enabler);
+        } else {
+            self.enablers.insert(0, enabler);
         }
-        self.enablers.insert(0, enabler);
     }
 }

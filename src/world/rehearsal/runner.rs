@@ -39,6 +39,13 @@ pub(super) struct Ran {
     pub(super) after: Snapshot,
 }
 
+impl Ran {
+    /// Whether it set a slot to zero, as a full withdrawal does.
+    pub(super) fn clears(&self) -> bool {
+        self.writes.iter().any(|(address, slot)| self.after.slot(*address, *slot).is_zero())
+    }
+}
+
 pub(super) struct Runner<'a> {
     world: &'a World,
     calls: &'a CallTable,

@@ -302,6 +302,8 @@ impl BuildLoop {
             workers,
             seed: seed.unwrap_or_else(any_seed),
             until_quiet: true,
+            // A quarter of the default: an editor shares the machine, and the next save resumes.
+            quiet_after: Options::default().quiet_after / 4,
             archive: archive(&cache, &project.root),
             exchange: Some(self.exchange.clone()),
             ..Options::default()
