@@ -217,10 +217,11 @@ impl Report {
         self.never_succeeded.get(&key).map_or(&[], Vec::as_slice)
     }
 
-    /// Why a fuzzed contract has no check mark, with the remedy.
+    /// Why a fuzzed contract without findings has no check mark, with the remedy.
     fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
         let functions: Vec<String> = self.never_succeeded(contract).iter().map(ToString::to_string).collect();
-        (!functions.is_empty()).then(|| format!("{}: {}", functions.join(", "), NeverSucceeded::REMEDY))
+        let has_finding = self.findings_of(contract).any(ReportedFinding::counts);
+        (!functions.is_empty() && !has_finding).then(|| format!("{}: {}", functions.join(", "), NeverSucceeded::REMEDY))
     }
 
     /// The number of transactions of all contracts.

@@ -19,11 +19,15 @@ impl Draft<'_> {
             let table = self.generator.calls.clone();
             let account = |name: &str| {
                 let actor = ACTORS.iter().find(|actor| actor.name == name).map(|actor| actor.address);
-                actor.or_else(|| table.named(name).map(|id| table.instance(id).address))
+                actor.or_else(|| table.named(name).filter(|id| table.is_used(*id)).map(|id| table.instance(id).address))
             };
             let error = |problem: String| WorldError::configured(config, written, problem);
             let call = Transaction::from_text(&written.text, &table, ACTORS[0].address, &account);
             let call = call.map_err(|problem| error(format!("`{}`: {problem}", written.text)))?;
+            if !table.is_used(call.call.target) {
+                let name = &table.instance(call.call.target).name;
+                return Err(error(format!("`{}`: no contract of this world is called `{name}`", written.text)));
+            }
             if let Some(before) = &state {
                 let (outcome, after) = self.act(Action::Call(&call), before);
                 if outcome.status != Status::Success {

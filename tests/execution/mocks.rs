@@ -196,3 +196,14 @@ fn a_function_that_only_a_test_gets_through_is_covered_like_its_lines() {
     assert_eq!((function.branches.covered, function.branches.known, &function.always_reverted), (2, 2, &None));
     assert_eq!(contract.never_succeeded, []);
 }
+
+#[test]
+fn a_price_is_lowered_just_far_enough_for_a_liquidation() {
+    reaches_assert(
+        "interface I { function latestAnswer() external view returns (int256); }
+         contract C { I feed; int256 debt; constructor(I feed_) { feed = feed_; }
+           function borrow() external { debt = feed.latestAnswer() / 3; }
+           function seize() external { int256 price = feed.latestAnswer();
+             require(price < debt); require(price > debt * 9 / 10); assert(debt == 0); } }",
+    );
+}

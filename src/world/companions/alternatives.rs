@@ -75,7 +75,8 @@ impl Alternatives {
                 is_preferred: true,
             });
         }
-        for (name, count) in others {
+        // Configured calls were written for the best match.
+        for (name, count) in others.into_iter().filter(|_| choice.configured.1.calls.is_empty()) {
             let options =
                 runners_up(&name, choice).map(|contract| vec![Blueprint::Contract(contract); count]).collect();
             this.add_swap(vec![name], options, declared.blueprints.len(), choice);
@@ -141,7 +142,9 @@ impl Alternatives {
         let takes_address = all.has_factory();
         let can_retire = |id: &InstanceId| {
             let stays = all.blueprint(*id).contract().is_none() && usize::from(id.0) < declared && !takes_address;
-            !stays && !all.has_other_use(*id, &types)
+            // A second copy that was added for an inferred type leaves the other roles to the first.
+            let is_copy = usize::from(id.0) >= declared && all.blueprints[1..declared].contains(all.blueprint(*id));
+            is_copy || (!stays && !all.has_other_use(*id, &types))
         };
         let retired: Vec<InstanceId> = replaced.into_iter().filter(can_retire).collect();
         let add = |option: Vec<Blueprint>| {

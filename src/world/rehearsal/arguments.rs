@@ -53,11 +53,13 @@ pub(super) fn variations(generator: &Generator, call: &Transaction, ids: &[U256]
             Some(Type::Bool | Type::Enum { .. }) => vec![U256::from(word.is_zero())],
             Some(Type::Address) => vec![word_of(&OTHER_USER)],
             Some(Type::FixedBytes(32)) if word.is_zero() => ids.to_vec(),
-            Some(Type::Contract { name, .. }) => {
+            Some(Type::Contract { name, is_declared }) => {
                 let fitting = generator.fitting.get(name).into_iter().flatten();
                 let is_real =
                     |at: &&Address| calls.at(**at).is_some_and(|id| calls.instance(id).origin != Origin::StandIn);
-                fitting.filter(is_real).take(2).map(word_of).collect()
+                let real: Vec<U256> = fitting.filter(is_real).take(2).map(word_of).collect();
+                // A recipient is often called only if it has code.
+                if real.is_empty() && !is_declared { vec![word_of(&OTHER_USER)] } else { real }
             }
             _ => Vec::new(),
         };

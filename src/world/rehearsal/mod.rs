@@ -23,7 +23,7 @@ use runner::{Ending, Ran, Runner, Slots};
 use std::{collections::BTreeMap, rc::Rc, sync::Arc};
 
 /// Passes over all functions, improvements of one call, enablers tried for one improvement, and accumulated calls. Heuristics.
-const ROUNDS: usize = 5;
+const ROUNDS: usize = 6;
 const MAX_CLIMB: usize = 6;
 const MAX_ENABLERS: usize = 20;
 const MAX_HISTORY: usize = 18;
@@ -52,26 +52,32 @@ impl Rehearsal {
         let (wired, goals): (Vec<CallId>, Vec<CallId>) = goals.into_iter().partition(|call| is_in_setup(*call));
         let mut search = Search::new(plan, programs);
         let mut found: BTreeMap<CallId, (Ending, Vec<Transaction>)> = BTreeMap::new();
+        let mut seeds = Vec::new();
         for round in 0..ROUNDS {
             let before = search.successes;
             // Wiring may have taken a `deposit(token, …)` for a setter, so its functions get one attempt.
             for goal in goals.iter().chain(wired.iter().filter(|_| round == 0)) {
                 let known = found.get(goal).map_or(Ending::Reverted, |(ending, _)| *ending);
-                if known < Ending::Asserted
+                // Before solc 0.8 a division by zero looks like an `assert`, so the search goes on after one.
+                if known < Ending::Effect
                     && let Some(attempt) = search.attempt(*goal).filter(|attempt| attempt.last.ending > known)
                 {
-                    found.insert(*goal, (attempt.last.ending, search.seed(&attempt)));
+                    let earlier = found.insert(*goal, (attempt.last.ending, search.seed(&attempt)));
+                    seeds.extend(earlier.filter(|_| known == Ending::Asserted).map(|(_, seed)| seed));
                     search.learn(attempt);
                 }
             }
-            if search.successes == before {
+            if round == 0 {
+                search.allow_transfers();
+            } else if search.successes == before {
                 break;
             }
         }
         let points =
             goals.iter().filter_map(|goal| found.get(goal)).map(|(it, _)| 1 + usize::from(*it > Ending::NoEffect));
         let score = points.sum::<usize>() + 2 * wired.len();
-        Self { seeds: found.into_values().map(|(_, seed)| seed).collect(), score, full_score }
+        seeds.extend(found.into_values().map(|(_, seed)| seed));
+        Self { seeds, score, full_score }
     }
 
     /// Whether no seed reverts on a new build. A failing `assert` does not count, so adding one leaves the world as it is.
@@ -95,7 +101,8 @@ struct Search<'a> {
     history: Vec<Rc<Ran>>,
     state: Snapshot,
     enablers: Vec<Enabler>,
-    transfers: Vec<Enabler>,
+    /// `None` in the first round: tokens should come in through the contract's own functions where they can.
+    transfers: Option<Vec<Enabler>>,
     /// The structs that successful calls took, and the hashes that they returned.
     structs: Vec<(Type, Value)>,
     ids: Vec<U256>,
@@ -110,9 +117,15 @@ impl<'a> Search<'a> {
         let mut runner = Runner::new(&plan.world, &plan.calls, plan.world.executor(programs));
         let state = runner.set_up(&plan.setup);
         let enablers = enablers::admin_calls(&generator, &mut runner, &state);
-        let transfers = enablers::transfers(&generator, &mut runner, &state);
-        let (history, structs, ids, blocked) = Default::default();
+        let (history, transfers, structs, ids, blocked) = Default::default();
         Self { generator, runner, history, state, enablers, transfers, structs, ids, blocked, successes: 0 }
+    }
+
+    /// Lets calls be preceded by the token transfers that are possible now.
+    fn allow_transfers(&mut self) {
+        let transfers = enablers::transfers(&self.generator, &mut self.runner, &self.state);
+        self.blocked.retain(|_, reads| transfers.iter().all(|transfer| reads.is_disjoint(&transfer.writes)));
+        self.transfers = Some(transfers);
     }
 
     /// The best call of a function that was found from the current state.
@@ -158,7 +171,7 @@ impl<'a> Search<'a> {
     fn improve(&mut self, Attempt { enablers, last }: &Attempt) -> Option<Attempt> {
         let state = enablers.last().map_or(&self.state, |ran| &ran.after);
         let varied = variations(&self.generator, &last.call, &self.ids).into_iter().map(|call| vec![call]);
-        let related = self.transfers.iter().chain(&self.enablers).filter(|enabler| {
+        let related = self.transfers.iter().flatten().chain(&self.enablers).filter(|enabler| {
             !enabler.writes.is_disjoint(&last.reads) && enabler.calls.iter().all(|it| it.call != last.call.call)
         });
         // Spread the tries over the enabling functions: each one's first call comes before any second.
@@ -246,7 +259,9 @@ impl<'a> Search<'a> {
         if is_ordinary && self.history.len() + all.len() <= MAX_HISTORY {
             self.history.extend(all);
             self.state = last.after.clone();
-            self.transfers = enablers::transfers(&self.generator, &mut self.runner, &self.state);
+            if self.transfers.is_some() {
+                self.allow_transfers();
+            }
             self.enablers.push(enabler);
         } else {
             self.enablers.insert(0, enabler);

@@ -2,8 +2,8 @@
 //! trace* and *Copy as JSON*. Only the client writes the file, and opens a test afterwards if it supports that. A client that knows only commands gets one, and gets the edit when it sends the command.
 
 use super::{
-    regression_test::{WrittenTest, draft_test, write_test},
     ignore::{WrittenIgnore, ignore},
+    regression_test::{WrittenTest, draft_test, write_test},
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
