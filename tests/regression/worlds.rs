@@ -185,9 +185,10 @@ fn a_vault_on_a_built_in_token() {
         contract C { address t; uint256 held; constructor(address t_) { t = t_; }
             function put(uint256 n) external { Lib.pull(t, n); held += n; assert(held == 0); } }\n";
     let place = Workplace::of_files([("foundry.toml", ""), ("src/C.sol", text)]);
-    let found = fuzz_contracts(&place.build, &place.project.config, 1, 500, &["C"]).findings.remove(0);
+    let found = crate::support::campaign::fuzz_contracts(&place.build, &place.project.config, 1, 500, &["C"])
+        .findings
+        .remove(0);
     assert!(found.sequence.to_json(&found.harness.calls).to_string().contains("mockToken"));
-    place.check(&[Finding::clone(&found)], &[SOLC], &[], |root| {
-        write(&root.join("src/C.sol"), &text.replace("== 0", ">= n"))
-    });
+    place
+        .check(&[(*found).clone()], &[SOLC], &[], |root| write(&root.join("src/C.sol"), &text.replace("== 0", ">= n")));
 }
