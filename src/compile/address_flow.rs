@@ -5,9 +5,7 @@
 //! State variables, struct members and functions are known by name, since a source may be compiled apart from the one that
 //! declares them; parameters and local variables by the number that the compiler gave them.
 
-mod indirect;
-
-pub(crate) use indirect::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
+pub(super) mod indirect;
 
 use super::tree::text;
 use alloy_primitives::Address;

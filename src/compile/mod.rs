@@ -42,8 +42,8 @@ mod tree;
 mod unescape;
 mod versions;
 
+pub(crate) use address_flow::indirect::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
-pub(crate) use address_flow::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use ast::{Ast, ContractKind, Enum, Node, NodeKind};
 pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,

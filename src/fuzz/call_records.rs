@@ -8,6 +8,9 @@ use crate::{
 use alloy_primitives::I256;
 use std::collections::BTreeMap;
 
+/// The calls of a function that must revert before it is reported as always reverting. A heuristic.
+pub(super) const MANY_CALLS: u64 = 100;
+
 /// How the calls of each function ended.
 #[derive(Debug, Clone, Default)]
 pub(super) struct CallRecords(pub(super) BTreeMap<CallId, CallRecord>);

@@ -1,7 +1,7 @@
 //! The state-changing functions of a contract whose every call reverted. The code behind the revert is untested, so the contract gets
 //! no check mark.
 
-use super::{session::Session, survey::MANY_CALLS, worlds::Worlds};
+use super::{call_records::MANY_CALLS, session::Session, worlds::Worlds};
 use crate::{
     compile::SourceRange,
     harness::HarnessKind,

@@ -1,7 +1,7 @@
 //! What a session has to say beside its findings: properties that are not called or say nothing, calls that always revert, and the largest
 //! values of functions that are to be maximised. Silence about a property then means that it was looked at, and held.
 
-use super::{session::Session, survey::MANY_CALLS};
+use super::{call_records::MANY_CALLS, session::Session};
 use crate::{
     evm::Outcome,
     finding::tell,

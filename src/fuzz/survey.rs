@@ -4,7 +4,7 @@
 //! as there are any: a survey keeps none of them alive.
 
 use super::{
-    call_records::CallRecord,
+    call_records::{CallRecord, MANY_CALLS},
     never_succeeded::NeverSucceeded,
     outlines::Outlines,
     session::Session,
@@ -22,9 +22,6 @@ use std::{
     path::Path,
     sync::{Arc, PoisonError, Weak},
 };
-
-/// Calls of a function from which on it is told that all of them reverted; chosen by hand.
-pub(super) const MANY_CALLS: u64 = 100;
 
 /// The state of a block of code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

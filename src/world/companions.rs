@@ -2,9 +2,7 @@
 //! `IERC20`, or an `address` that the source uses as one, is given a contract of the build that has its functions, and a stand-in
 //! where there is none. Nothing is deployed here.
 
-mod alternatives;
-
-pub(super) use alternatives::{Alternatives, Picks};
+pub(super) mod alternatives;
 
 use super::{
     actors::ACTORS,

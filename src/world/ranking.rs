@@ -2,7 +2,10 @@
 //! to build while its seeds hold, so an edit of a function body costs one replay of them and no search.
 
 use super::{
-    companions::{Alternatives, Choice, Picks},
+    companions::{
+        Choice,
+        alternatives::{Alternatives, Picks},
+    },
     ground::{World, WorldError},
     plan::{Plan, Settled},
     rehearsal::{Rehearsal, is_grant},

@@ -60,7 +60,8 @@ impl Rehearsal {
                 let known = found.get(goal).map_or(Ending::Reverted, |(ending, _)| *ending);
                 // Before solc 0.8 a division by zero looks like an `assert`, so the search goes on after one.
                 if known < Ending::Effect
-                    && let Some(attempt) = search.attempt(*goal).filter(|attempt| attempt.last.ending > known)
+                    && let Some(attempt) =
+                        search.attempt(*goal).filter(|attempt| attempt.last.ending > known.min(Ending::NoEffect))
                 {
                     let earlier = found.insert(*goal, (attempt.last.ending, search.seed(&attempt)));
                     seeds.extend(earlier.filter(|_| known == Ending::Asserted).map(|(_, seed)| seed));
