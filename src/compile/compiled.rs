@@ -1,11 +1,12 @@
 //! A [`CompiledFile`] is the compiler's output for one source, as it is kept from one build to the next. It refers to other
 //! sources by name, since the compiler's numbers for them change.
 
-use super::{ast::Ast, build::Diagnostic, link::Embedding};
+use super::{ast::Ast, build::Diagnostic};
+use alloy_primitives::B256;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 /// The compiler's output for one source.
 #[derive(Debug, Serialize, Deserialize)]
@@ -25,6 +26,20 @@ pub(super) struct CompiledFile {
     pub(super) solc: Version,
     /// The settings that affect the code, as JSON.
     pub(super) settings: Arc<str>,
+}
+
+/// The creation code of one contract inside the code of another one, the holder.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Embedding {
+    pub(super) holder: String,
+    /// Whether it is in the holder's runtime code, and not in its creation code.
+    pub(super) in_runtime: bool,
+    pub(super) bytes: Range<usize>,
+    pub(super) file: String,
+    pub(super) name: String,
+    pub(super) hash: B256,
+    /// Whether another contract had the same code, so that it may be that one.
+    pub(super) is_ambiguous: bool,
 }
 
 impl Default for CompiledFile {

@@ -4,27 +4,13 @@
 
 use super::{
     build::{Build, Contract, ContractId},
+    compiled::Embedding,
     standard_json::read_code,
     stub::Stub,
 };
 use alloy_primitives::{B256, Bytes, keccak256};
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::{cmp::Reverse, collections::BTreeMap, ops::Range, sync::Arc};
-
-/// The creation code of one contract inside the code of another one, the holder.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Embedding {
-    holder: String,
-    /// Whether it is in the holder's runtime code, and not in its creation code.
-    in_runtime: bool,
-    bytes: Range<usize>,
-    file: String,
-    name: String,
-    hash: B256,
-    /// Whether another contract had the same code, so that it may be that one.
-    is_ambiguous: bool,
-}
+use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 /// Where the contracts of `file` hold the `linked` ones, by file and name, in the compiler's output.
 pub(super) fn embeddings(output: &Value, file: &str, linked: &[(&str, &str)]) -> Vec<Embedding> {

@@ -43,6 +43,7 @@ mod queue;
 mod reach_index;
 mod rebase;
 mod receive;
+mod recording;
 mod refusal;
 mod remarks;
 mod rerun;

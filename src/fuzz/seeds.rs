@@ -1,9 +1,10 @@
 //! [`Seeds`] turns the project's tests into sequences for one contract: it runs the tests in turn, fuzz tests and invariant
 //! handlers with random arguments, and records their calls. `stages/seed.rs` fuzzes onward from them.
 
+use super::recording::{RecordedCall, Recording};
 use crate::{
     evm::{DEFAULT_SENDER, Executor, Snapshot, Status},
-    harness::{Action, Harness, Key, RecordedCall, Recording},
+    harness::{Action, Harness, Key},
     input::{EnvStep, Generator, InstanceId, Property, PropertyKind, Transaction},
     world::World,
 };

@@ -4,12 +4,10 @@
 
 mod checkpoints;
 mod members;
-mod recording;
 mod step;
 
 pub use checkpoints::Checkpoints;
 pub use members::Member;
-pub(crate) use recording::{RecordedCall, Recording};
 pub use step::Step;
 
 pub use crate::world::Action;

@@ -3,8 +3,7 @@
 use crate::{
     corpus::State,
     evm::{Executor, Instruments},
-    fuzz::{budget::TransactionBudget, fuzzer::Fuzzer},
-    harness::RecordedCall,
+    fuzz::{budget::TransactionBudget, fuzzer::Fuzzer, recording::RecordedCall},
     search::KeepState,
     world::World,
 };

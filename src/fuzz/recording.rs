@@ -1,9 +1,9 @@
 //! A [`Recording`] holds the calls that a test makes into the contracts under test, as plain transactions of another
 //! harness: with the sender that was pranked, the ether that was sent and the time that was warped.
 
-use super::Harness;
 use crate::{
     evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Executor, Moment, TEST_ADDRESS},
+    harness::Harness,
     input::{EnvStep, InstanceId, Transaction},
 };
 use alloy_primitives::{Address, U256, keccak256};
@@ -11,27 +11,27 @@ use std::collections::BTreeMap;
 
 /// A call of a test, and how it ended there.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct RecordedCall {
-    pub(crate) transaction: Transaction,
-    pub(crate) succeeded: bool,
+pub(super) struct RecordedCall {
+    pub(super) transaction: Transaction,
+    pub(super) succeeded: bool,
 }
 
 /// The calls of one test contract, translated into the world of `to`.
-pub(crate) struct Recording<'a> {
+pub(super) struct Recording<'a> {
     to: &'a Harness,
     /// The instance of `to` for each address in the test's world.
     instances: BTreeMap<Address, InstanceId>,
     /// The block of the last recorded call.
     last: Moment,
-    pub(crate) calls: Vec<RecordedCall>,
+    pub(super) calls: Vec<RecordedCall>,
     /// Whether the test overwrote the contract's storage or code, or called as an account that cannot send transactions.
     /// What fails after that is no bug.
-    pub(crate) is_unrealistic: bool,
+    pub(super) is_unrealistic: bool,
 }
 
 impl<'a> Recording<'a> {
     /// Instances of the same contract correspond in the order of their creation.
-    pub(crate) fn new(suite: &Harness, to: &'a Harness, start: Moment) -> Self {
+    pub(super) fn new(suite: &Harness, to: &'a Harness, start: Moment) -> Self {
         let is_callable = |id: &InstanceId| to.calls.calls().iter().any(|call| call.target == *id);
         let mut free: Vec<_> = (0..to.calls.instances().len() as u16).map(InstanceId).filter(is_callable).collect();
         let instances = (0..).map(InstanceId).zip(suite.calls.instances()).filter_map(|(id, instance)| {
@@ -42,7 +42,7 @@ impl<'a> Recording<'a> {
     }
 
     /// Adds the calls of the executor's last run, which kept its call tree.
-    pub(crate) fn add(&mut self, executor: &Executor) {
+    pub(super) fn add(&mut self, executor: &Executor) {
         let Some(mut now) = executor.call().map(|call| call.moment) else { return };
         let nodes = executor.observation().calls.nodes();
         // Whether each call is one of a contract under test, or inside of one.
