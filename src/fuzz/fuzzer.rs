@@ -70,6 +70,8 @@ pub struct Fuzzer {
     pub(super) setup_steps: usize,
     /// How many seeds of the world it has run.
     pub(super) rehearsed: usize,
+    /// The state after the last of them, while more follow.
+    pub(super) last_rehearsed: Option<Arc<State>>,
     /// The instance that stands for the contract at each address where a run created one.
     pub(super) created_kinds: HashMap<Address, Option<InstanceId>>,
     /// Functions whose calls are known by hashes that they computed.
@@ -152,6 +154,7 @@ impl Fuzzer {
             first_setup: Checkpoints::default(),
             setup_steps: 0,
             rehearsed: 0,
+            last_rehearsed: None,
             created_kinds: HashMap::default(),
             hashing: HashSet::default(),
             wanted_keys: WantedKeys::default(),

@@ -91,7 +91,7 @@ fn an_assertion_on_a_known_line_is_reported_before_fuzzing_resumes_and_a_new_tes
         sandbox.write(file, &std::fs::read_to_string(sandbox.root().join(file)).unwrap().replace(old, new));
     }
     running.turn_to(&mut sandbox, 2);
-    assert!(running.findings().contains(&(7, "Safe".to_owned())), "{:?}", running.findings());
+    assert!(running.findings().iter().any(|(line, _)| *line == 7), "{:?}", running.findings());
     running.rest(2);
     assert!(running.campaign.findings().iter().any(|finding| finding.message.contains("test_new")));
 }

@@ -65,7 +65,7 @@ fn a_parameter_that_has_to_be_a_contract_is_named() {
         // An error of a library, and two places that the same check looks at.
         (
             "constructor(address a, uint256 n, address b) { Check.contractAt(a); Check.contractAt(b); NEVER }",
-            "a and b must be contracts: revert NotAContract",
+            "a and b must be contracts: revert NotAContract(bob)",
         ),
         (
             "struct Feeds { uint256 fee; address[2] sides; } constructor(Feeds memory feeds) {

@@ -109,19 +109,20 @@ fn code_that_was_checked_to_be_there_is_delegated_to() {
 
 #[test]
 fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
-    check(
-        "contract Logic { address public curator; function become() external { curator = msg.sender; } }
+    let mut sandbox = Sandbox::new(
+        "//- src/A.sol\npragma solidity ^0.8.0;
+        contract Logic { address public curator; function become() external { curator = msg.sender; } }
         contract A { address public owner = msg.sender; address public code;
             constructor(Logic logic) { code = address(logic); }
             function upgrade(address to) external { require(msg.sender == owner); require(to.code.length > 0); code = to; }
             fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }",
-        expect![[r#"
+    );
+    expect![[r#"
             error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
               Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
             error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice, when called, accepts), become()
               Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
-        "#]],
-    );
+        "#]].assert_eq(&told::findings_of_recording(&mut sandbox, "proxy-takeover"));
 }
 
 #[test]

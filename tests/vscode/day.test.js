@@ -183,7 +183,7 @@ step("the light bulb writes a regression test and opens it", async () => {
   const text = await written(file, (text) => text.includes("test_regression_assertion_skim"));
   assert.match(
     text,
-    /contract VaultBellwetherTest \{[^]*function test_regression_assertion_skim\(\) public \{[^]*"deposit\(\)"[^]*"requestWithdrawal\(uint256\)"[^]*"skim\(\)"/,
+    /contract VaultBellwetherTest \{[^]*function test_regression_assertion_skim\(\) public \{[^]*\.deposit\{value: [^]*\.requestWithdrawal\([^]*\.skim\(\)/,
   );
   await editor.tab("Vault.bellwether.t.sol", ".active").waitFor();
   await editor.lens("Run with forge").waitFor();

@@ -1,7 +1,10 @@
 //! A [`ProjectCopy`] is the folder that the benchmark edits. It is in the same place in each run, so that compiled tests are
 //! found in the cache.
 
-use crate::{client::project::copy, forge::forge_command};
+use crate::{
+    client::project::{copy, newest_compiler},
+    forge::forge_command,
+};
 use bellwether::{
     compile::{Build, Compiler, WantedCompiler, default_cache, needed_compilers, project_folder},
     project::{FileRole, Project},
@@ -63,7 +66,11 @@ impl ProjectCopy {
     pub(crate) fn forge(&self) -> Command {
         let needed = needed_compilers(&self.project(), false, &default_cache());
         let release = |wanted| if let WantedCompiler::Release(it) = wanted { Some(it.to_string()) } else { None };
-        let versions: Vec<String> = needed.into_iter().filter_map(|needed| release(needed.wanted)).collect();
+        let mut versions: Vec<String> = needed.into_iter().filter_map(|needed| release(needed.wanted)).collect();
+        if !versions.iter().any(|version| version.starts_with("0.8.")) {
+            // Generated tests need a newer compiler than the project has. Online, forge would download it.
+            versions.extend(newest_compiler().0.split('+').next().map(str::to_owned));
+        }
         let mut forge = forge_command(&self.root, &versions.iter().map(String::as_str).collect::<Vec<_>>());
         forge.args(["test", "--json", "--threads", "1", "--root"]).arg(&self.root).env("FOUNDRY_FFI", "false");
         forge

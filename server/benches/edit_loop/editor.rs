@@ -84,11 +84,7 @@ impl<'a> Editor<'a> {
         let fixed = Plant { condition: format!("{} || true", plant.condition), ..plant.clone() };
         let saved = save(client, &unseen(&fixed.insert_into(&original)));
         if shown.squiggle.is_some() {
-            let is_claimed = |it: &Value| {
-                it["range"]["start"]["line"] == plant.site.line
-                    && it["code"] == "assertion"
-                    && !it["message"].to_string().contains("not rechecked")
-            };
+            let is_claimed = |it: &Value| it["range"]["start"]["line"] == plant.site.line && it["code"] == "assertion";
             let cleared = client.diagnostics_within(&path, limit, |all| (!all.iter().any(is_claimed)).then_some(()));
             shown.cleared = cleared.map(|()| saved.elapsed());
         }

@@ -147,6 +147,6 @@ fn run_green(copy: &ProjectCopy, rows: &mut [Row<'_>]) {
 /// Whether each generated test passes.
 fn run_generated(copy: &ProjectCopy) -> Result<Vec<(String, bool)>, String> {
     let mut forge = copy.forge();
-    forge.args(["--match-path", "*.bellwether.t.sol"]);
+    forge.args(["--match-path", "*.bellwether.t.sol", "--match-test", "test_regression"]);
     Ok(copy::results(forge)?.into_iter().map(|(test, result)| (test, result["status"] == "Success")).collect())
 }

@@ -143,7 +143,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         }
         return ended_with(call, InstructionResult::Return, Bytes::new(), left).into();
     }
-    if depth == 0 {
+    if depth == 0 && call.target_address == TEST_ADDRESS {
         // As in forge, calling `setUp()` or a test does not use up a nonce: addresses under `startBroadcast()` depend on it.
         let mut sender = account(machine, call.caller);
         let nonce = sender.nonce().saturating_sub(1);

@@ -29,13 +29,17 @@ impl Fuzzer {
             self.roots.insert(0, Arc::new(State::root(snapshot, harness.setup.clone(), &self.session.meter)));
             self.roots.truncate(self.tuning.roots);
         }
-        let mut state = self.roots[0].clone();
-        for transaction in seed {
+        // Seeds often begin alike, so each resumes from the one before.
+        let last = self.last_rehearsed.take().unwrap_or_else(|| self.roots[0].clone());
+        let common = last.last_calls(last.depth).into_iter().zip(seed).take_while(|(ran, next)| ran == next).count();
+        let mut state = last.ancestor(common);
+        for transaction in &seed[common..] {
             if budget.is_spent() {
                 break;
             }
             state = self.execute(executor, &state, transaction.clone(), KeepState::Yes, budget).next.unwrap_or(state);
         }
+        self.last_rehearsed = Some(state).filter(|_| self.rehearsed < harness.world.seeds.len());
         true
     }
 }
