@@ -118,11 +118,11 @@ fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
             fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }",
     );
     expect![[r#"
-            error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
-              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
-            error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice, when called, accepts), become()
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
-        "#]].assert_eq(&told::findings_of_recording(&mut sandbox, "proxy-takeover"));
+        error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
+          Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
+        error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice, when called, accepts), fallback(0x)
+          Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+    "#]].assert_eq(&told::findings_of_recording(&mut sandbox, "proxy-takeover"));
 }
 
 #[test]

@@ -259,7 +259,7 @@ fn the_randomness_of_a_block_decides_who_wins_tokens() {
                     if (uint256(keccak256(abi.encode(block.prevrandao, msg.sender))) % 2 == 0) token.transfer(msg.sender, 20); }} }}"
         ),
         expect![[r#"
-            warning[block-number] 18: the block decides who gets tokens here: token.mint(wheel, 10), spin()
+            warning[block-number] 18: the block decides who gets tokens here: spin(), spin()
               alice gets tokens. 4 blocks later the same call succeeds as well, and alice does not; the sender can predict the block's values.
         "#]],
     );

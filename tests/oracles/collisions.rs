@@ -234,9 +234,9 @@ fn a_mapping_of_a_proxy_is_another_one_of_its_implementation() {
     check_mapping(
         "mapping(address => bool) public admins",
         expect![[r#"
-        error[layout-collision] 5: `admins` of MintProxy is written as `balances` of MintLogic: mint(509)
-          Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
-    "#]],
+            error[layout-collision] 5: `admins` of MintProxy is written as `balances` of MintLogic: mint(1)
+              Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
+        "#]],
     );
 }
 

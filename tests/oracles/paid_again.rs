@@ -58,9 +58,9 @@ fn a_bonus_that_is_never_crossed_off() {
     thefts(
         &bonus("", ""),
         expect![[r#"
-        error[ether-theft] 30: anyone can take tokens: token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), token.mint(bonus, 5), lock(10), claim(), claim(), claim()
-          Any unprivileged account can do this. Repeating the call at the same timestamp pays 11 of `token` each time and leaves storage unchanged, so the attacker ends with a profit.
-    "#]],
+            error[ether-theft] 30: anyone can take tokens: fund(5), lock(10), claim()
+              Any unprivileged account can do this. Repeating the call at the same timestamp pays 11 of `token` each time and leaves storage unchanged, so the attacker ends with a profit.
+        "#]],
     );
 }
 
