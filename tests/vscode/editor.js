@@ -166,7 +166,7 @@ class Editor {
 
   /** The heading of the Markdown page that is shown. */
   heading(text) {
-    return this.page.frameLocator("iframe.webview").frameLocator("iframe").getByRole("heading", { name: text });
+    return this.page.frameLocator("iframe.webview").frameLocator("iframe#active-frame").getByRole("heading", { name: text });
   }
 
   /** Opens a step of the walkthrough that is shown, and waits until its picture is there, if it has one. */
