@@ -209,6 +209,23 @@ end)
 vim.cmd.undo()
 equal('line', finding.lnum, the_finding().lnum)
 
+step('lenses refreshed after an edit')
+local lens_requests = 0
+vim.api.nvim_create_autocmd('LspRequest', {
+  buffer = vault,
+  callback = function(event)
+    local request = event.data.request
+    if request.method == 'textDocument/codeLens' and request.type == 'pending' then
+      lens_requests = lens_requests + 1
+    end
+  end,
+})
+-- The edit itself causes one request.
+await('a request for each refresh', function()
+  require('bellwether.lenses').refresh(nil, nil, { client_id = client().id })
+  return lens_requests > 2
+end)
+
 step('behind an emoji')
 local assertion = vim.api.nvim_buf_get_lines(vault, finding.lnum, finding.lnum + 1, true)[1]
 vim.api.nvim_buf_set_lines(vault, finding.lnum, finding.lnum + 1, true, { (assertion:gsub('assert', '/* \u{1F514} é */ assert')) })
