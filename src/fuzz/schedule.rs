@@ -65,7 +65,7 @@ struct Id {
 
 /// The counts of one fuzzer.
 #[derive(Debug, Default)]
-pub(super) struct Schedule {
+pub(crate) struct Schedule {
     configuration: Configuration,
     /// Whether a rare split point is enough for more energy.
     by_points: bool,

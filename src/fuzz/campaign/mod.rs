@@ -1,0 +1,11 @@
+//! A project's sessions, carried from build to build.
+
+mod baseline;
+pub(super) mod branch_survey;
+pub(super) mod idle_ignores;
+mod model;
+mod oversize;
+mod rebase;
+mod upgrades;
+
+pub use model::Campaign;

@@ -1,0 +1,7 @@
+//! Coverage by source line, and why code was not reached.
+
+pub(super) mod never_succeeded;
+mod obstacles;
+pub(super) mod outlines;
+pub(super) mod survey;
+mod unreached;

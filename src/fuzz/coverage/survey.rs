@@ -1,0 +1,309 @@
+//! A [`Survey`] is what the sessions of a campaign did and did not come to, by contract, function and block, at one moment. It holds
+//! values, and says nothing that is not known: a function whose calls were few is not said to revert, and a block is unreachable only
+//! where that is proved. What stands in the way to a line is asked of the sessions when somebody wants to know (`unreached.rs`), as long
+//! as there are any: a survey keeps none of them alive.
+
+use super::{never_succeeded::NeverSucceeded, outlines::Outlines};
+use crate::{
+    code::{BlockId, ProgramId, ProgramOutline, Programs, Stage},
+    compile::{Build, ContractId, Source, SourceRange},
+    corpus::{ReachedBy, Share},
+    fuzz::{
+        session::{
+            Session,
+            call_records::{CallRecord, MANY_CALLS},
+            worlds::Worlds,
+        },
+        target::{At, asserting},
+    },
+    harness::Harness,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+    sync::{Arc, PoisonError, Weak},
+};
+
+/// The state of a block of code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum BlockState {
+    /// A run entered it.
+    Reached,
+    /// Neither reached nor proved to be unreachable.
+    Open,
+    /// No call of the program enters it, in any state.
+    Unreachable,
+}
+
+/// What was and was not reached.
+#[derive(Debug, Clone, Default)]
+pub struct Survey {
+    /// Each contract that has a session on the newest build.
+    pub contracts: Vec<ContractSurvey>,
+    /// Each program that these sessions may run.
+    pub programs: BTreeMap<ProgramId, ProgramSurvey>,
+}
+
+/// What was and was not reached of a contract.
+#[derive(Debug, Clone)]
+pub struct ContractSurvey {
+    /// Its harness, as [`Progress`](crate::fuzz::Progress) has it.
+    pub harness: Arc<Harness>,
+    /// Transactions executed.
+    pub executions: u64,
+    /// Those of them that succeeded.
+    pub succeeded: u64,
+    /// Why it is no longer fuzzed, if so.
+    pub given_up: Option<String>,
+    /// Edges of the branches in its source that any session took, tests included.
+    pub branches: Share,
+    /// Whether it has assertions, and it is proved that none of them can fail, whatever is called.
+    pub assertions_hold: bool,
+    /// The functions and modifiers in its code, in the order of their sources.
+    pub functions: Vec<FunctionSurvey>,
+    /// Its main functions whose every call reverted.
+    pub never_succeeded: Vec<NeverSucceeded>,
+    /// What else can be asked about it, as long as it is fuzzed, in the world in which most of it was reached.
+    pub(crate) session: Weak<Session>,
+}
+
+/// What was and was not reached of a function, in one contract.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FunctionSurvey {
+    /// Its definition.
+    pub definition: SourceRange,
+    /// The best state of its blocks.
+    pub state: BlockState,
+    /// Edges of the branches in it.
+    pub branches: Share,
+    /// How calls of it reverted, if there were many and all of them did.
+    pub always_reverted: Option<AlwaysReverted>,
+}
+
+/// How all calls of a function reverted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AlwaysReverted {
+    /// How the first one ended: `revert "early"`.
+    pub first: String,
+    /// The last branch of the source that it decided, if it decided any.
+    pub at: Option<SourceRange>,
+    /// Whether all of them decided that one last.
+    pub all_there: bool,
+}
+
+/// What was and was not reached of a program, in any session.
+#[derive(Debug, Clone)]
+pub struct ProgramSurvey {
+    /// The build that it belongs to.
+    pub build: Arc<Build>,
+    /// Its lines and functions.
+    pub outline: Arc<ProgramOutline>,
+    /// The state of each of its blocks.
+    pub blocks: Vec<BlockState>,
+}
+
+/// What was and was not reached of a file.
+#[derive(Debug, Clone)]
+pub struct FileSurvey<'a> {
+    /// The file, as it was compiled.
+    pub source: &'a Source,
+    /// The best state of the blocks of each line with code, by line, from 1.
+    pub lines: BTreeMap<u32, BlockState>,
+}
+
+/// For each program, the contract and the coverage of every session that runs it.
+type Runners<'a> = BTreeMap<ProgramId, Vec<(ContractId, ReachedBy<'a>)>>;
+
+impl Survey {
+    /// The files with code that are wanted, in the order of their paths.
+    pub fn files(&self, is_wanted: impl Fn(&Path) -> bool) -> Vec<FileSurvey<'_>> {
+        let mut files: BTreeMap<&Path, FileSurvey<'_>> = BTreeMap::new();
+        let mut wanted: BTreeMap<&Path, bool> = BTreeMap::new();
+        for ProgramSurvey { build, outline, blocks } in self.programs.values() {
+            for ((source, line), state) in outline.line_states(|block| blocks.get(block.0 as usize).copied()) {
+                let source: &Source = build.source(source);
+                if !*wanted.entry(&source.path).or_insert_with(|| is_wanted(&source.path)) {
+                    continue;
+                }
+                let file = || FileSurvey { source, lines: BTreeMap::new() };
+                let known = files.entry(&source.path).or_insert_with(file).lines.entry(line).or_insert(state);
+                *known = (*known).min(state);
+            }
+        }
+        files.into_values().collect()
+    }
+
+    /// Of these contracts. Where some are of an older build, since the campaign turns to a new one, those of the newest count.
+    pub(crate) fn of(contracts: &[Worlds<'_>], outlines: &Outlines) -> Self {
+        let all = || contracts.iter().flat_map(Worlds::sessions);
+        let Some(newest) = all().max_by_key(|session| (session.generation, !session.is_outdated)) else {
+            return Self::default();
+        };
+        let programs = newest.harness.programs.clone();
+        let is_newest = |session: &Session| Arc::ptr_eq(&session.harness.programs, &programs);
+        let mut survey = Self::default();
+        let mut runners = Runners::new();
+        for session in all().filter(|session| is_newest(session)) {
+            for id in session.harness.code() {
+                survey.add(session, *id, outlines);
+                runners.entry(*id).or_default().push((session.harness.contract, session.coverage.alone()));
+            }
+        }
+        for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
+            survey.contracts.push(worlds.survey(&survey.programs, &runners));
+        }
+        survey
+    }
+
+    fn add(&mut self, session: &Session, id: ProgramId, outlines: &Outlines) {
+        let harness = &session.harness;
+        let program = self.programs.entry(id).or_insert_with(|| ProgramSurvey {
+            build: harness.build.clone(),
+            outline: outlines.of(&harness.build, &harness.programs, id),
+            blocks: vec![BlockState::Open; harness.programs.get(id).blocks.len()],
+        });
+        for (state, block) in program.blocks.iter_mut().zip((0..).map(BlockId)) {
+            // What is proved of a program holds in all sessions.
+            *state = match session.state_of((id, block)) {
+                BlockState::Open => *state,
+                _ if *state == BlockState::Reached => *state,
+                known => known,
+            };
+        }
+    }
+}
+
+impl Session {
+    /// What is known of a block.
+    pub(super) fn state_of(&self, (program, block): At) -> BlockState {
+        if self.coverage.alone().has_block(self.harness.contract, program, block) {
+            BlockState::Reached
+        } else if self.shared.unreachable().is_some_and(|blocks| blocks.contains(&(program, block))) {
+            BlockState::Unreachable
+        } else {
+            BlockState::Open
+        }
+    }
+
+    /// Proves which blocks of its own contract that no run entered cannot be entered.
+    pub(crate) fn prove_unreachable(&self) {
+        let programs: &Programs = &self.harness.programs;
+        let blocks = own_programs(&self.harness).into_iter();
+        let blocks = blocks.flat_map(|id| programs.get(id).code_blocks().map(move |block| (id, block)));
+        let open: Vec<At> = blocks.filter(|at| self.state_of(*at) == BlockState::Open).collect();
+        // Asked once for all of them: what is known of a program's jumps may be forgotten after each question.
+        let unreachable = self.look_ahead(|lookahead| {
+            open.into_iter().filter(|(program, block)| !lookahead.is_reachable(*program, *block)).collect()
+        });
+        self.shared.set_unreachable(unreachable);
+    }
+
+    /// The functions of which there were many calls, and all of them reverted, with how the first one ended.
+    fn reverting(&self) -> BTreeMap<SourceRange, AlwaysReverted> {
+        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let told = |record: &CallRecord| self.always_reverted(record);
+        let all = records.0.iter().filter_map(|(call, record)| Some((self.harness.definition(*call)?, told(record))));
+        let all: Vec<(SourceRange, Option<AlwaysReverted>)> = all.collect();
+        // Two contracts of the world may have the same function.
+        let others: BTreeSet<SourceRange> =
+            all.iter().filter(|(_, told)| told.is_none()).map(|(definition, _)| *definition).collect();
+        let reverting = all.into_iter().filter(|(definition, _)| !others.contains(definition));
+        reverting.filter_map(|(definition, told)| Some((definition, told?))).collect()
+    }
+
+    fn always_reverted(&self, record: &CallRecord) -> Option<AlwaysReverted> {
+        let first = self.told(record.always_reverted(MANY_CALLS)?);
+        let at = record.reverted_at.and_then(|(program, pc)| self.harness.programs.get(program).range(pc));
+        Some(AlwaysReverted { first, at, all_there: !record.reverted_elsewhere })
+    }
+}
+
+/// The programs of a contract: the constructor's, and the one that is deployed.
+pub(super) fn own_programs(harness: &Harness) -> [ProgramId; 2] {
+    [Stage::Creation, Stage::Runtime].map(|stage| harness.programs.id(harness.contract, stage))
+}
+
+impl Worlds<'_> {
+    /// What is known of a block.
+    fn state_of(&self, reached: &ReachedBy<'_>, (program, block): At) -> BlockState {
+        if reached.has_block(self.first().harness.contract, program, block) {
+            BlockState::Reached
+        } else if self.is_unreachable((program, block)) {
+            BlockState::Unreachable
+        } else {
+            BlockState::Open
+        }
+    }
+
+    /// Whether it is proved of all assertions of the contract that they cannot fail.
+    fn assertions_hold(&self) -> bool {
+        if self.first().shared.unreachable().is_none() {
+            return false;
+        }
+        let harness = &self.first().harness;
+        let failing = |id: ProgramId| {
+            let program = harness.programs.get(id);
+            // What a constructor deploys is data to it.
+            let code = program.code_blocks().len();
+            let failing = asserting(program).into_iter().filter(move |block| (block.0 as usize) < code);
+            failing.map(move |block| (id, block))
+        };
+        let mut failing = own_programs(harness).into_iter().flat_map(failing).peekable();
+        let reached = self.reached();
+        failing.peek().is_some() && failing.all(|at| self.state_of(&reached, at) == BlockState::Unreachable)
+    }
+
+    /// Coverage counts from every session, as it does for lines, so that lenses, gutter and hovers agree.
+    fn survey(&self, programs: &BTreeMap<ProgramId, ProgramSurvey>, runners: &Runners<'_>) -> ContractSurvey {
+        let (harness, reached) = (&self.first().harness, self.reached());
+        let ran = self.sessions().iter().filter(|session| session.executions() > 0);
+        let reverting: Vec<_> = ran.map(|session| session.reverting()).collect();
+        // What succeeds in one world does not always revert.
+        let always_reverted = |definition: &SourceRange| {
+            let all: Option<Vec<&AlwaysReverted>> = reverting.iter().map(|of_world| of_world.get(definition)).collect();
+            all?.into_iter().next().cloned()
+        };
+        let edges = |id: ProgramId, branches: &[u32]| {
+            let sides = branches.iter().flat_map(|pc| [(*pc, false), (*pc, true)]);
+            let is_taken = |(pc, taken): &(u32, bool)| {
+                runners[&id].iter().any(|(contract, reached)| reached.has_edge(*contract, id, *pc, *taken))
+            };
+            Share { covered: sides.filter(is_taken).count() as u32, known: 2 * branches.len() as u32 }
+        };
+        let (mut functions, mut passed_elsewhere) = (BTreeMap::new(), BTreeSet::new());
+        // What is in both is told as deployed.
+        for id in own_programs(harness) {
+            let ProgramSurvey { outline, blocks, .. } = &programs[&id];
+            let state = |block: &BlockId| blocks[block.0 as usize];
+            let only_elsewhere = |block: &BlockId| {
+                state(block) == BlockState::Reached && !reached.has_block(harness.contract, id, *block)
+            };
+            for function in &outline.functions {
+                let is_passed = function.blocks.iter().any(only_elsewhere);
+                passed_elsewhere.extend(is_passed.then_some(function.definition));
+                let survey = FunctionSurvey {
+                    definition: function.definition,
+                    state: function.blocks.iter().map(state).min().unwrap_or(BlockState::Open),
+                    branches: edges(id, &function.branches),
+                    always_reverted: always_reverted(&function.definition).filter(|_| !is_passed),
+                };
+                functions.insert(function.definition, survey);
+            }
+        }
+        let [_, runtime] = own_programs(harness);
+        let program = harness.programs.get(runtime);
+        let written: Vec<u32> =
+            program.conditions.branches.keys().copied().filter(|pc| program.is_in_source(*pc)).collect();
+        ContractSurvey {
+            harness: harness.clone(),
+            executions: self.executions(),
+            succeeded: self.succeeded(),
+            given_up: self.given_up(),
+            branches: edges(runtime, &written),
+            never_succeeded: self.never_succeeded(|definition| passed_elsewhere.contains(definition)),
+            assertions_hold: self.assertions_hold(),
+            functions: functions.into_values().collect(),
+            session: Arc::downgrade(self.farthest()),
+        }
+    }
+}

@@ -1,0 +1,23 @@
+//! One worker's fuzzing loop and its stages.
+
+mod budget;
+mod created;
+mod execute;
+mod guidance;
+mod model;
+mod pick;
+mod properties;
+mod property_reads;
+mod receive;
+mod refusal;
+mod rerun;
+mod reuse;
+mod share;
+mod stages;
+mod steer;
+mod unanswered;
+mod unpaid;
+mod wanted_keys;
+mod withdrawals;
+
+pub use model::Fuzzer;

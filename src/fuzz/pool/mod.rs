@@ -1,0 +1,12 @@
+//! The threads, and the scheduling of sessions on them.
+
+mod dispatcher;
+mod membership;
+mod model;
+pub(super) mod queue;
+pub(super) mod task;
+pub(super) mod turns;
+mod waiting;
+mod worker;
+
+pub use model::Pool;

@@ -1,0 +1,21 @@
+//! What the fuzzers of one contract share: its corpus, findings, seeds and store.
+
+pub(super) mod call_records;
+mod confirm;
+mod edit_constants;
+mod exchange_handle;
+pub(super) mod findings;
+mod load;
+mod model;
+mod reach_index;
+pub(super) mod recording;
+pub(super) mod remarks;
+pub(super) mod seeds;
+pub(super) mod sessions;
+mod shared;
+mod shrink_queue;
+pub(super) mod shrinks;
+mod store_handle;
+pub(super) mod worlds;
+
+pub use model::Session;
