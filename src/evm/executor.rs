@@ -3,7 +3,7 @@
 use super::{
     call_tree::{CallKind, CallNode},
     cheatcodes::{self, Ending, MissingCheatcode, Opened},
-    cheats::{Artifacts, TEST_GAS},
+    cheats::Artifacts,
     hooks::{Hooks, Machine},
     instrument,
     instruments::Instruments,
@@ -22,6 +22,7 @@ use alloy_primitives::{Address, Bytes, TxKind, U256};
 use foundry_compilers::artifacts::EvmVersion;
 use revm::{
     Context,
+    bytecode::opcode,
     context::{
         BlockEnv, CfgEnv, Evm, FrameStack, JournalTr, TxEnv,
         result::{EVMError, ExecutionResult, InvalidTransaction},
@@ -33,8 +34,8 @@ use revm::{
     },
     interpreter::interpreter_types::Jumps,
     interpreter::{
-        CallScheme, CreateInputs, CreateScheme, FrameInput, InstructionResult, interpreter::EthInterpreter,
-        interpreter_action::FrameInit,
+        CallScheme, CreateInputs, CreateScheme, FrameInput, Instruction, InstructionResult,
+        interpreter::EthInterpreter, interpreter_action::FrameInit,
     },
     primitives::hardfork::SpecId,
     state::{Account, EvmState},
@@ -87,6 +88,8 @@ pub struct Executor {
     succeeded: bool,
     /// The gas limit of calls.
     call_gas: u64,
+    /// The hard fork for states that do not name one.
+    spec: SpecId,
 }
 
 impl std::fmt::Debug for Executor {
@@ -119,6 +122,7 @@ impl Executor {
         machine.cfg.tx_gas_limit_cap = Some(u64::MAX);
         machine.cfg.tx_chain_id_check = false;
         let mut instructions = EthInstructions::new_mainnet_with_spec(spec);
+        instructions.instruction_table_mut()[usize::from(opcode::GASPRICE)] = Instruction::new(instrument::gas_price);
         if instruments {
             instrument::install(instructions.instruction_table_mut());
         }
@@ -130,7 +134,16 @@ impl Executor {
             frame_stack: FrameStack::new_prealloc(8),
         };
         let evm = Observed { inner, instruments, creates_at: Address::ZERO };
-        Self { evm, tape: None, runs: 0, call: None, after: OnceCell::new(), succeeded: false, call_gas: CALL_GAS }
+        Self {
+            evm,
+            tape: None,
+            runs: 0,
+            call: None,
+            after: OnceCell::new(),
+            succeeded: false,
+            call_gas: CALL_GAS,
+            spec,
+        }
     }
 
     /// Chooses this contract where several contracts of the build have the same code.
@@ -167,8 +180,7 @@ impl Executor {
             return;
         }
         machine.chain.cheats = on.then(Box::default);
-        machine.block = BlockEnv { gas_limit: if on { TEST_GAS } else { u64::MAX }, ..BlockEnv::default() };
-        machine.cfg.chain_id = 1;
+        machine.block = BlockEnv::default();
         let table = self.evm.inner.instruction.instruction_table_mut();
         if self.evm.instruments {
             instrument::look_for_cheatcodes::<true>(table, on);
@@ -226,7 +238,12 @@ impl Executor {
         if let Some(tape) = &mut self.tape {
             tape.push((state.clone(), call.clone()));
         }
+        let chain = state.chain();
+        self.evm.set_spec(chain.and_then(|chain| chain.evm_version).map_or(self.spec, spec));
+        let call_gas = chain.map_or(self.call_gas, |chain| chain.call_gas);
         let ctx = &mut self.evm.inner.ctx;
+        (ctx.cfg.chain_id, ctx.block.gas_limit) =
+            chain.map_or((1, u64::MAX), |chain| (chain.chain_id, chain.block_gas_limit));
         let scripted = call.scripted.as_deref();
         ctx.journaled_state.database = scripted.map_or_else(|| state.clone(), |scripted| state.with_scripted(scripted));
         // Drops what the last call left uncommitted.
@@ -242,15 +259,16 @@ impl Executor {
         ctx.block.basefee = call.moment.base_fee;
         ctx.block.beneficiary = call.moment.coinbase;
         let (kind, data, gas_limit) = match &call.target {
-            CallTarget::Account(address, data) => (TxKind::Call(*address), data.clone(), self.call_gas),
+            CallTarget::Account(address, data) => (TxKind::Call(*address), data.clone(), call_gas),
             CallTarget::Create(address, code) => {
                 self.evm.creates_at = *address;
-                (TxKind::Create, code.clone(), CREATE_GAS)
+                (TxKind::Create, code.clone(), CREATE_GAS.max(call_gas))
             }
         };
         ctx.tx =
             TxEnv { caller: call.sender, kind, data, value: call.value, gas_limit, gas_price: 0, ..TxEnv::default() };
-        cheatcodes::begin(ctx);
+        let (CallTarget::Account(target, _) | CallTarget::Create(target, _)) = call.target;
+        cheatcodes::begin(ctx, target);
         let result = MainnetHandler::<_, Error, _>::default().run(&mut self.evm);
         self.succeeded = matches!(result, Ok(ExecutionResult::Success { .. }));
         match result {
@@ -372,6 +390,15 @@ struct Observed {
 }
 
 impl Observed {
+    /// Switches to the rules of a hard fork. The handler updates the journal and the precompiles.
+    fn set_spec(&mut self, spec: SpecId) {
+        if self.inner.ctx.cfg.spec != spec {
+            self.inner.ctx.cfg.set_spec_and_mainnet_gas_params(spec);
+            let mainnet = EthInstructions::<EthInterpreter, Machine>::new_mainnet_with_spec(spec);
+            *self.inner.instruction.gas_table_mut() = *mainnet.gas_table();
+        }
+    }
+
     /// A frame would open. Returns the end of the call, if there is none.
     fn open(&mut self, init: &mut FrameInit) -> Option<FrameResult> {
         match cheatcodes::open(&mut self.inner.ctx, init) {

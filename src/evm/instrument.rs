@@ -120,6 +120,17 @@ pub(super) fn look_for_cheatcodes<const IS_INSTRUMENTED: bool>(
     set(opcode::BLOCKHASH, new(chosen_blockhash), new(host::blockhash), new(host::blockhash));
 }
 
+/// GASPRICE. Senders are not charged, so the price does not come from the transaction. It is at least the base fee (EIP-1559),
+/// except in tests, where forge sets the two independently.
+pub(super) fn gas_price(at: At<'_>) -> InstructionExecResult {
+    let configured = at.host.journaled_state.database.chain().map_or(0, |chain| chain.gas_price);
+    let price = match at.host.chain.cheats.as_deref().filter(|cheats| cheats.are_allowed(at.host.tx.kind)) {
+        Some(cheats) => cheats.state().gas_price.unwrap_or(configured),
+        None => configured.max(at.host.block.basefee),
+    };
+    if at.interpreter.stack.push(U256::from(price)) { Ok(()) } else { Err(InstructionResult::StackOverflow) }
+}
+
 /// The instruction pointer has already moved on by one.
 #[inline]
 fn pc(at: &At<'_>) -> usize {

@@ -5,12 +5,13 @@ use super::{
     account_state::AccountState,
     cheats::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
-        FAILED_SLOT, TEST_ADDRESS, TEST_BALANCE,
+        FAILED_SLOT, TEST_ADDRESS,
     },
     moment::Moment,
     scripted::Scripted,
     shared_map::SharedMap,
 };
+use crate::project::ChainConfig;
 use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256};
 use revm::{
     bytecode::Bytecode,
@@ -28,6 +29,8 @@ pub struct Snapshot {
     created: Option<Arc<Created>>,
     /// What cheatcodes keep; none where they kept nothing.
     cheats: Option<Arc<CheatState>>,
+    /// The chain settings, if a configuration gives any.
+    chain: Option<Arc<ChainConfig>>,
 }
 
 /// A contract that a run created, and those before it.
@@ -44,7 +47,7 @@ const MAX_CREATED: usize = 64;
 impl Snapshot {
     /// The empty state at a moment.
     pub fn empty(moment: Moment) -> Self {
-        Self { accounts: SharedMap::default(), moment, created: None, cheats: None }
+        Self { accounts: SharedMap::default(), moment, created: None, cheats: None, chain: None }
     }
 
     /// The moment.
@@ -155,7 +158,13 @@ impl Snapshot {
         let mut account = accounts.get(&address).map_or_else(AccountState::default, |account| account.share());
         change(&mut account);
         accounts.insert(address, Arc::new(account));
-        Self { accounts, moment: self.moment, created: self.created.clone(), cheats: self.cheats.clone() }
+        Self {
+            accounts,
+            moment: self.moment,
+            created: self.created.clone(),
+            cheats: self.cheats.clone(),
+            chain: self.chain.clone(),
+        }
     }
 
     /// The approximate number of bytes that this holds and `other` does not: shared data counts with `other`.
@@ -179,11 +188,37 @@ impl Snapshot {
     /// The state that forge's tests begin in: block 1 at second 1, a sender with ether, the cheatcodes' account and the console's, and the
     /// contract that deploys for others by CREATE2. The test contract is deployed from [`DEFAULT_SENDER`] at [`TEST_ADDRESS`].
     pub fn for_tests() -> Self {
+        Self { chain: None, ..Self::for_tests_on(Arc::default()) }
+    }
+
+    /// The state that forge's tests begin in under these settings.
+    pub(crate) fn for_tests_on(chain: Arc<ChainConfig>) -> Self {
+        let balance = chain.initial_balance;
         Self::empty(Moment::new(1, 1))
             .with_cheatcodes()
             .with_code(CREATE2_FACTORY, Bytes::from_static(CREATE2_FACTORY_CODE))
-            .with_balance(TEST_ADDRESS, TEST_BALANCE)
-            .with_account(DEFAULT_SENDER, |account| (account.info.balance, account.info.nonce) = (TEST_BALANCE, 1))
+            .with_balance(TEST_ADDRESS, balance)
+            .with_balance(DEFAULT_SENDER, balance)
+            .with_account(chain.sender, |account| (account.info.balance, account.info.nonce) = (balance, 1))
+            .with_chain(chain)
+    }
+
+    /// The same accounts at the first block of a chain. Every transaction on this state or a later one follows its settings.
+    #[must_use]
+    pub(crate) fn with_chain(self, chain: Arc<ChainConfig>) -> Self {
+        let ChainConfig { timestamp, number, prevrandao, base_fee, coinbase, .. } = *chain;
+        Self { moment: Moment { timestamp, number, prevrandao, base_fee, coinbase }, chain: Some(chain), ..self }
+    }
+
+    /// The chain settings, if a configuration gives any.
+    pub(crate) fn chain(&self) -> Option<&Arc<ChainConfig>> {
+        self.chain.as_ref()
+    }
+
+    /// The chain settings, or else forge's defaults.
+    pub(super) fn chain_or_forge(&self) -> &ChainConfig {
+        static FORGE: ChainConfig = ChainConfig::FORGE;
+        self.chain.as_deref().unwrap_or(&FORGE)
     }
 
     /// The same with a byte of code at the accounts of cheatcodes and of the console, as callers look for code before they call.
@@ -261,7 +296,7 @@ impl Snapshot {
                 created = Some(Arc::new(Created { address, earlier: created, count }));
             }
         }
-        Self { accounts, moment, created, cheats: self.cheats.clone() }
+        Self { accounts, moment, created, cheats: self.cheats.clone(), chain: self.chain.clone() }
     }
 }
 

@@ -5,6 +5,7 @@
 //! `FOUNDRY_PROFILE`.
 
 mod boundary;
+mod chain;
 mod choices;
 mod config;
 mod document;
@@ -47,6 +48,7 @@ use std::path::{Path, PathBuf};
 
 pub use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
 
+pub(crate) use self::chain::{ChainConfig, HostAccess};
 pub(crate) use self::nearest::suggestion;
 use self::{
     boundary::Boundary,

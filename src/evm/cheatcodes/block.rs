@@ -118,7 +118,6 @@ fn chain_id(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 
 fn gas_price(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let price = small(arguments, "gas price must be less than 2^64")?;
-    call.machine.tx.gas_price = price.into();
     call.cheats.state_mut().gas_price = Some(price);
     Ok(returns::nothing())
 }

@@ -72,6 +72,10 @@ pub(in crate::evm) fn enter(cheats: &mut Cheats, depth: usize) {
 /// A call or a creation ends. Its end may be changed, as its caller sees it.
 pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut FrameResult) {
     let Some(mut cheats) = machine.chain.cheats.take() else { return };
+    if let Some(isolated) = cheats.isolated.take_if(|_| ending.depth == 1) {
+        let ended = interpreter_result(result);
+        isolated.end(&mut machine.journaled_state.inner, &mut ended.gas, ended.result.is_ok());
+    }
     let stood = cheats.deployments.pop_if(|deployment| deployment.depth == ending.depth);
     match stood.map(|deployment| deployment.stands_for) {
         Some(StandsFor::Cheatcode { memory, origin }) => {

@@ -13,7 +13,7 @@ use crate::evm::{
     cheats::{CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, StandsFor, TEST_ADDRESS},
     hooks::Machine,
 };
-use alloy_primitives::{Bytes, TxKind};
+use alloy_primitives::Bytes;
 use revm::handler::FrameResult;
 use revm::{
     context::JournalTr,
@@ -88,6 +88,8 @@ pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opene
     };
     if depth == 0 {
         transaction::enter(machine, &cheats);
+    } else if depth == 1 && cheats.isolates && matches!(opened, Opened::Frame) {
+        transaction::isolate(machine, &mut cheats, &init.frame_input);
     }
     machine.chain.cheats = Some(cheats);
     opened
@@ -131,7 +133,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         CallInput::Bytes(_) => input.as_ref(),
         CallInput::SharedBuffer(range) => memory.get(range.clone()).unwrap_or_default(),
     };
-    if call.target_address == CHEATCODE_ADDRESS && may_cheat(machine, cheats) {
+    if call.target_address == CHEATCODE_ADDRESS && cheats.are_allowed(machine.tx.kind) {
         return answer(machine, cheats, call, input, depth);
     }
     if call.target_address == CONSOLE_ADDRESS {
@@ -159,11 +161,6 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
     }
     prank_call(machine, cheats, call, depth);
     Called::Opened(broadcast_call(machine, cheats, call, depth))
-}
-
-/// Whether the transaction may use cheatcodes. Where it may not, their account is one like any other, without code.
-fn may_cheat(machine: &Machine, cheats: &Cheats) -> bool {
-    !cheats.only_in_tests || !matches!(machine.tx.kind, TxKind::Call(to) if to != TEST_ADDRESS)
 }
 
 /// Runs a cheatcode.

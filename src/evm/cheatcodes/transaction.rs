@@ -1,35 +1,79 @@
-//! What cheatcodes do before and after a transaction: the block and the transaction are as tests chose them in the state before.
+//! Applies the chain settings, and the changes that earlier cheatcodes made to them, around a transaction.
 
-use super::block::{set_blob_hashes, set_excess_blob_gas};
-use crate::evm::{cheats::Cheats, hooks::Machine};
-use revm::context_interface::transaction::TransactionType;
+use super::{
+    block::{set_blob_hashes, set_excess_blob_gas},
+    journal::account,
+};
+use crate::evm::{
+    cheats::{Cheats, DEFAULT_SENDER, Isolated, TEST_ADDRESS},
+    hooks::Machine,
+};
+use alloy_primitives::Address;
+use revm::{
+    context_interface::{CreateScheme, journaled_state::account::JournaledAccountTr, transaction::TransactionType},
+    interpreter::{CallScheme, FrameInput},
+};
 
-/// `block.chainid` in Foundry's tests, unless a test chooses another one.
-const CHAIN_ID: u64 = 31_337;
+/// `setUp()`, which forge calls from its default sender even if another is configured.
+const SET_UP: [u8; 4] = [0x0a, 0x92, 0x54, 0xe4];
 
-/// A transaction begins. The block and the transaction are set already, as far as calls say.
-pub(in crate::evm) fn begin(machine: &mut Machine) {
+/// Prepares a transaction that calls or creates `target`. The block and the transaction are already set from the call.
+pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
     let Some(mut cheats) = machine.chain.cheats.take() else { return };
-    cheats.begin(machine.journaled_state.database.cheats(), machine.tx.caller);
+    let before = &machine.journaled_state.database;
+    let chain = before.chain_or_forge();
+    let selector = machine.tx.data.first_chunk::<4>();
+    let is_test = (machine.tx.caller, target) == (DEFAULT_SENDER, TEST_ADDRESS);
+    if is_test && selector != Some(&SET_UP) {
+        machine.tx.caller = chain.sender;
+    }
+    cheats.begin(before.cheats(), machine.tx.caller);
+    cheats.origin = chain.origin.filter(|_| is_test);
+    let inline = selector.filter(|_| is_test).and_then(|selector| chain.isolate_overrides.get(selector));
+    cheats.isolates = inline.copied().unwrap_or(chain.isolate) && cheats.are_allowed(machine.tx.kind);
     let state = cheats.state();
-    machine.cfg.chain_id = state.chain_id.unwrap_or(CHAIN_ID);
+    machine.block.gas_limit = chain.block_gas_limit;
+    machine.cfg.chain_id = state.chain_id.unwrap_or(chain.chain_id);
     set_excess_blob_gas(machine, state.excess_blob_gas.unwrap_or(0));
     machine.chain.cheats = Some(cheats);
 }
 
-/// The transaction's own call begins. It was checked and paid for already; from here on code reads what tests chose.
+/// The outermost call begins. The transaction has been validated, so its fields may now differ from a valid one's.
 pub(super) fn enter(machine: &mut Machine, cheats: &Cheats) {
+    machine.tx.caller = cheats.origin.unwrap_or(machine.tx.caller);
     let state = cheats.state();
-    if let Some(price) = state.gas_price {
-        machine.tx.gas_price = price.into();
-    }
     if !state.blob_hashes.is_empty() {
         set_blob_hashes(machine, &state.blob_hashes);
     }
 }
 
-/// The transaction's own call ends. Who pays for it, and how much, is what it was before.
+/// The outermost call ends. Restores the fields that the EVM settles the transaction with.
 pub(super) fn leave(machine: &mut Machine, cheats: &Cheats) {
-    let tx = &mut machine.tx;
-    (tx.caller, tx.gas_price, tx.tx_type) = (cheats.sender, 0, TransactionType::Legacy.into());
+    (machine.tx.caller, machine.tx.tx_type) = (cheats.sender, TransactionType::Legacy.into());
+}
+
+/// Starts a call or a CREATE of the test as a transaction of its own.
+pub(super) fn isolate(machine: &mut Machine, cheats: &mut Cheats, input: &FrameInput) {
+    let intrinsic = |data: &[u8], creates| machine.cfg.gas_params.initial_tx_gas(data, creates, 0, 0, 0, None);
+    let (intrinsic, sender, callee) = match input {
+        FrameInput::Call(call) if call.scheme == CallScheme::Call => {
+            (intrinsic(&call.input.as_bytes(&*machine), false), call.caller, Some(call.target_address))
+        }
+        FrameInput::Call(call) if call.scheme == CallScheme::StaticCall => {
+            return Isolated::cool(&mut machine.journaled_state.inner);
+        }
+        FrameInput::Create(create) if create.scheme() == CreateScheme::Create => {
+            (intrinsic(create.init_code(), true), create.caller(), None)
+        }
+        _ => return,
+    };
+    cheats.isolated = Some(Isolated::begin(&mut machine.journaled_state.inner, intrinsic));
+    let mut sender = account(machine, sender);
+    if let Some(callee) = callee {
+        // A broadcast has counted the transaction already.
+        if cheats.broadcast.is_none() {
+            sender.bump_nonce();
+        }
+        account(machine, callee);
+    }
 }

@@ -29,7 +29,5 @@ pub const FAILED_SLOT: U256 = U256::from_be_bytes({
 pub const ASSUME: &[u8] = b"FOUNDRY::ASSUME";
 /// The data with which a test reverts that is to be skipped; a reason may stand behind it.
 pub const SKIP: &[u8] = b"FOUNDRY::SKIP";
-/// The balance of test contracts and of their sender, in wei: 2^96 - 1.
-pub(in crate::evm) const TEST_BALANCE: U256 = U256::from_limbs([u64::MAX, 0xffff_ffff, 0, 0]);
 /// `block.gaslimit`, and the gas of a call of a test.
 pub const TEST_GAS: u64 = 1 << 30;

@@ -2,14 +2,16 @@
 //! the recorder in the EVM's context.
 
 use super::{
+    addresses::TEST_ADDRESS,
     artifacts::Artifacts,
     expected_calls::{ExpectedCall, ExpectedCreate},
     expected_emits::ExpectedEmits,
     expected_revert::{AssumedNoRevert, ExpectedRevert},
+    isolated::Isolated,
     prank::{Broadcast, Pranks},
     state::CheatState,
 };
-use alloy_primitives::{Address, Log, U256};
+use alloy_primitives::{Address, Log, TxKind, U256};
 use std::{
     ops::Range,
     sync::{Arc, LazyLock},
@@ -77,6 +79,12 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) only_in_tests: bool,
     /// The sender of the transaction.
     pub(in crate::evm) sender: Address,
+    /// `tx.origin`, if it is not the sender.
+    pub(in crate::evm) origin: Option<Address>,
+    /// Whether each call at depth 1 is a transaction of its own.
+    pub(in crate::evm) isolates: bool,
+    /// The isolated call that is running.
+    pub(in crate::evm) isolated: Option<Isolated>,
 }
 
 impl std::fmt::Debug for Cheats {
@@ -101,6 +109,11 @@ impl Cheats {
         self.intercepts_creation = false;
         self.deployments.clear();
         self.sender = sender;
+    }
+
+    /// Whether a transaction may use cheatcodes. If not, their account behaves like any other.
+    pub(in crate::evm) fn are_allowed(&self, transaction: TxKind) -> bool {
+        !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != TEST_ADDRESS)
     }
 
     /// What outlives the transaction.

@@ -1,0 +1,96 @@
+//! A [`ChainConfig`] describes the chain that a harness runs on: its first block, gas limits and sender. The configuration of
+//! Foundry, Hardhat, Echidna or Medusa fills it in, and the state carries it to the executor.
+
+use alloy_primitives::{Address, U256, address};
+use foundry_compilers::artifacts::EvmVersion;
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+
+/// Chain settings. The default is forge's.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ChainConfig {
+    /// `block.timestamp` of the first block.
+    pub(crate) timestamp: u64,
+    /// `block.number` of the first block.
+    pub(crate) number: u64,
+    /// `block.prevrandao`, or `block.difficulty` before Paris.
+    pub(crate) prevrandao: U256,
+    /// `block.basefee`, in wei.
+    pub(crate) base_fee: u64,
+    pub(crate) coinbase: Address,
+    pub(crate) chain_id: u64,
+    /// `block.gaslimit`.
+    pub(crate) block_gas_limit: u64,
+    /// The gas limit of a transaction.
+    pub(crate) call_gas: u64,
+    /// `tx.gasprice`, in wei. Senders are not charged.
+    pub(crate) gas_price: u64,
+    /// The account that deploys the test contract and calls its tests.
+    pub(crate) sender: Address,
+    /// `tx.origin` of those calls, if it is not their sender.
+    pub(crate) origin: Option<Address>,
+    /// The balance of the test contract and of its sender, in wei.
+    pub(crate) initial_balance: U256,
+    /// Whether each call that a test makes is a transaction of its own.
+    pub(crate) isolate: bool,
+    /// `isolate` for single tests, by selector.
+    pub(crate) isolate_overrides: BTreeMap<[u8; 4], bool>,
+    /// Whether a failed `vm.assert*` reverts. Otherwise it records the failure and the test continues.
+    pub(crate) assertions_revert: bool,
+    /// Implies that assertions do not revert.
+    pub(crate) legacy_assertions: bool,
+    /// The hard fork that all code runs under. Without one, the executor's own applies.
+    pub(crate) evm_version: Option<EvmVersion>,
+    /// What cheatcodes may read outside the EVM. `None` in an untrusted workspace.
+    pub(crate) host: Option<Arc<HostAccess>>,
+}
+
+impl ChainConfig {
+    /// forge's defaults.
+    pub(crate) const FORGE: Self = Self {
+        timestamp: 1,
+        number: 1,
+        prevrandao: U256::ZERO,
+        base_fee: 0,
+        coinbase: Address::ZERO,
+        chain_id: 31_337,
+        block_gas_limit: 1 << 30,
+        call_gas: 1 << 30,
+        gas_price: 0,
+        sender: address!("1804c8AB1F12E6bbf3894d4083f33e07309d1f38"),
+        origin: None,
+        initial_balance: U256::from_limbs([u64::MAX, 0xffff_ffff, 0, 0]),
+        isolate: false,
+        isolate_overrides: BTreeMap::new(),
+        assertions_revert: true,
+        legacy_assertions: false,
+        evm_version: None,
+        host: None,
+    };
+}
+
+impl Default for ChainConfig {
+    fn default() -> Self {
+        Self::FORGE
+    }
+}
+
+/// The files and environment variables that cheatcodes may read.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(crate) struct HostAccess {
+    /// The project's root, absolute. Relative paths start here.
+    pub(crate) root: PathBuf,
+    /// forge's artifact folder.
+    pub(crate) out: PathBuf,
+    /// `fs_permissions`: paths, and whether they may be read. The longest matching path decides.
+    pub(crate) permissions: Vec<(PathBuf, bool)>,
+    /// The variables of the process and of `.env`.
+    pub(crate) variables: BTreeMap<String, String>,
+}
+
+/// Leaves out the variables, which may hold secrets.
+impl std::fmt::Debug for HostAccess {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { root, permissions, .. } = self;
+        f.debug_struct("HostAccess").field("root", root).field("permissions", permissions).finish_non_exhaustive()
+    }
+}
