@@ -32,6 +32,7 @@ pub use condition::{Conditions, StackEffect, Test, WordOrigin};
 pub use contract_types::{ContractTypes, Kept};
 pub use definitions::Definitions;
 pub use instruction::{Instruction, disassemble};
+pub(crate) use layout::Lineage;
 pub use layout::{
     Change as LayoutChange, ChangeKind, Clash, Derivation, DerivationStep, GetterArgument, Layout, Leaf, Part,
     Type as StorageType,

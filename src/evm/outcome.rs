@@ -45,6 +45,11 @@ impl Outcome {
         self.status == Status::Revert && (self.output.as_ref() == ASSUME || self.output.starts_with(SKIP))
     }
 
+    /// Whether a test skipped itself.
+    pub(crate) fn is_skipped(&self) -> bool {
+        self.status == Status::Revert && self.output.starts_with(SKIP)
+    }
+
     /// Whether an account gets more of a token than it gives, as the token's `Transfer` events tell (ERC-20 and ERC-721).
     pub fn gives_tokens(&self, token: Address, account: Address) -> bool {
         let moves = self.logs.iter().filter(|log| log.address == token).filter_map(|log| match log.topics() {

@@ -47,6 +47,9 @@ pub fn shows_while(
     (sequence, violation): (&Sequence, &Violation),
     mut goes_on: impl FnMut(u64) -> ControlFlow<()>,
 ) -> Option<bool> {
+    if !harness.calls.allows_all(&sequence.transactions) {
+        return Some(false);
+    }
     let violations = judge_last(harness, executor, oracles, checkpoints, sequence, &mut goes_on)?;
     Some(violations.contains(violation))
 }
@@ -132,7 +135,7 @@ fn describe_as_it_is(
     level: Level,
     discovery: Discovery,
 ) -> Result<(Finding, Option<Vec<Transaction>>), Unproven> {
-    if !sequence.transactions.iter().all(|transaction| harness.allows_sender(transaction)) {
+    if !harness.calls.allows_all(&sequence.transactions) {
         return Err(Unproven::NotClaimed);
     }
     let (mut executor, mut is_shown) = (harness.executor(), false);

@@ -44,7 +44,13 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         let place = finding.violation.place.names(&finding.harness.build);
         let text: String = place.expression.split_whitespace().collect();
         // Outside of functions nothing says that equal texts are copies.
-        let function = if is_in_function(finding) { place.function.to_owned() } else { finding.id.clone() };
+        // Neither are two tests copies because they have one name.
+        let function =
+            if is_in_function(finding) && !(crate::oracle::is_stated(oracle) && place.expression == place.function) {
+                place.function.to_owned()
+            } else {
+                finding.id.clone()
+            };
         let key = (oracle, cause, function, text);
         let number = seen.entry((key.clone(), place.file.to_owned(), place.contract.to_owned())).or_default();
         let (oracle, cause, function, text) = key;

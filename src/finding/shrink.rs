@@ -457,7 +457,7 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
         self.edit(index, |call| call.env = call.env.with_blocks(call.env.blocks.min(1)));
         self.edit(index, |call| call.value = U256::ZERO);
         self.name_receive(index);
-        for sender in self.harness.senders() {
+        for sender in self.harness.main_senders() {
             // The first sender that works is the simplest.
             if self.best.transactions[index].sender == sender || self.edit(index, |call| call.sender = sender) {
                 break;

@@ -42,5 +42,6 @@ pub use progress::{Progress, TargetReport};
 pub use schedule::Configuration;
 pub use session::Session;
 pub use session::remarks::Remark;
+pub(crate) use session::verdicts::{TestStatus, TestVerdict};
 pub use target::{Target, TargetState, Targets};
 pub use techniques::Techniques;

@@ -17,13 +17,13 @@ use crate::{
     evm::{Call, Executor, Moment, Outcome, Snapshot, Status},
     input::{
         BlockReads, CallId, CallRules, CallTable, FunctionKind, InstanceId, Interface, Origin, Property, PropertyKind,
-        Sequence, Setup, Transaction,
+        Sequence, Setup, TestRules,
     },
     project::{Config, PropertyConfig, TestMode, WorldConfig},
     world::{
         Blueprint, INITIAL_BALANCE, Plan, Plans, World, WorldError,
         foundry::{SetUpWorld, is_suite},
-        minimal_proxy_of,
+        inherited_definition, minimal_proxy_of,
     },
 };
 use alloy_primitives::{Address, Bytes};
@@ -235,13 +235,16 @@ impl Harness {
         if said.is_empty() { World::senders() } else { said.clone() }
     }
 
-    /// Whether a call has one of the senders that a test contract or a configuration names, where one does.
-    pub(crate) fn allows_sender(&self, transaction: &Transaction) -> bool {
-        let senders = &self.calls.rules().senders;
-        self.kind == HarnessKind::Contract
-            || senders.is_empty()
-            || senders.contains(&transaction.sender)
-            || self.calls.property(transaction.call).is_some()
+    /// The senders that shrinking prefers: all but the crowd of an invariant run.
+    pub(crate) fn main_senders(&self) -> Vec<Address> {
+        let crowd = self.calls.test_rules().and_then(|rules| rules.sender_tiers.iter().nth_back(1));
+        self.senders().into_iter().take(crowd.map_or(usize::MAX, |start| *start)).collect()
+    }
+
+    /// Whether each function is a test that fails if an assertion does.
+    pub(crate) fn is_in_assertion_mode(&self) -> bool {
+        let config = self.build.properties.of_contract(self.compiled().abi.functions.keys());
+        self.kind == HarnessKind::Properties && config.is_some_and(|config| config.mode == TestMode::Assertions)
     }
 
     /// Its identity over builds.
@@ -498,7 +501,7 @@ impl Harness {
             (FunctionKind::Function, None) => &[],
             _ => definitions.with_name(&function.name),
         };
-        elsewhere.iter().find(|(source, _)| *source != own.source).copied()
+        inherited_definition(&self.build, self.contract_of(call.target)?, elsewhere)
     }
 }
 
@@ -559,7 +562,8 @@ fn with_properties(calls: CallTable, config: &PropertyConfig) -> CallTable {
         max_calls: config.max_calls,
         ..CallRules::default()
     };
-    calls.with_rules(rules)
+    let max_value = config.max_value.map(alloy_primitives::U256::from);
+    calls.with_rules(rules).with_test_rules(TestRules { max_value, ..TestRules::default() })
 }
 
 /// The programs that sequences in a world of these contracts may run; see [`Harness::code`].

@@ -8,6 +8,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::env::BlockReads;
 use super::interface::{Function, FunctionId, Interface};
 use super::property::PropertyKind;
+use super::test_rules::TestRules;
 use super::value::Fitting;
 
 /// The index of a contract in the [`CallTable`] of its world. It is the same in every build in which the world has the
@@ -120,6 +121,8 @@ pub struct CallTable {
     state_changing: Vec<CallId>,
     fitting: Fitting,
     rules: CallRules,
+    /// `None` in the world of a production contract, where nothing is restricted.
+    test_rules: Option<Arc<TestRules>>,
     /// The instances that the planned setup does not deploy. Stored sequences may.
     unused: BTreeSet<InstanceId>,
 }
@@ -151,6 +154,7 @@ impl CallTable {
             state_changing,
             fitting,
             rules: CallRules::default(),
+            test_rules: None,
             unused: BTreeSet::new(),
         }
     }
@@ -191,6 +195,20 @@ impl CallTable {
         let may_precede = |call: &CallId| kind(call).is_none() && is_allowed(call);
         let state_changing = self.state_changing.iter().copied().filter(may_precede).collect();
         Self { calls, state_changing, rules, ..self }
+    }
+
+    /// The same calls as those of a test harness, whose rules are enforced.
+    pub(crate) fn with_test_rules(self, rules: TestRules) -> Self {
+        Self { test_rules: Some(Arc::new(rules)), ..self }
+    }
+
+    pub(crate) fn test_rules(&self) -> Option<&TestRules> {
+        self.test_rules.as_deref()
+    }
+
+    /// Whether the functions are test code, and not production code.
+    pub(crate) fn has_handlers(&self) -> bool {
+        self.test_rules().is_some_and(|rules| rules.has_handlers)
     }
 
     /// What people say about the calls.
@@ -300,6 +318,7 @@ impl CallTable {
         };
         self.block_reads == other.block_reads
             && self.rules == other.rules
+            && self.test_rules == other.test_rules
             && self.unused == other.unused
             && self.fitting == other.fitting
             && self.instances.len() == other.instances.len()

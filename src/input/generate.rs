@@ -107,7 +107,15 @@ impl Generator {
         let is_property = self.calls.property(call).is_some();
         let bare = self.calls.rules().bare;
         if is_property || bare.is_some() {
-            let arguments = arguments(&function.inputs, rng, &self.source());
+            let mut arguments = arguments(&function.inputs, rng, &self.source());
+            if is_property && !arguments.is_empty() && rng.random_ratio(1, 4) {
+                let width = 8 << rng.random_range(0..6u32);
+                function
+                    .inputs
+                    .iter()
+                    .zip(&mut arguments)
+                    .for_each(|(input, value)| input.ty.randomize(rng, value, width));
+            }
             let caller = self.calls.rules().caller.filter(|_| is_property);
             let sender = caller.unwrap_or_else(|| self.sender(rng));
             return Transaction {
@@ -293,12 +301,18 @@ impl Generator {
             accounts: &self.accounts,
             fitting: &self.fitting,
             is_strict: false,
-            is_uniform: self.calls.rules().bare.is_some(),
+            is_uniform: self.calls.rules().bare.is_some() || self.calls.has_handlers(),
         }
     }
 
     fn sender<R: Rng + ?Sized>(&self, rng: &mut R) -> Address {
-        self.senders.choose(rng).copied().unwrap_or_default()
+        self.tier(rng).choose(rng).copied().unwrap_or_default()
+    }
+
+    /// The senders to draw from. Most bugs need several calls of one sender, so a wider tier is less likely.
+    fn tier<R: Rng + ?Sized>(&self, rng: &mut R) -> &[Address] {
+        let mut ends = self.calls.test_rules().into_iter().flat_map(|rules| &rules.sender_tiers);
+        ends.find(|_| rng.random_ratio(3, 5)).and_then(|end| self.senders.get(..*end)).unwrap_or(&self.senders)
     }
 
     /// An amount of ether for a payable function: none, half of the time.
@@ -380,9 +394,10 @@ impl Generator {
     }
 
     fn mutate_sender<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> Option<Field> {
-        let others = self.senders.iter().filter(|sender| **sender != transaction.sender).count();
+        let senders = self.tier(rng);
+        let others = senders.iter().filter(|sender| **sender != transaction.sender).count();
         let chosen = rng.random_range(0..others.max(1) as u32) as usize;
-        transaction.sender = *self.senders.iter().filter(|sender| **sender != transaction.sender).nth(chosen)?;
+        transaction.sender = *senders.iter().filter(|sender| **sender != transaction.sender).nth(chosen)?;
         Some(Field::Sender)
     }
 

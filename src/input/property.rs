@@ -15,7 +15,7 @@ pub enum PropertyKind {
     AfterInvariant,
     /// It succeeds right after `setUp()` with any arguments: `testFuzz_*`, `test*` with parameters, `check_*`, `prove_*`.
     FuzzTest,
-    /// It succeeds right after `setUp()`: `test*` without parameters.
+    /// It succeeds right after `setUp()`: `test*` without parameters, and `table*` with each row of its fixtures.
     UnitTest,
     /// It fails right after `setUp()` with any arguments: `testFail*` and `proveFail*` with parameters, as forge had them before 1.0.
     FailingFuzzTest,
@@ -52,6 +52,9 @@ impl PropertyKind {
         }
         if name.starts_with("test") || PROVED.iter().any(|prefix| name.starts_with(prefix)) {
             return Some(if inputs.is_empty() { Self::UnitTest } else { Self::FuzzTest });
+        }
+        if name.starts_with("table") && !inputs.is_empty() {
+            return Some(Self::UnitTest);
         }
         Self::of_contract(function, &[])
     }
@@ -91,6 +94,11 @@ impl PropertyKind {
     pub fn is_name_of_test(name: &str) -> bool {
         let prefixes = ["test", "invariant", "statefulFuzz"].iter().chain(&PROVED).chain(&FAILING);
         prefixes.into_iter().any(|prefix| name.starts_with(prefix))
+    }
+
+    /// Whether only provers such as halmos run a function of this name, and forge does not.
+    pub(crate) fn is_name_of_proof(name: &str) -> bool {
+        PROVED.iter().any(|prefix| name.starts_with(prefix))
     }
 
     /// Why a function that is named like a property is none, for people; none if it is one, or is not named like one.

@@ -129,13 +129,12 @@ pub(super) fn is_assertion(outcome: &Outcome) -> bool {
     }
 }
 
-/// Whether a property says that it does not hold. A test that assumes something else, or skips itself, says nothing, and neither does one
-/// that is out of gas.
+/// Whether a property says that it does not hold. A test that assumes something else, or skips itself, says nothing.
 pub(super) fn fails(execution: &Execution<'_>, kind: PropertyKind) -> bool {
     let Outcome { status, output, .. } = execution.outcome;
     let says_nothing = execution.outcome.is_given_up() || execution.observation().lacks_cheatcode();
     match (status, kind) {
-        (Status::Halt(HaltReason::OutOfGas(_)) | Status::Refused, _) | (_, PropertyKind::Maximised) => false,
+        (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
         (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
         (Status::Success, kind) if kind.is_of_failure() => !execution.after().has_failed(),
         (Status::Revert | Status::Halt(_), _) => !says_nothing,

@@ -70,7 +70,11 @@ impl ContractResult {
     /// Why it was not fuzzed, and what to do about it; none if it was.
     pub fn told_not_fuzzed(&self) -> Option<String> {
         let reason = self.not_fuzzed.as_ref()?;
-        Some(if self.cannot_be_fuzzed { format!("{reason}. {REMEDY}") } else { reason.clone() })
+        Some(if self.cannot_be_fuzzed && self.kind == HarnessKind::Contract {
+            format!("{reason}. {REMEDY}")
+        } else {
+            reason.clone()
+        })
     }
 
     /// Which share of its branches was taken, in words.
@@ -83,6 +87,11 @@ impl ContractResult {
     pub(super) fn has(&self, finding: &Finding) -> bool {
         let harness = &finding.harness;
         harness.build.qualified_name(harness.contract) == (&self.file, &self.name)
+    }
+
+    /// Its project, file and name.
+    pub(super) fn key(&self) -> [String; 3] {
+        [&self.project, &self.file, &self.name].map(String::clone)
     }
 
     /// Its file and name, as `--contract` takes them: `src/Vault.sol:Vault`.

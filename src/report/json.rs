@@ -2,7 +2,10 @@
 //! (`finding/saved.rs`, which also reads it back), with the data of one run added. Fields may be added; existing ones keep
 //! their meaning.
 
-use super::{ContractResult, Problem, Report, ReportedFinding, TargetResult};
+use super::{
+    ContractResult, Problem, Report, ReportedFinding, TargetResult,
+    verdicts::{self, TestCounts},
+};
 use crate::{corpus::exchange::Counts, finding::Finding, fuzz::TargetState, harness::Member};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -22,6 +25,9 @@ impl Report {
             "ignored": self.ignored.iter().map(ReportedFinding::to_json).collect::<Vec<_>>(),
             "errors": self.errors.iter().map(problem).collect::<Vec<_>>(),
         });
+        if let Some(counts) = TestCounts::of(self.tests.values().flatten()) {
+            json["tests"] = json!(counts);
+        }
         if let Some(Counts { sent, sent_twice, received, refused, dropped }) = self.exchange {
             json["exchange"] = json!({
                 "sent": sent,
@@ -37,6 +43,9 @@ impl Report {
 
     fn contract_json(&self, result: &ContractResult) -> Value {
         let (mut json, functions) = (contract(result), self.never_succeeded(result));
+        if !self.tests(result).is_empty() {
+            json["tests"] = self.tests(result).iter().map(verdicts::to_json).collect();
+        }
         if !functions.is_empty() {
             json["never_succeeded"] =
                 functions.iter().map(|it| json!({ "function": it.function, "revert": it.revert })).collect();

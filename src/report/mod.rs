@@ -18,6 +18,7 @@ mod sample;
 mod sarif;
 mod support;
 mod text;
+mod verdicts;
 
 pub use contract::{ContractResult, TargetResult};
 pub use count::{counted, rate};
@@ -29,7 +30,7 @@ use crate::{
     compile::{Build, ContractId},
     corpus::exchange::Counts,
     finding::{Finding, ignore_mistakes, patterns},
-    fuzz::{Campaign, Event, NeverSucceeded},
+    fuzz::{Campaign, Event, NeverSucceeded, TestStatus, TestVerdict},
     project::{FileRole, Products, Project},
 };
 use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
@@ -69,6 +70,8 @@ pub struct Report {
     replayed: u64,
     /// The main functions that never succeeded, by project, file and contract.
     never_succeeded: BTreeMap<[String; 3], Vec<NeverSucceeded>>,
+    /// The verdicts on tests, by project, file and contract.
+    tests: BTreeMap<[String; 3], Vec<TestVerdict>>,
 }
 
 /// A finding, with the project that it belongs to.
@@ -111,6 +114,7 @@ impl Report {
             exchange: None,
             replayed: 0,
             never_succeeded: BTreeMap::new(),
+            tests: BTreeMap::new(),
         }
     }
 
@@ -121,13 +125,16 @@ impl Report {
 
     /// Adds a contract on which no transaction was run.
     pub fn add_not_fuzzed(&mut self, project: &str, build: &Build, contract: ContractId, why: &str) {
-        self.contracts.push(ContractResult::not_fuzzed(project, build, contract, why.to_owned()));
+        let result = ContractResult::not_fuzzed(project, build, contract, why.to_owned());
+        self.tests.insert(result.key(), TestVerdict::not_run(build, contract, why));
+        self.contracts.push(result);
     }
 
     /// Adds the parts of a campaign's event that its final state does not show: problems, and contracts without a session.
     pub fn add_event(&mut self, project: &str, event: &Event) {
         if let Event::Worldless { build, contract, why, .. } = event {
             let result = ContractResult::not_fuzzed(project, build, *contract, why.clone());
+            self.tests.insert(result.key(), TestVerdict::not_run(build, *contract, why));
             self.contracts.push(ContractResult { cannot_be_fuzzed: true, ..result });
         }
         self.errors.extend(Problem::of_event(project, event));
@@ -153,6 +160,9 @@ impl Report {
             let (file, name) = survey.harness.build.qualified_name(survey.harness.contract);
             self.never_succeeded.insert([project, file, name].map(str::to_owned), survey.never_succeeded);
         }
+        self.tests.extend(
+            campaign.verdicts().into_iter().map(|(key, tests)| ([project.to_owned(), key.file, key.name], tests)),
+        );
         let contracts = progress.into_iter().zip(campaign.reaching());
         self.contracts.extend(
             contracts.map(|(progress, reaching)| ContractResult::of_session(project, progress, &reaching, waited)),
@@ -206,22 +216,38 @@ impl Report {
     pub fn findings_of(&self, contract: &ContractResult) -> impl Iterator<Item = &ReportedFinding> {
         let is_its = move |reported: &&ReportedFinding| {
             let mut all = std::iter::once(&reported.finding).chain(&reported.copies);
-            reported.project == contract.project && all.any(|finding| contract.has(finding))
+            reported.project == contract.project
+                && all.any(|finding| contract.has(finding) || self.fails_with(contract, finding))
         };
         self.findings.iter().filter(is_its)
     }
 
-    /// The main functions of a contract whose every call reverted.
-    fn never_succeeded(&self, contract: &ContractResult) -> &[NeverSucceeded] {
-        let key = [&contract.project, &contract.file, &contract.name].map(String::clone);
-        self.never_succeeded.get(&key).map_or(&[], Vec::as_slice)
+    fn tests(&self, contract: &ContractResult) -> &[TestVerdict] {
+        self.tests.get(&contract.key()).map_or(&[], Vec::as_slice)
     }
 
-    /// Why a fuzzed contract without findings has no check mark, with the remedy.
+    /// Whether a test of a contract fails with a finding, which may have been made through another contract.
+    fn fails_with(&self, contract: &ContractResult, found: &Finding) -> bool {
+        self.tests(contract)
+            .iter()
+            .any(|test| matches!(&test.status, TestStatus::Failed { finding, .. } if *finding == found.id))
+    }
+
+    /// The main functions of a contract whose every call reverted.
+    fn never_succeeded(&self, contract: &ContractResult) -> &[NeverSucceeded] {
+        self.never_succeeded.get(&contract.key()).map_or(&[], Vec::as_slice)
+    }
+
+    /// What was not exercised of a fuzzed contract, with the remedy.
     fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
         let functions: Vec<String> = self.never_succeeded(contract).iter().map(ToString::to_string).collect();
         let has_finding = self.findings_of(contract).any(ReportedFinding::counts);
-        (!functions.is_empty() && !has_finding).then(|| format!("{}: {}", functions.join(", "), NeverSucceeded::REMEDY))
+        let mut reasons =
+            if contract.not_fuzzed.is_none() { verdicts::not_run(self.tests(contract)) } else { Vec::new() };
+        if reasons.is_empty() && !functions.is_empty() && !has_finding {
+            reasons.push(format!("{}: {}", functions.join(", "), NeverSucceeded::REMEDY));
+        }
+        (!reasons.is_empty()).then(|| reasons.join(". "))
     }
 
     /// The number of transactions of all contracts.

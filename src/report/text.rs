@@ -3,6 +3,7 @@
 use super::{
     ContractResult, Problem, ProblemKind, Report, ReportedFinding,
     count::{counted, rate},
+    verdicts::TestCounts,
 };
 use crate::{finding::Discovery, fuzz::TargetState, project::Level};
 use std::fmt::Write;
@@ -48,6 +49,9 @@ impl Report {
         text.push('\n');
         if !not.is_empty() {
             let _ = writeln!(text, "{}", paint.on(Paint::YELLOW, &not_fuzzed(not.len(), self.contracts.len())));
+        }
+        if let Some(counts) = TestCounts::of(self.tests.values().flatten()) {
+            let _ = writeln!(text, "tests: {counts}");
         }
         let _ = writeln!(text, "{}", sum(self));
         text

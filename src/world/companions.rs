@@ -441,6 +441,16 @@ fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {
         None => types.fitting(choice.build, name).to_vec(),
     };
     candidates.retain(|contract| !choice.refused.contains(contract));
+    // Of several contracts with the type's name, it means the one that the main contract imports.
+    let namesakes =
+        candidates.iter().take_while(|it| types.named(only_contract(name).unwrap_or(name)).contains(it)).count();
+    if namesakes > 1 {
+        let main = choice.build.contract(choice.configured.0);
+        let imports = crate::code::Lineage::of(choice.build, main.source, &main.name).sources;
+        let distance =
+            |id: &ContractId| imports.iter().take_while(|it| **it != choice.build.contract(*id).source).count();
+        candidates[..namesakes].sort_by_key(distance);
+    }
     candidates
 }
 

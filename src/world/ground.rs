@@ -144,6 +144,12 @@ impl World {
         self
     }
 
+    /// The same world, with names for more accounts.
+    pub(super) fn with_names(mut self, names: impl Iterator<Item = (Address, String)>) -> Self {
+        self.names.extend(names);
+        self
+    }
+
     /// The same world for a contract that the test contract makes: the instances have another order, and what people do there is what they
     /// can do on a chain.
     pub(super) fn of_what_is_made(&self, order: &[usize]) -> Self {

@@ -15,5 +15,5 @@ pub use leaves::{Clash, GetterArgument, Leaf};
 pub use locate::{Derivation, DerivationStep, MAX_STEPS, Part};
 pub(super) use model::Field;
 pub use model::Layout;
-pub(super) use read::Lineage;
+pub(crate) use read::Lineage;
 pub use types::Type;

@@ -110,13 +110,13 @@ fn namespace_slot(annotation: &str) -> Option<U256> {
 }
 
 /// A contract with its bases, bases first, and the sources that they know, the nearest first.
-pub(in crate::code) struct Lineage<'a> {
-    pub(in crate::code) contracts: Vec<(SourceId, &'a ContractDeclaration)>,
-    pub(in crate::code) sources: Vec<SourceId>,
+pub(crate) struct Lineage<'a> {
+    pub(crate) contracts: Vec<(SourceId, &'a ContractDeclaration)>,
+    pub(crate) sources: Vec<SourceId>,
 }
 
 impl<'a> Lineage<'a> {
-    pub(in crate::code) fn of(build: &'a Build, source: SourceId, name: &str) -> Self {
+    pub(crate) fn of(build: &'a Build, source: SourceId, name: &str) -> Self {
         let mut lineage = Self { contracts: Vec::new(), sources: closure(build, source) };
         lineage.add(build, source, name, &mut BTreeSet::new());
         lineage

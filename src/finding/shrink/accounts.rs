@@ -30,7 +30,7 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
     /// Replaces an account by another one everywhere: a sender and an address in an argument may have to be equal. Where there have to
     /// be two, the one who comes first gets the first name.
     pub(super) fn rename_accounts(&mut self) {
-        let accounts = self.harness.senders();
+        let accounts = self.harness.main_senders();
         for (index, from) in accounts.iter().enumerate().rev() {
             for to in &accounts[..index] {
                 if self.may_be(*from, *to) && self.keep(self.renamed(Part::Whole, *from, *to)) {
@@ -60,7 +60,7 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
 
     /// Replaces an address that is passed in several places by an account, wherever it is passed.
     fn rename_passed(&mut self) {
-        let accounts = self.harness.senders();
+        let accounts = self.harness.main_senders();
         let passed = self.mentioned(Part::Arguments);
         let is_repeated = |address: &Address| passed.iter().filter(|other| *other == address).count() > 1;
         let repeated: BTreeSet<Address> = passed.iter().filter(|address| is_repeated(address)).copied().collect();

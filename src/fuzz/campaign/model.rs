@@ -16,6 +16,7 @@ use crate::{
             Session,
             remarks::Remark,
             sessions::{Sessions, rank_support},
+            verdicts::{TestVerdict, verdicts},
             worlds::Worlds,
         },
     },
@@ -211,6 +212,17 @@ impl Campaign {
     pub fn remarks(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
         sessions.iter().flat_map(|session| session.remarks()).collect()
+    }
+
+    /// The verdicts on the tests of each harness.
+    pub(crate) fn verdicts(&self) -> Vec<(crate::harness::Key, Vec<TestVerdict>)> {
+        let sessions = self.sessions().clone();
+        let reported = self.findings();
+        sessions
+            .into_iter()
+            .filter(|(key, _)| key.suite.is_none())
+            .map(|(key, session)| (key, verdicts(&session, &reported)))
+            .collect()
     }
 
     /// The contracts that are fuzzed, each with its world.

@@ -116,6 +116,12 @@ impl Fuzzer {
             {
                 continue;
             }
+            if !session.harness.calls.allows(transaction) {
+                continue;
+            }
+            if is_stated(violation.oracle) {
+                self.records.note_violation(transaction.call, violation);
+            }
             let way = || way(state, transaction, path, &session.harness.calls);
             if session.claim(violation, way) && session.confirm_call(&mut self.oracles, state, transaction, violation) {
                 session.refresh();
@@ -137,13 +143,11 @@ impl Fuzzer {
         if self.session.harness.is_test_call(transaction.call) {
             return self.run_test(executor, state, transaction);
         }
-        let state = &self.start_of(state, &transaction);
-        if self.session.harness.calls.property(transaction.call).is_some() {
-            self.call_as_asked(&mut transaction);
-        } else {
-            self.direct(state, &mut transaction);
-            self.keep_within_limits(&mut transaction);
+        self.direct(state, &mut transaction);
+        if !self.session.harness.calls.restrict(&mut transaction) {
+            return Executed { succeeded: false, next: None };
         }
+        let state = &self.start_of(executor, state, &transaction);
         let session = self.session.clone();
         let harness = &session.harness;
         let outcome = self.run_and_judge(executor, state, &transaction);
@@ -242,7 +246,7 @@ impl Fuzzer {
         }
         let next = Arc::new(State::after(state, transaction, keys, snapshot, &session.meter));
         // Nobody in a test is somebody else than its author says.
-        if is_new && new_path && harness.calls.rules().bare.is_none() {
+        if is_new && new_path && !harness.calls.has_handlers() {
             self.withdrawals.follow(&next);
         }
         if is_new {

@@ -25,7 +25,7 @@ use alloy_primitives::{
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
 };
 
@@ -78,8 +78,10 @@ pub struct Fuzzer {
     pub(super) hashing: HashSet<CallId>,
     /// Hashes under which calls looked for something.
     pub(super) wanted_keys: WantedKeys,
-    /// The properties without arguments that were not called right after the setup yet, the next one last.
-    pub(super) unrun_properties: Vec<CallId>,
+    /// The properties and table rows that were not run right after the setup yet, the next one last.
+    pub(super) unrun_properties: Vec<(CallId, usize)>,
+    /// The fuzz tests that have had too few inputs, with the numbers of accepted and rejected ones.
+    pub(super) starved_tests: VecDeque<(CallId, u32, u32)>,
     /// Gas that its calls used, if it fuzzes a test contract.
     pub(crate) test_gas: u64,
     /// The project's tests, as sequences.
@@ -123,10 +125,14 @@ impl Fuzzer {
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         let properties = harness.calls.rules().properties.iter().rev();
         let unrun = properties.filter(|it| !it.kind.is_drawn() && it.kind != PropertyKind::AfterInvariant);
+        let fuzz_tests = harness.calls.rules().properties.iter().filter(|it| it.kind.is_drawn());
         let mut seeds = Seeds::default();
         seeds.set_suites(&session.suites);
         Self {
-            unrun_properties: unrun.map(|property| property.call).collect(),
+            unrun_properties: unrun
+                .flat_map(|it| (0..harness.calls.rows(it.call).map_or(1, <[_]>::len)).rev().map(|row| (it.call, row)))
+                .collect(),
+            starved_tests: fuzz_tests.map(|test| (test.call, 0, 0)).collect(),
             test_gas: 0,
             seeds,
             tuning,

@@ -2,28 +2,34 @@
 
 use super::{budget::TransactionBudget, model::Fuzzer};
 use crate::{
-    corpus::State,
+    corpus::{Keys, State},
     evm::{Executor, Outcome, SlotWrite},
-    input::{CallId, EnvStep, Property, Transaction},
+    harness::Action,
+    input::{CallId, Property, Transaction},
     search::KeepState,
 };
-use alloy_primitives::U256;
+
 use std::sync::Arc;
 
 impl Fuzzer {
-    /// The state that a transaction starts from: a test starts right after the setup.
-    pub(super) fn start_of(&self, state: &Arc<State>, transaction: &Transaction) -> Arc<State> {
-        match self.session.harness.calls.property(transaction.call) {
-            Some(kind) if !kind.holds_in_all_states() => state.ancestor(0),
+    /// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
+    /// long replaces the last one.
+    pub(super) fn start_of(
+        &self,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        transaction: &Transaction,
+    ) -> Arc<State> {
+        let harness = &self.session.harness;
+        match (harness.calls.property(transaction.call), harness.calls.rules().max_calls) {
+            (Some(kind), _) if !kind.holds_in_all_states() => {
+                harness.calls.prelude(transaction).into_iter().fold(state.ancestor(0), |state, call| {
+                    let (_, after) = harness.world.act(executor, &harness.calls, Action::Call(&call), &state.snapshot);
+                    Arc::new(State::after(&state, call, Keys::default(), after, &self.session.meter))
+                })
+            }
+            (None, Some(most)) if state.depth >= most => state.ancestor(most.saturating_sub(1)),
             _ => state.clone(),
-        }
-    }
-
-    /// Who calls a property, and when, is nobody's choice.
-    pub(super) fn call_as_asked(&self, transaction: &mut Transaction) {
-        (transaction.value, transaction.env, transaction.reaction) = (U256::ZERO, EnvStep::default(), None);
-        if let Some(caller) = self.session.harness.calls.rules().caller {
-            transaction.sender = caller;
         }
     }
 
@@ -40,21 +46,6 @@ impl Fuzzer {
         if self.records.note(transaction.call, kind, ended, || state.sequence_with(transaction)) {
             self.keep_state(state);
         }
-    }
-
-    /// Keeps the sender, delay and value of a call within what the harness allows.
-    pub(super) fn keep_within_limits(&self, transaction: &mut Transaction) {
-        let rules = self.session.harness.calls.rules();
-        if !self.session.harness.allows_sender(transaction) {
-            transaction.sender = rules.senders[0];
-        }
-        let (seconds, blocks) = rules.max_delay;
-        if let Some(most) = rules.max_value {
-            transaction.value = transaction.value.min(U256::from(most));
-        }
-        let env = &mut transaction.env;
-        env.seconds = env.seconds.min(seconds.unwrap_or(u64::MAX));
-        env.blocks = env.blocks.min(blocks.unwrap_or(u64::MAX));
     }
 
     /// The properties that are about every state and may say something else after these writes.
@@ -78,7 +69,7 @@ impl Fuzzer {
                 return;
             }
             for property in affected {
-                self.call_property(executor, &state, property.call, budget);
+                self.call_property(executor, &state, (property.call, 0), budget);
             }
         }
     }
@@ -91,9 +82,9 @@ impl Fuzzer {
         budget: &mut TransactionBudget<'_>,
     ) {
         while !budget.is_spent()
-            && let Some(property) = self.unrun_properties.pop()
+            && let Some((property, row)) = self.unrun_properties.pop()
         {
-            self.call_property(executor, root, property, budget);
+            self.call_property(executor, root, (property, row), budget);
         }
     }
 
@@ -101,10 +92,13 @@ impl Fuzzer {
         &mut self,
         executor: &mut Executor,
         state: &Arc<State>,
-        property: CallId,
+        (property, row): (CallId, usize),
         budget: &mut TransactionBudget<'_>,
     ) {
-        let transaction: Transaction = self.generator.transaction(&mut self.rng, property);
+        let mut transaction = self.generator.transaction(&mut self.rng, property);
+        if let Some(rows) = self.session.harness.calls.rows(property) {
+            transaction.arguments.clone_from(&rows[row]);
+        }
         self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
         self.property_reads.entry(property).or_default().learn(executor.observation(), &self.session.harness.programs);
     }

@@ -4,9 +4,10 @@ use crate::{
     code::ProgramId,
     evm::{Observation, Outcome, Status},
     input::{CallId, PropertyKind, Sequence},
+    oracle::Violation,
 };
 use alloy_primitives::I256;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The calls of a function that must revert before it is reported as always reverting. A heuristic.
 pub(crate) const MANY_CALLS: u64 = 100;
@@ -24,10 +25,14 @@ pub(crate) struct CallRecord {
     pub(crate) succeeded: u64,
     /// Those that the function gave up.
     pub(crate) given_up: u64,
+    /// Of those, the ones that `vm.assume` rejected.
+    rejected: u64,
     /// How the first one ended that reverted.
     pub(crate) reverted: Option<Outcome>,
-    /// Whether that one called a cheatcode that is not there.
-    pub(super) lacks_cheatcode: bool,
+    /// The error of the first call that needed an unsupported cheatcode.
+    pub(crate) unsupported: Option<String>,
+    /// The assertions and properties that its calls violated.
+    pub(crate) violations: BTreeSet<Violation>,
     /// The last branch of the source that it decided: the program and the byte offset of the JUMPI.
     pub(crate) reverted_at: Option<(ProgramId, u32)>,
     /// Whether another one reverted after another branch.
@@ -68,13 +73,17 @@ impl CallRecords {
         record.calls += 1;
         record.succeeded += u64::from(outcome.status == Status::Success);
         record.given_up += u64::from(outcome.is_given_up());
+        record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
+        if record.unsupported.is_none() && outcome.status != Status::Success && observation.lacks_cheatcode() {
+            record.unsupported = Some(reason(outcome));
+        }
         if outcome.status != Status::Success && record.succeeded == 0 {
             record.keep_if_furthest(observation.blocks.len(), outcome);
             let last = observation.branches.iter().rfind(|branch| branch.in_source);
             let place = last.map(|branch| (branch.program, branch.pc));
             if record.reverted.is_none() {
                 record.reverted = Some(outcome.clone());
-                record.lacks_cheatcode = observation.lacks_cheatcode();
+
                 record.reverted_at = place;
             }
             record.reverted_elsewhere |= record.reverted_at != place;
@@ -91,6 +100,15 @@ impl CallRecords {
         is_better
     }
 
+    pub(crate) fn note_violation(&mut self, call: CallId, violation: Violation) {
+        self.0.entry(call).or_default().violations.insert(violation);
+    }
+
+    /// The calls of a function that `vm.assume` rejected.
+    pub(crate) fn rejected(&self, call: CallId) -> u64 {
+        self.0.get(&call).map_or(0, |record| record.rejected)
+    }
+
     /// Adds the records of another fuzzer, which are empty afterwards.
     pub(crate) fn take_in(&mut self, other: &mut Self) {
         for (call, other) in std::mem::take(&mut other.0) {
@@ -98,11 +116,14 @@ impl CallRecords {
             record.calls += other.calls;
             record.succeeded += other.succeeded;
             record.given_up += other.given_up;
+            record.rejected += other.rejected;
+            record.violations.extend(other.violations);
+            record.unsupported = record.unsupported.take().or(other.unsupported);
             if let Some((blocks, outcome)) = &other.furthest {
                 record.keep_if_furthest(*blocks, outcome);
             }
             if record.reverted.is_none() {
-                (record.reverted, record.lacks_cheatcode) = (other.reverted, other.lacks_cheatcode);
+                record.reverted = other.reverted;
                 (record.reverted_at, record.reverted_elsewhere) = (other.reverted_at, other.reverted_elsewhere);
             } else if other.reverted.is_some() {
                 record.reverted_elsewhere |= other.reverted_elsewhere || record.reverted_at != other.reverted_at;
@@ -113,4 +134,11 @@ impl CallRecords {
             }
         }
     }
+}
+
+/// What a call says that reverts, without quotes.
+fn reason(outcome: &Outcome) -> String {
+    let told = outcome.told(|_| None);
+    let text = told.strip_prefix("revert \"").and_then(|text| text.strip_suffix('"'));
+    text.map_or(told.clone(), str::to_owned)
 }

@@ -16,6 +16,7 @@ mod shared;
 mod shrink_queue;
 pub(super) mod shrinks;
 mod store_handle;
+pub(super) mod verdicts;
 pub(super) mod worlds;
 
 pub use model::Session;

@@ -176,6 +176,9 @@ impl Session {
             let mut failed = None;
             self.harness.run(&mut executor, sequence, |step| {
                 if let Some(length) = sequence.transactions.len().checked_sub(step.left).filter(|_| failed.is_none()) {
+                    if length > 0 {
+                        self.count();
+                    }
                     let mut violations = oracles.judge(step.executor, step.outcome).into_iter();
                     failed = violations.find(|it| it.oracle == "assertion").map(|violation| (length, violation));
                 }

@@ -68,12 +68,11 @@ impl Session {
                 && record.given_up == record.calls
             {
                 say(*call, format!("`{name}` was never run to its end: `vm.assume` rejected each of its calls"));
-            } else if let Some(reverted) = &record.reverted
-                && record.lacks_cheatcode
+            } else if let Some(why) = &record.unsupported
                 && kind.is_some()
                 && record.succeeded == 0
             {
-                say(*call, format!("`{name}` cannot be run: {}", reason(reverted)));
+                say(*call, format!("`{name}` cannot be run: {why}"));
             } else if kind.is_none()
                 && (is_test || !rules.properties.is_empty())
                 && let Some(reverted) = record.always_reverted(MANY_CALLS)
@@ -101,13 +100,6 @@ impl Session {
     pub(crate) fn told(&self, outcome: &Outcome) -> String {
         outcome.told_in_words(|selector| self.harness.build.error_name(selector).map(str::to_owned))
     }
-}
-
-/// What a call says that reverts, without quotes.
-fn reason(outcome: &Outcome) -> String {
-    let told = outcome.told(|_| None);
-    let text = told.strip_prefix("revert \"").and_then(|text| text.strip_suffix('"'));
-    text.map_or(told.clone(), str::to_owned)
 }
 
 /// A function with the instance that it is called on.

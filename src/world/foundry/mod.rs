@@ -3,8 +3,10 @@
 
 mod failed_setup;
 mod foreign_code;
+mod inputs;
 mod made;
 mod plan;
+mod senders;
 mod suite;
 mod targets;
 

@@ -1,14 +1,19 @@
 //! The plan of a test contract's world: the contract is deployed, `setUp()` is called, and what that created becomes instances. There is
 //! nothing to vary in such a setup.
 
-use super::{foreign_code::by_selectors, targets::Targets};
+use super::{
+    foreign_code::by_selectors,
+    inputs::Inputs,
+    senders::{crowd, senders},
+    targets::Targets,
+};
 use crate::{
     code::{Programs, Stage},
-    compile::{Build, ContractId},
+    compile::{Build, ContractId, NodeKind},
     evm::{DEFAULT_SENDER, Executor, Outcome, Snapshot, Status, TEST_ADDRESS, TraceStep},
     input::{
         BlockReads, CallId, CallRules, CallTable, Delays, Deployment, EnvStep, Fitting, FunctionId, Instance,
-        InstanceId, Interface, Origin, Property, PropertyKind, Setup, SetupStep, Transaction,
+        InstanceId, Interface, Omission, Origin, Property, PropertyKind, Setup, SetupStep, TestRules, Transaction,
     },
     project::{TestConfig, WorldConfig},
     world::{
@@ -16,6 +21,7 @@ use crate::{
         blueprint::{Blueprint, minimal_proxy_of},
         companions::{Choice, interface, name},
         ground::{World, WorldError},
+        inherited,
         plan::Plan,
     },
 };
@@ -27,6 +33,8 @@ use std::{
 
 /// Kinds of contracts that calls create, at most; chosen by hand.
 const MAX_CREATED_KINDS: usize = 8;
+
+const SKIPPED: &str = "`setUp()` calls `vm.skip`";
 
 /// Plans the world of a test contract.
 pub(in crate::world) fn plan(
@@ -46,7 +54,8 @@ pub(in crate::world) fn plan(
         origin: Origin::Deployed,
     };
     let mut blueprints = vec![Blueprint::Contract(main)];
-    let properties = properties(&test.interface);
+    let mut properties = properties(&test.interface);
+    properties.retain(|it| !is_helper(build, main, &test.interface.function(it.call.function).name));
     let config = test_config(build, main, &properties, &test.interface);
     let world = World::of_tests(build, programs, &blueprints, config)?;
     let table = CallTable::new(vec![test.clone()], Fitting::new(), BlockReads::default());
@@ -54,13 +63,27 @@ pub(in crate::world) fn plan(
     let mut executor = world.executor(programs);
     let state = match set_up(&mut executor, &world, &table, &setup, build, programs) {
         Ok(state) => state,
-        Err(error) => {
+        Err((error, is_skipped)) => {
+            let skipped = properties
+                .iter()
+                .filter(|_| is_skipped)
+                .map(|it| (it.call.function, Omission::Skipped(SKIPPED.to_owned())));
+            let table = table.with_test_rules(TestRules {
+                omitted: skipped.collect(),
+                has_handlers: true,
+                ..TestRules::default()
+            });
             let rules = CallRules { properties, allowed: Some(BTreeSet::new()), ..CallRules::default() };
-            let plan = Plan { world, calls: table.with_rules(rules), setup, configured_calls: 1, blueprints };
+            let mut plan = Plan { world, calls: table.with_rules(rules), setup, configured_calls: 1, blueprints };
+            if is_skipped {
+                plan.world.setup_failure = Some(format!("skipped: {SKIPPED}"));
+                return Ok(plan);
+            }
             return super::failed_setup::plan(plan, error, &executor, build, programs);
         }
     };
 
+    let inputs = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.read(&mut properties);
     let mut instances = vec![test];
     let names = names_in_storage(build, programs, main, &state);
     let mut created: Vec<Address> = state.created().collect();
@@ -80,15 +103,31 @@ pub(in crate::world) fn plan(
         });
         blueprints.push(Blueprint::SetUp(of));
     }
-    let targets = Targets::ask(&mut executor, &state, TEST_ADDRESS);
-    for (instance, blueprint) in instances.iter_mut().zip(&mut blueprints) {
-        let names = targets.interfaces.get(&instance.address).into_iter().flatten();
-        if let Some(of) = names.filter_map(|name| artifact(build, name)).next() {
-            instance.interface = Arc::new(interface(of, choice));
-            *blueprint = Blueprint::SetUp(of);
+    let targets = Targets::ask(&mut executor, &state);
+    for (address, names) in targets.interfaces.iter().filter(|(address, _)| **address != TEST_ADDRESS) {
+        let named: Vec<ContractId> = names.iter().filter_map(|name| artifact(build, name)).collect();
+        let Some(merged) =
+            named.iter().map(|of| interface(*of, choice)).reduce(|all, next| all.with_functions_of(&next))
+        else {
+            continue;
+        };
+        if let Some(instance) = instances.iter_mut().find(|instance| instance.address == *address) {
+            instance.interface = Arc::new(merged);
+        } else {
+            let contract = build.contract(named[0]).name.clone();
+            let (name, interface) = (self::name(&contract, &instances), Arc::new(merged));
+            instances.push(Instance {
+                name,
+                contract,
+                address: *address,
+                interface,
+                layout: None,
+                origin: Origin::SetUp,
+            });
+            blueprints.push(Blueprint::SetUp(named[0]));
         }
     }
-    if targets.says_nothing() {
+    if targets.includes_created() {
         for of in created_later(&blueprints, build, programs) {
             let contract = build.contract(of);
             instances.push(Instance {
@@ -109,10 +148,14 @@ pub(in crate::world) fn plan(
     let people = names.into_iter().filter(|(address, _)| is_person(address));
     let people: Vec<_> =
         people.map(|(address, (name, _))| (address, format!("{}.{name}", instances[0].contract))).collect();
-    let rules = rules(&instances, &blueprints, &targets, build, (properties, config));
+    let (senders, sender_tiers) = senders(&targets, &people.iter().map(|(address, _)| *address).collect::<Vec<_>>());
+    let rules = CallRules { senders, ..rules(&instances, &blueprints, &targets, build, (properties, config)) };
     let fitting = fitting(&instances, &blueprints, build, programs);
-    let calls = CallTable::new(instances, fitting, BlockReads::default()).with_rules(rules);
-    let world = World::of_tests(build, programs, &blueprints, config)?.with_people(people.into_iter());
+    let calls = CallTable::new(instances, fitting, BlockReads::default())
+        .with_rules(rules)
+        .with_test_rules(TestRules { sender_tiers, ..inputs });
+    let world =
+        World::of_tests(build, programs, &blueprints, config)?.with_people(people.into_iter()).with_names(crowd());
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
 }
 
@@ -134,7 +177,7 @@ fn setup(interface: &Interface) -> Setup {
     Setup::new(steps).expect("the test contract is deployed once")
 }
 
-/// Runs the setup. Returns the state after it.
+/// Runs the setup. Returns the state after it, or the error and whether `vm.skip` caused it.
 fn set_up(
     executor: &mut Executor,
     world: &World,
@@ -142,7 +185,7 @@ fn set_up(
     setup: &Setup,
     build: &Build,
     programs: &Arc<Programs>,
-) -> Result<Snapshot, WorldError> {
+) -> Result<Snapshot, (WorldError, bool)> {
     let mut state = world.genesis.clone();
     for step in setup.steps() {
         let action = Action::of(step);
@@ -153,7 +196,7 @@ fn set_up(
             executor.run(&state, &world.call(calls, action, state.moment()));
             let told = told(&outcome, build);
             let place = failing_place(executor, build, programs);
-            return Err(WorldError::SetUp { what: what.to_owned(), told, place });
+            return Err((WorldError::SetUp { what: what.to_owned(), told, place }, outcome.is_skipped()));
         }
         state = after;
     }
@@ -292,6 +335,12 @@ fn properties(interface: &Interface) -> Vec<Property> {
     interface.functions.iter().filter_map(property).collect()
 }
 
+/// Whether a function with a prover's prefix is called by other code of the test contract, and so is no test.
+fn is_helper(build: &Build, main: ContractId, name: &str) -> bool {
+    PropertyKind::is_name_of_proof(name)
+        && inherited::nodes(build, main).any(|(_, node)| node.kind == NodeKind::Call && node.name == name)
+}
+
 /// Which calls there are, and who makes them.
 fn rules(
     instances: &[Instance],
@@ -311,25 +360,19 @@ fn rules(
             continue;
         }
         for function in &instance.interface.functions {
-            if let Some(selector) = function.selector
-                && function.can_change_state()
-                && targets.calls(instance.address, build.qualified_name(contract), selector)
+            if targets.calls(instance.address, build.qualified_name(contract), function)
                 && (target != InstanceId::MAIN || !is_of_tests(&function.name))
             {
                 allowed.insert(CallId { target, function: function.id });
             }
         }
     }
-    let all = || World::senders().into_iter().collect();
-    let senders = if targets.senders.is_empty() { all() } else { targets.senders.clone() };
-    let senders = senders.difference(&targets.excluded_senders).copied().collect();
     let bare = Some(Delays { seconds: config.max_time_delay, blocks: config.max_block_delay });
     let fail_on_revert = config.fail_on_revert;
     CallRules {
         properties,
         allowed: Some(allowed),
         caller: Some(DEFAULT_SENDER),
-        senders,
         bare,
         fail_on_revert,
         ..CallRules::default()

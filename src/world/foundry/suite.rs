@@ -11,7 +11,9 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
     let contract = build.contract(id);
     let has = |name: &str| contract.abi.functions.contains_key(name);
     let takes_nothing = contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty());
-    let is_tested = contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name));
+    let has_prefix = |prefix| contract.abi.functions.keys().any(|name| name.starts_with(prefix));
+    let is_tested = contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name))
+        || has_prefix("table") && has_prefix("fixture");
     let is_marked = || has("setUp") || has("IS_TEST") || build.source(contract.source).is_test;
     contract.is_deployable() && takes_nothing && is_tested && is_marked()
 }

@@ -1,9 +1,13 @@
 //! What a test contract says about its invariants: which contracts and functions they call, and who calls. It is asked as forge asks it,
 //! by calling `targetContracts()` and the like right after `setUp()`.
 
-use crate::evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Snapshot, Status};
+use super::inputs::call;
+use crate::{
+    evm::{Executor, Snapshot, TEST_ADDRESS},
+    input::Function,
+};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
-use alloy_primitives::{Address, Selector, U256, keccak256};
+use alloy_primitives::{Address, Selector, keccak256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What invariants call, as far as the test contract says it.
@@ -31,8 +35,8 @@ pub(super) struct Targets {
 
 impl Targets {
     /// Asks the test contract.
-    pub(super) fn ask(executor: &mut Executor, state: &Snapshot, test: Address) -> Self {
-        let mut ask = |name: &str, ty: &str| list(executor, state, test, name, ty);
+    pub(super) fn ask(executor: &mut Executor, state: &Snapshot) -> Self {
+        let mut ask = |name: &str, ty: &str| list(executor, state, name, ty);
         let addresses = |values: Vec<DynSolValue>| values.iter().filter_map(DynSolValue::as_address).collect();
         let texts = |values: Vec<DynSolValue>| values.iter().filter_map(|it| it.as_str().map(str::to_owned)).collect();
         let contracts = addresses(ask("targetContracts", "address[]"));
@@ -63,45 +67,39 @@ impl Targets {
     }
 
     /// Whether invariants call a function of a contract, which is known to forge by this name and its file: `src/Vault.sol:Vault`.
-    pub(super) fn calls(&self, contract: Address, (file, name): (&str, &str), function: [u8; 4]) -> bool {
-        let names = [name.to_owned(), format!("{file}:{name}")];
-        let of_artifact = || names.iter().find_map(|name| self.artifacts.get(name));
-        let is_excluded = self.excluded.contains(&contract)
-            || names.iter().any(|name| self.excluded_artifacts.contains(name))
-            || self.excluded_selectors.get(&contract).is_some_and(|excluded| excluded.contains(&function));
-        if is_excluded {
+    pub(super) fn calls(&self, contract: Address, (file, name): (&str, &str), function: &Function) -> bool {
+        let Some(selector) = function.selector else { return false };
+        if self.excluded_selectors.get(&contract).is_some_and(|excluded| excluded.contains(&selector)) {
             return false;
         }
-        if let Some(selectors) = self.selectors.get(&contract) {
-            return selectors.contains(&function);
+        // A named selector is called even if it is a view, or its contract is excluded.
+        if let Some(selectors) = self.selectors.get(&contract).filter(|selectors| !selectors.is_empty()) {
+            return selectors.contains(&selector);
         }
-        if let Some(selectors) = of_artifact() {
-            return selectors.is_empty() || selectors.contains(&function);
+        if self.interfaces.contains_key(&contract) {
+            return function.can_change_state();
         }
-        self.contracts.contains(&contract) || self.interfaces.contains_key(&contract) || self.says_nothing()
+        let names = [name.to_owned(), format!("{file}:{name}")];
+        let artifact = names.iter().find_map(|name| self.artifacts.get(name));
+        let is_target = (self.contracts.is_empty() || self.contracts.contains(&contract))
+            && (self.artifacts.is_empty() || artifact.is_some() || contract == TEST_ADDRESS)
+            && !self.excluded.contains(&contract)
+            && !names.iter().any(|name| self.excluded_artifacts.contains(name));
+        let selected = artifact.filter(|selectors| !selectors.is_empty());
+        is_target && selected.map_or(function.can_change_state(), |selectors| selectors.contains(&selector))
     }
 
-    /// Whether all contracts are called: a selector narrows its own one only.
-    pub(super) fn says_nothing(&self) -> bool {
-        self.contracts.is_empty() && self.artifacts.is_empty() && self.interfaces.is_empty()
+    /// Whether contracts that calls create become targets.
+    pub(super) fn includes_created(&self) -> bool {
+        self.contracts.is_empty()
     }
 }
 
 /// The items of a list that a function of the test contract returns; none if it has no such function.
-fn list(executor: &mut Executor, state: &Snapshot, test: Address, name: &str, ty: &str) -> Vec<DynSolValue> {
+fn list(executor: &mut Executor, state: &Snapshot, name: &str, ty: &str) -> Vec<DynSolValue> {
     let selector = keccak256(format!("{name}()"));
-    let call = Call {
-        sender: DEFAULT_SENDER,
-        target: CallTarget::Account(test, selector[..4].to_vec().into()),
-        value: U256::ZERO,
-        moment: state.moment(),
-        scripted: None,
-    };
-    let outcome = executor.run(state, &call);
-    if outcome.status != Status::Success {
-        return Vec::new();
-    }
-    let list = DynSolType::parse(ty).ok().and_then(|ty| ty.abi_decode(&outcome.output).ok());
+    let output = call(executor, state, selector[..4].to_vec());
+    let list = output.and_then(|output| DynSolType::parse(ty).ok()?.abi_decode(&output).ok());
     match list {
         Some(DynSolValue::Array(items)) => items,
         _ => Vec::new(),

@@ -42,7 +42,7 @@ impl Fuzzer {
         };
         let Some(person) = asked.or_else(|| observation.failures.iter().find_map(called)) else { return };
         // Nobody in a test is somebody else than its author says.
-        let is_free = self.session.harness.calls.rules().bare.is_none() && transaction.reaction.is_none();
+        let is_free = !self.session.harness.calls.has_handlers() && transaction.reaction.is_none();
         self.unanswered.note(transaction.call, new_path, |times| {
             is_free.then(|| {
                 let (state, transaction) = (state.clone(), transaction.clone());

@@ -4,6 +4,7 @@
 mod answer;
 mod call_from_state;
 mod deploy;
+mod first_runs;
 mod mutate_last;
 mod mutate_sequence;
 mod pay_in;
@@ -92,6 +93,9 @@ impl Fuzzer {
         }
         if !self.unrun_properties.is_empty() {
             return self.check_all_properties(executor, &self.roots[0].clone(), budget);
+        }
+        if self.starved_tests.front().is_some_and(|(_, runs, rejects)| runs + rejects == 0 || self.rng.random()) {
+            return self.first_runs(executor, budget);
         }
         if self.run_rehearsed(executor, budget) {
             return;

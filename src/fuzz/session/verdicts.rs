@@ -1,0 +1,190 @@
+//! A [`TestVerdict`] is the result of one test, invariant or property. "Passed" means that it ran and held.
+
+use super::{
+    call_records::{CallRecord, CallRecords},
+    model::Session,
+};
+use crate::{
+    compile::{Build, ContractId, NodeKind},
+    finding::Finding,
+    harness::HarnessKind,
+    input::{CallId, Omission, PropertyKind},
+    oracle::is_stated,
+};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, PoisonError},
+};
+
+const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
+
+/// The result of one test.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct TestVerdict {
+    pub(crate) signature: String,
+    pub(crate) status: TestStatus,
+    /// Its calls that `vm.assume` did not reject.
+    pub(crate) runs: u64,
+}
+
+/// How a test ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum TestStatus {
+    Passed,
+    /// With the id and the message of the finding.
+    Failed {
+        finding: String,
+        message: String,
+    },
+    /// Its author switched it off.
+    Skipped(String),
+    /// With the reason.
+    NotRun(String),
+}
+
+impl TestVerdict {
+    /// The function's name.
+    pub(crate) fn name(&self) -> &str {
+        self.signature.split_once('(').map_or(&self.signature, |(name, _)| name)
+    }
+
+    /// The tests of a contract that has no session.
+    pub(crate) fn not_run(build: &Build, contract: ContractId, why: &str) -> Vec<Self> {
+        let kind = HarnessKind::of(build, contract);
+        let is_test = |name: &str| match kind {
+            HarnessKind::Contract => false,
+            HarnessKind::Test => PropertyKind::is_name_of_test(name),
+            HarnessKind::Properties => PropertyKind::is_name_of_property(name),
+        };
+        let tests = build.contract(contract).abi.functions().filter(|function| is_test(&function.name));
+        tests
+            .map(|test| Self { signature: test.signature(), status: TestStatus::NotRun(why.to_owned()), runs: 0 })
+            .collect()
+    }
+}
+
+/// What a session has seen so far.
+struct Results<'a> {
+    session: &'a Session,
+    records: CallRecords,
+    findings: Vec<Arc<Finding>>,
+    /// The findings of the whole campaign, one for each location.
+    reported: &'a [Arc<Finding>],
+}
+
+/// The verdicts on the tests of a session, by instance and name.
+pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) -> Vec<TestVerdict> {
+    let calls = &session.harness.calls;
+    let Some(rules) = calls.test_rules() else { return Vec::new() };
+    let records = session.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let mut findings = session.findings();
+    findings.retain(|finding| is_stated(finding.violation.oracle));
+    let results = Results { session, records, findings, reported };
+    let properties = calls.rules().properties.iter().filter(|it| it.kind != PropertyKind::AfterInvariant);
+    let mut tests: BTreeSet<CallId> = properties.map(|property| property.call).collect();
+    tests.extend(rules.omitted.keys().copied().map(CallId::main));
+    tests.extend(calls.calls().iter().filter(|call| results.is_assertion_test(**call)));
+    let unseen = CallRecord::default();
+    let verdict = |test: CallId| {
+        let record = results.records.0.get(&test).unwrap_or(&unseen);
+        let is_own = test == CallId::main(test.function);
+        let status = match rules.omitted.get(&test.function).filter(|_| is_own) {
+            Some(Omission::Skipped(why)) => TestStatus::Skipped(why.clone()),
+            Some(Omission::Invalid(why)) => TestStatus::NotRun(why.clone()),
+            None => results.status(test, record),
+        };
+        let owner = if is_own { String::new() } else { format!("{}.", calls.instance(test.target).name) };
+        TestVerdict { signature: owner + &calls.function(test).signature, status, runs: record.calls - record.given_up }
+    };
+    tests.into_iter().map(verdict).collect()
+}
+
+impl Results<'_> {
+    /// In assertion mode, each function of the harness is a test, getters aside. Those of other contracts are listed if they fail.
+    fn is_assertion_test(&self, call: CallId) -> bool {
+        let harness = &self.session.harness;
+        let is_getter = || {
+            let node =
+                harness.definition(call).and_then(|(source, span)| harness.build.source(source).ast.function_at(span));
+            node.is_some_and(|node| node.kind == NodeKind::Getter)
+        };
+        harness.is_in_assertion_mode()
+            && (self.failure(call).is_some() || call == CallId::main(call.function) && !is_getter())
+    }
+
+    /// The finding that a test fails with. Under forge, a failing handler or `afterInvariant()` fails every invariant.
+    fn failure(&self, test: CallId) -> Option<&Arc<Finding>> {
+        let calls = &self.session.harness.calls;
+        let last = |finding: &Finding| finding.sequence.transactions.last().map(|last| last.call);
+        let is_own = |finding: &&Arc<Finding>| {
+            last(finding) == Some(test)
+                || self.records.0.get(&test).is_some_and(|record| record.violations.contains(&finding.violation))
+        };
+        let breaks_all = |finding: &&Arc<Finding>| {
+            calls.property(test) == Some(PropertyKind::Invariant)
+                && last(finding)
+                    .is_some_and(|call| matches!(calls.property(call), None | Some(PropertyKind::AfterInvariant)))
+        };
+        self.findings.iter().rfind(is_own).or_else(|| self.findings.iter().find(breaks_all))
+    }
+
+    fn status(&self, test: CallId, record: &CallRecord) -> TestStatus {
+        if let Some(finding) = self.failure(test) {
+            let location = |it: &Finding| (it.violation.oracle, it.violation.place);
+            let reported = self.reported.iter().find(|it| location(it) == location(finding)).unwrap_or(finding);
+            return TestStatus::Failed { finding: reported.id.clone(), message: finding.message.clone() };
+        }
+        if record.succeeded == 0 && record.reverted.as_ref().is_some_and(|outcome| outcome.is_skipped()) {
+            return TestStatus::Skipped("it calls `vm.skip`".to_owned());
+        }
+        self.obstacle(test, record).map_or(TestStatus::Passed, TestStatus::NotRun)
+    }
+
+    /// Why a test without a finding has not passed.
+    fn obstacle(&self, test: CallId, record: &CallRecord) -> Option<String> {
+        let (session, calls) = (self.session, &self.session.harness.calls);
+        let kind = calls.property(test);
+        let reverted = record
+            .furthest
+            .as_ref()
+            .filter(|_| record.succeeded == 0 && !kind.is_some_and(PropertyKind::is_of_failure));
+        if let Some(why) = &record.unsupported {
+            Some(why.clone())
+        } else if record.calls == 0 && calls.is_created(test.target) {
+            Some("no call created its contract".to_owned())
+        } else if record.calls < calls.rows(test).map_or(1, <[_]>::len) as u64 {
+            Some(session.given_up().unwrap_or_else(|| TOO_SHORT.to_owned()))
+        } else if record.given_up == record.calls {
+            Some(
+                "`vm.assume` rejected every input; use `bound`, or allow more `--executions` or `--seconds`".to_owned(),
+            )
+        } else if !record.violations.is_empty() {
+            Some("it failed, but a replay did not confirm the failure".to_owned())
+        } else if let Some((_, outcome)) = reverted {
+            Some(format!("every call ended with {}", session.told(outcome)))
+        } else {
+            kind.filter(|kind| kind.holds_in_all_states()).and_then(|_| self.unexercised())
+        }
+    }
+
+    /// Why the invariants were not exercised, if so.
+    fn unexercised(&self) -> Option<String> {
+        let calls = &self.session.harness.calls;
+        let has_targets = !calls.state_changing().is_empty();
+        let targets = if has_targets || !calls.rules().fail_on_revert { calls.state_changing() } else { calls.calls() };
+        let targets: Vec<&CallId> = targets.iter().filter(|call| calls.property(**call).is_none()).collect();
+        let records = || targets.iter().filter_map(|call| self.records.0.get(call));
+        if let Some(why) =
+            records().filter(|record| record.succeeded == 0).find_map(|record| record.unsupported.as_ref())
+        {
+            return Some(format!("a handler cannot run: {why}"));
+        }
+        let why = match records().map(|record| record.succeeded).max() {
+            None if targets.is_empty() => "there is no function to call; add a handler or a target contract",
+            None => TOO_SHORT,
+            Some(0) => "every call reverted",
+            Some(_) => return None,
+        };
+        Some(format!("only the initial state was checked: {why}"))
+    }
+}

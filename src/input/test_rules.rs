@@ -1,0 +1,31 @@
+//! [`TestRules`] are what a test harness prescribes beyond its [`CallRules`](super::CallRules): fixed inputs, and tests that do not run.
+
+use super::{interface::FunctionId, value::Value};
+use alloy_primitives::U256;
+use std::collections::BTreeMap;
+
+/// Further rules of a harness. Functions are those of the main instance.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct TestRules {
+    /// The arguments of each table test, one row per call.
+    pub(crate) rows: BTreeMap<FunctionId, Vec<Vec<Value>>>,
+    /// The calls that `beforeTestSetup` puts before each test.
+    pub(crate) preludes: BTreeMap<FunctionId, Vec<(FunctionId, Vec<Value>)>>,
+    /// The tests that are not called.
+    pub(crate) omitted: BTreeMap<FunctionId, Omission>,
+    /// If not empty, a sender is mostly drawn from the first `[0]` senders, sometimes from the first `[1]`, and so on.
+    pub(crate) sender_tiers: Vec<usize>,
+    /// The most wei that a call sends.
+    pub(crate) max_value: Option<U256>,
+    /// Whether the functions are handlers, which clamp their arguments, and not production code.
+    pub(crate) has_handlers: bool,
+}
+
+/// Why a test is not called.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Omission {
+    /// Its author switched it off.
+    Skipped(String),
+    /// It has a mistake.
+    Invalid(String),
+}

@@ -1,0 +1,77 @@
+//! The verdicts on a project's own tests, in the text and JSON reports.
+
+use crate::fuzz::{TestStatus, TestVerdict};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, fmt};
+
+/// The tests that are named for one reason; the others are counted.
+const MAX_NAMED: usize = 3;
+
+/// The number of tests with each status.
+#[derive(Debug, Default, PartialEq, Eq, Serialize)]
+pub(super) struct TestCounts {
+    passed: usize,
+    failed: usize,
+    skipped: usize,
+    not_run: usize,
+}
+
+impl TestCounts {
+    /// `None` if there are no tests.
+    pub(super) fn of<'a>(tests: impl IntoIterator<Item = &'a TestVerdict>) -> Option<Self> {
+        let mut counts = Self::default();
+        for test in tests {
+            match test.status {
+                TestStatus::Passed => counts.passed += 1,
+                TestStatus::Failed { .. } => counts.failed += 1,
+                TestStatus::Skipped(_) => counts.skipped += 1,
+                TestStatus::NotRun(_) => counts.not_run += 1,
+            }
+        }
+        (counts != Self::default()).then_some(counts)
+    }
+}
+
+impl fmt::Display for TestCounts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} passed, {} failed, {} could not run", self.passed, self.failed, self.not_run)?;
+        if self.skipped > 0 {
+            write!(f, ", {} skipped", self.skipped)?;
+        }
+        Ok(())
+    }
+}
+
+/// The tests that could not run, one sentence for each reason.
+pub(super) fn not_run(tests: &[TestVerdict]) -> Vec<String> {
+    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for test in tests {
+        if let TestStatus::NotRun(why) = &test.status {
+            names.entry(why).or_default().push(format!("`{}`", test.name()));
+        }
+    }
+    let sentence = |(why, names): (&str, Vec<String>)| {
+        let (named, rest) = names.split_at(names.len().min(MAX_NAMED));
+        let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
+        format!("{}{more} could not run: {why}", named.join(", "))
+    };
+    names.into_iter().map(sentence).collect()
+}
+
+pub(super) fn to_json(test: &TestVerdict) -> Value {
+    let (status, reason) = match &test.status {
+        TestStatus::Passed => ("passed", None),
+        TestStatus::Failed { message, .. } => ("failed", Some(message)),
+        TestStatus::Skipped(why) => ("skipped", Some(why)),
+        TestStatus::NotRun(why) => ("not-run", Some(why)),
+    };
+    let mut json = json!({ "name": test.name(), "signature": test.signature, "status": status, "runs": test.runs });
+    if let Some(reason) = reason {
+        json["reason"] = json!(reason);
+    }
+    if let TestStatus::Failed { finding, .. } = &test.status {
+        json["finding"] = json!(finding);
+    }
+    json
+}

@@ -1,0 +1,32 @@
+//! The senders of an invariant run. Without `targetSender`, forge sends from random addresses and from those in the state.
+
+use super::targets::Targets;
+use crate::{evm::TEST_ADDRESS, world::ground::World};
+use alloy_primitives::{Address, keccak256};
+
+/// More unrelated senders than a sequence has calls.
+const CROWD: usize = 64;
+
+/// Senders that nothing in the state refers to, with their names.
+pub(super) fn crowd() -> impl Iterator<Item = (Address, String)> {
+    (1..=CROWD).map(|number| format!("sender{number}")).map(|name| (Address::from_word(keccak256(&name)), name))
+}
+
+/// The senders, and the ends of their tiers: the actors; the test contract and the accounts that it stores; the crowd.
+pub(super) fn senders(targets: &Targets, stored: &[Address]) -> (Vec<Address>, Vec<usize>) {
+    let mut senders: Vec<Address> = targets.senders.difference(&targets.excluded_senders).copied().collect();
+    let mut tiers = Vec::new();
+    if senders.is_empty() {
+        let mut actors = World::senders();
+        actors.sort_unstable();
+        for tier in [actors, [&[TEST_ADDRESS], stored].concat(), crowd().map(|(address, _)| address).collect()] {
+            for sender in tier {
+                if !targets.excluded_senders.contains(&sender) && !senders.contains(&sender) {
+                    senders.push(sender);
+                }
+            }
+            tiers.extend(Some(senders.len()).filter(|end| *end > 0));
+        }
+    }
+    (senders, tiers)
+}
