@@ -16,7 +16,7 @@ use super::{
     standard_json::CodeGeneration,
     toolchain::{CompilerLookup, ProjectToolchain, Toolchain},
 };
-use crate::project::{Project, PropertyConfigs, SolcChoice, TestConfig};
+use crate::project::{Project, PropertyConfigs, SolcChoice, TestConfig, ToolSettings};
 use semver::{Version, VersionReq};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,7 +30,8 @@ fn build_id(project: &Project, keys: &BTreeSet<String>) -> String {
     let configured = (&project.test_config, &project.properties);
     let configured =
         (configured != (&TestConfig::default(), &PropertyConfigs::default())).then(|| format!("{configured:?}"));
-    cache::hash(keys.iter().chain(&configured).map(String::as_str))
+    let tools = (project.tools != ToolSettings::default()).then(|| format!("{:?}", project.tools));
+    cache::hash(keys.iter().chain(&configured).chain(&tools).map(String::as_str))
 }
 
 /// The folder of the cache that compilers from npm are kept in.
@@ -172,7 +173,7 @@ impl Compiler {
             later,
             compiled,
         };
-        self.assembler.assemble(project, graph, parts)
+        self.assembler.assemble(project, graph, parts).with_tools(project.tools.clone())
     }
 
     /// The files that have a compiler, by the one that they try next.

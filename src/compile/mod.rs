@@ -38,6 +38,7 @@ mod standard_json;
 mod storage_layout;
 mod stub;
 mod toolchain;
+mod tools;
 mod tree;
 mod unescape;
 mod versions;

@@ -1,15 +1,18 @@
 //! A [`DocumentNode`] is one value of a configuration document that knows the line it stands on: the one shape in which TOML files and
 //! an editor's JSON are read. It has no opinion on what the values mean.
 
-use saphyr::{LoadableYamlNode, MarkedYaml, Scalar, YamlData};
+use alloy_primitives::{Address, U256, aliases::U160};
 use std::{io, path::Path};
 
-use super::regular_file::read_text;
+use super::regular_file::read_bytes;
 
 use toml::{
     Spanned,
     de::{DeTable, DeValue},
 };
+
+/// The largest configuration file that is read, in MiB.
+const MAX_CONFIG_MIB: u64 = 4;
 
 /// A value and its line.
 #[derive(Clone, Debug, PartialEq)]
@@ -39,43 +42,14 @@ impl DocumentNode {
     /// # Errors
     /// The line of the first mistake, counted from 1, and the parser's message.
     pub(super) fn from_toml(text: &str) -> Result<Self, (usize, String)> {
+        let breaks: &[usize] = &memchr::memchr_iter(b'\n', text.as_bytes()).collect::<Vec<_>>();
         match DeTable::parse(text) {
-            Ok(table) => Ok(Self { line: Some(1), value: from_table(table.get_ref(), text) }),
+            Ok(table) => Ok(Self { line: Some(1), value: from_table(table.get_ref(), breaks) }),
             Err(error) => {
-                let line = line_of(text, error.span().map_or(0, |span| span.start));
+                let line = line_of(breaks, error.span().map_or(0, |span| span.start));
                 Err((line, error.message().lines().collect::<Vec<_>>().join("; ")))
             }
         }
-    }
-
-    /// Reads YAML, and the first document of several.
-    pub(super) fn from_yaml(text: &str) -> Result<Self, (usize, String)> {
-        match MarkedYaml::load_from_str(text) {
-            Ok(documents) => {
-                Ok(documents.first().map_or(Self { line: None, value: Value::Nothing }, Self::from_marked))
-            }
-            Err(error) => Err((error.marker().line(), error.info().to_owned())),
-        }
-    }
-
-    fn from_marked(node: &MarkedYaml<'_>) -> Self {
-        let value = match &node.data {
-            YamlData::Value(Scalar::Null) => Value::Nothing,
-            YamlData::Value(Scalar::Boolean(boolean)) => Value::Boolean(*boolean),
-            YamlData::Value(Scalar::Integer(integer)) => Value::Integer((*integer).into()),
-            YamlData::Value(Scalar::String(text)) => Value::Text(text.clone().into_owned()),
-            YamlData::Sequence(items) => Value::List(items.iter().map(Self::from_marked).collect()),
-            YamlData::Mapping(entries) => {
-                let key = |node: &MarkedYaml<'_>| match Self::from_marked(node).value {
-                    Value::Text(text) => Some(text),
-                    _ => None,
-                };
-                let entries = entries.iter().filter_map(|(name, value)| Some((key(name)?, Self::from_marked(value))));
-                Value::Table(entries.collect())
-            }
-            _ => Value::Other("a value of another kind"),
-        };
-        Self { line: Some(node.span.start.line()), value }
     }
 
     /// The items of a list; none for any other value.
@@ -113,6 +87,32 @@ impl DocumentNode {
     /// The value under `key`, if this is a table that has one.
     pub(super) fn get(&self, key: &str) -> Option<&Self> {
         self.entries().iter().find(|(name, _)| name == key).map(|(_, node)| node)
+    }
+
+    /// The value at a dotted path.
+    pub(super) fn at(&self, path: &str) -> Option<&Self> {
+        path.split('.').try_fold(self, Self::get)
+    }
+
+    /// An unsigned number, also as a string in decimal, hexadecimal or scientific notation.
+    pub(super) fn uint(&self) -> Option<U256> {
+        match self.text().map(str::trim) {
+            Some(text) if text.starts_with(|c: char| c.is_ascii_digit()) => {
+                text.parse().ok().or_else(|| scientific(text))
+            }
+            _ => U256::try_from(self.integer()?).ok(),
+        }
+    }
+
+    /// As [`Self::uint`], if the number fits 64 bits.
+    pub(super) fn u64(&self) -> Option<u64> {
+        self.uint()?.try_into().ok()
+    }
+
+    /// An address, whose leading zeros may be missing: `0x10000`.
+    pub(super) fn address(&self) -> Option<Address> {
+        let short = || U160::checked_from_limbs_slice(self.uint()?.as_limbs()).map(Address::from);
+        self.text().and_then(|text| text.parse().ok()).or_else(short)
     }
 
     /// The text, if this is one.
@@ -161,21 +161,36 @@ impl DocumentNode {
     }
 }
 
-/// Reads a whole text file, without the byte-order mark that some editors on Windows write.
+/// Reads a configuration file as editors and shells save it: UTF-8, UTF-16 with a byte-order mark, or else Latin-1.
 pub(super) fn read(file: &Path) -> io::Result<String> {
-    let text = read_text(file)?;
-    Ok(text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text))
+    if std::fs::metadata(file)?.len() > MAX_CONFIG_MIB << 20 {
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than {MAX_CONFIG_MIB} MiB")));
+    }
+    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
+        let (pairs, rest) = bytes.as_chunks();
+        let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
+        text.ok().filter(|_| rest.is_empty())
+    };
+    let text = match read_bytes(file)?.as_slice() {
+        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => {
+            Some(str::from_utf8(rest).map_or_else(|_| rest.iter().copied().map(char::from).collect(), str::to_owned))
+        }
+    };
+    let text = text.filter(|text| !text.contains('\0'));
+    text.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
 }
 
-fn from_table(table: &DeTable<'_>, text: &str) -> Value {
+fn from_table(table: &DeTable<'_>, breaks: &[usize]) -> Value {
     let mut entries: Vec<_> = table
         .iter()
         .map(|(key, value)| {
-            let line = line_of(text, key.span().start);
+            let line = line_of(breaks, key.span().start);
             (
                 key.span().start,
                 key.get_ref().to_string(),
-                DocumentNode { line: Some(line), value: from_value(value, text) },
+                DocumentNode { line: Some(line), value: from_value(value, breaks) },
             )
         })
         .collect();
@@ -184,15 +199,15 @@ fn from_table(table: &DeTable<'_>, text: &str) -> Value {
     Value::Table(entries.into_iter().map(|(_, key, node)| (key, node)).collect())
 }
 
-fn from_value(value: &Spanned<DeValue<'_>>, text: &str) -> Value {
+fn from_value(value: &Spanned<DeValue<'_>>, breaks: &[usize]) -> Value {
     match value.get_ref() {
-        DeValue::Table(table) => from_table(table, text),
+        DeValue::Table(table) => from_table(table, breaks),
         DeValue::Array(items) => Value::List(
             items
                 .iter()
                 .map(|item| DocumentNode {
-                    line: Some(line_of(text, item.span().start)),
-                    value: from_value(item, text),
+                    line: Some(line_of(breaks, item.span().start)),
+                    value: from_value(item, breaks),
                 })
                 .collect(),
         ),
@@ -213,8 +228,19 @@ fn whole(number: &serde_json::Number) -> Option<i128> {
     })
 }
 
-fn line_of(text: &str, offset: usize) -> usize {
-    1 + text.as_bytes().iter().take(offset).filter(|byte| **byte == b'\n').count()
+/// The line of an offset, given the offsets of all line breaks.
+fn line_of(breaks: &[usize], offset: usize) -> usize {
+    1 + breaks.partition_point(|at| *at < offset)
+}
+
+/// A whole number such as `1e18` or `1.5e+18`.
+fn scientific(text: &str) -> Option<U256> {
+    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
+    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let fraction = fraction.trim_end_matches('0');
+    let zeros = exponent.parse::<usize>().ok()?.checked_sub(fraction.len())?;
+    let digits = U256::from_str_radix(&format!("{whole}{fraction}"), 10).ok()?;
+    digits.checked_mul(U256::from(10).checked_pow(U256::from(zeros))?)
 }
 
 #[cfg(test)]

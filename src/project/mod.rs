@@ -18,6 +18,7 @@ mod foundry_toml;
 mod hardhat;
 mod hints;
 mod javascript;
+mod keys;
 mod level;
 #[cfg(test)]
 mod loading;
@@ -36,11 +37,13 @@ mod settings;
 mod solc;
 mod stated;
 mod test_config;
+mod test_filter;
 #[cfg(test)]
 mod tree;
 mod trust;
 mod warning;
 mod world;
+mod yaml;
 
 pub use crate::deprecated::project::*;
 
@@ -49,7 +52,6 @@ use std::path::{Path, PathBuf};
 pub use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
 
 pub(crate) use self::chain::{ChainConfig, HostAccess};
-pub(crate) use self::nearest::suggestion;
 use self::{
     boundary::Boundary,
     document::DocumentNode,
@@ -73,6 +75,7 @@ pub use self::{
     warning::ProjectWarning,
     world::{WorldConfig, Written},
 };
+pub(crate) use self::{model::ToolSettings, nearest::suggestion};
 
 impl Project {
     /// The root of the project that `path` belongs to, a file or folder that need not exist.

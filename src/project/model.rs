@@ -2,7 +2,7 @@
 
 use super::{
     boundary::Boundary, config::Config, solc::SolcChoice, stated::PropertyConfigs, test_config::TestConfig,
-    warning::ProjectWarning,
+    test_filter::TestFilter, warning::ProjectWarning,
 };
 use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
 use std::path::{Path, PathBuf};
@@ -52,6 +52,12 @@ pub struct CompilerConfig {
     pub via_ir: bool,
 }
 
+/// The settings of other tools that decide how a build's tests run.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct ToolSettings {
+    pub(crate) filter: TestFilter,
+}
+
 /// A folder of contracts and its configuration. All paths are absolute and free of `.` and `..`; symbolic links are kept.
 #[derive(Clone, Debug)]
 pub struct Project {
@@ -90,6 +96,7 @@ pub struct Project {
     pub warnings: Vec<ProjectWarning>,
     /// The folders to which the project's own files may have tests written.
     pub(super) boundary: Boundary,
+    pub(crate) tools: ToolSettings,
 }
 
 impl Project {
@@ -112,6 +119,7 @@ impl Project {
             config: Config::default(),
             warnings: Vec::new(),
             boundary: Boundary::default(),
+            tools: ToolSettings::default(),
         }
     }
 }
