@@ -20,7 +20,7 @@ const CURVE_GAS: u64 = 3_000;
 /// Gas of a key of a mnemonic, which takes about as long as thirty operations on the curve.
 const DERIVE_GAS: u64 = 100_000;
 /// Keys that one call derives at most.
-const MAX_DERIVED: u64 = 16;
+const MAX_DERIVED: u64 = 256;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Keys",
@@ -57,12 +57,12 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported(
             "deriveKey(string,uint32)",
             "uint256",
-            derive,
+            derive::<false, false>,
             "The private key of a mnemonic at `m/44'/60'/0'/0/{index}`.",
         ),
-        supported("deriveKey(string,string,uint32)", "uint256", derive_at, "The same below another path."),
-        supported("deriveKey(string,uint32,string)", "uint256", derive, "The same; the language does not matter."),
-        supported("deriveKey(string,string,uint32,string)", "uint256", derive_at, ""),
+        supported("deriveKey(string,string,uint32)", "uint256", derive::<true, false>, "The same below another path."),
+        supported("deriveKey(string,uint32,string)", "uint256", derive::<false, true>, "The same in another language."),
+        supported("deriveKey(string,string,uint32,string)", "uint256", derive::<true, true>, ""),
         supported("rememberKey(uint256)", "address", remember_key, "Remembers a private key, and returns its account."),
         supported(
             "rememberKeys(string,string,uint32)",
@@ -271,24 +271,20 @@ fn remember_key(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     remember(call, arguments.word(0)?).map(returns::address)
 }
 
-fn derive(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+/// `deriveKey(mnemonic, [path], index, [language])`.
+fn derive<const PATH: bool, const LANGUAGE: bool>(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(DERIVE_GAS)?;
-    let (words, index) = (arguments.text(0)?, arguments.word(1)?);
-    mnemonic::derive(&words, mnemonic::DEFAULT_PATH, index).map(returns::word)
-}
-
-fn derive_at(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    call.charge(DERIVE_GAS)?;
-    let (words, path, index) = (arguments.text(0)?, arguments.text(1)?, arguments.word(2)?);
-    mnemonic::derive(&words, &path, index).map(returns::word)
+    let (path, index) = if PATH { (arguments.text(1)?, 2) } else { (mnemonic::DEFAULT_PATH.into(), 1) };
+    let language = if LANGUAGE { arguments.text(index + 1)? } else { mnemonic::ENGLISH.into() };
+    mnemonic::derive(&arguments.text(0)?, &language, &path, arguments.word(index)?).map(returns::word)
 }
 
 /// Remembers the first keys of a mnemonic.
-fn remember_first(call: &mut CheatCall<'_>, words: &str, path: &str, count: u64) -> Answer {
-    ensure(count <= MAX_DERIVED, "more than 16 keys are asked for at once")?;
+fn remember_first(call: &mut CheatCall<'_>, words: &str, path: &str, language: &str, count: u64) -> Answer {
+    ensure(count <= MAX_DERIVED, "more than 256 keys are asked for at once")?;
     call.charge(count * DERIVE_GAS)?;
     let derived = (0..count).map(|index| {
-        let key = mnemonic::derive(words, path, U256::from(index))?;
+        let key = mnemonic::derive(words, language, path, U256::from(index))?;
         remember(call, key)
     });
     let accounts: Vec<Address> = derived.collect::<Result<_, _>>()?;
@@ -296,11 +292,11 @@ fn remember_first(call: &mut CheatCall<'_>, words: &str, path: &str, count: u64)
 }
 
 fn remember_derived(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    remember_first(call, &arguments.text(0)?, &arguments.text(1)?, arguments.u64(2)?)
+    remember_first(call, &arguments.text(0)?, &arguments.text(1)?, mnemonic::ENGLISH, arguments.u64(2)?)
 }
 
 fn remember_derived_of_language(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    remember_first(call, &arguments.text(0)?, &arguments.text(1)?, arguments.u64(3)?)
+    remember_first(call, &arguments.text(0)?, &arguments.text(1)?, &arguments.text(2)?, arguments.u64(3)?)
 }
 
 fn wallets(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {

@@ -1,97 +1,48 @@
-//! Private keys of a mnemonic, as wallets derive them: BIP-39 makes a seed of the words, BIP-32 a tree of keys of the seed. The words are
-//! taken as they are, whatever the language: they are not looked up in a list, and their checksum is not checked.
+//! Derives private keys from a mnemonic (BIP-39 and BIP-32).
 
-use super::error::CheatError;
+use super::error::{CheatError, ensure};
 use alloy_primitives::U256;
-use hmac::{Hmac, Mac};
-use k256::{SecretKey, elliptic_curve::sec1::ToEncodedPoint};
-use sha2::Sha512;
+use coins_bip32::path::DerivationPath;
+use coins_bip39::{self as bip39, Mnemonic, Wordlist};
+use k256::ecdsa::SigningKey;
 
 /// The path of Ethereum's accounts (BIP-44).
 pub(super) const DEFAULT_PATH: &str = "m/44'/60'/0'/0/";
-/// Rounds that make a seed of the words (BIP-39).
-const ROUNDS: usize = 2_048;
-/// What is added to the number of a hardened child (BIP-32).
-const HARDENED: u32 = 1 << 31;
-/// Bytes of a mnemonic at most: 24 words are far below.
-const MAX_WORDS: usize = 1_024;
-/// Levels of a path at most.
+/// The default word list.
+pub(super) const ENGLISH: &str = "english";
+/// The deepest path. BIP-44 has five levels.
 const MAX_LEVELS: usize = 16;
 
-/// The order of the curve secp256k1.
-const ORDER: U256 =
-    U256::from_limbs([0xbfd2_5e8c_d036_4141, 0xbaae_dce6_af48_a03b, 0xffff_ffff_ffff_fffe, 0xffff_ffff_ffff_ffff]);
-
-/// The private key of a mnemonic below a path.
-pub(super) fn derive(words: &str, path: &str, index: U256) -> Result<U256, CheatError> {
-    if words.len() > MAX_WORDS {
-        return Err(CheatError::new("this is not a mnemonic"));
-    }
-    let index = u32::try_from(index).ok().filter(|index| *index < HARDENED);
-    let index = index.ok_or(CheatError::new("the index is not below 2^31"))?;
-    let path = if path.ends_with('/') { format!("{path}{index}") } else { format!("{path}/{index}") };
-    let levels = levels(&path).ok_or_else(|| CheatError::new(format!("`{path}` is not a derivation path")))?;
-    let normal: Vec<&str> = words.split_whitespace().collect();
-    let (mut key, mut chain) = split(&hmac(b"Bitcoin seed", &[&seed(&normal.join(" "))]));
-    for level in levels {
-        (key, chain) = child(key, chain, level).ok_or(CheatError::new("there is no key at this path"))?;
-    }
-    Ok(key)
-}
-
-/// The numbers of the children on a path, such as `m/44'/0`.
-fn levels(path: &str) -> Option<Vec<u32>> {
-    let path = path.strip_prefix("m/").unwrap_or(path);
-    let level = |text: &str| {
-        let (number, hardened) = match text.strip_suffix(['\'', 'h']) {
-            Some(number) => (number, HARDENED),
-            None => (text, 0),
-        };
-        number.parse::<u32>().ok().filter(|number| *number < HARDENED).map(|number| number | hardened)
+/// The private key at `{path}/{index}`.
+pub(super) fn derive(words: &str, language: &str, path: &str, index: U256) -> Result<U256, CheatError> {
+    let path = format!("{}/{index}", path.trim_end_matches('/'));
+    // The parser overflows on a hardened index of 2^31 or more.
+    let overflows = |level: &str| level.strip_suffix(['\'', 'h']).is_some_and(|index| index.parse::<i32>().is_err());
+    let parsed = if path.split('/').any(overflows) { None } else { path.parse::<DerivationPath>().ok() };
+    let path = parsed.ok_or_else(|| CheatError::new(format!("`{path}` is not a derivation path")))?;
+    ensure(path.len() <= MAX_LEVELS, "the derivation path has more than 16 levels")?;
+    ensure(matches!(words.split(' ').count(), 12 | 15 | 18 | 21 | 24), "a mnemonic has 12, 15, 18, 21 or 24 words")?;
+    let derive = match language {
+        "chinese_simplified" => derive_in::<bip39::ChineseSimplified>,
+        "chinese_traditional" => derive_in::<bip39::ChineseTraditional>,
+        "czech" => derive_in::<bip39::Czech>,
+        "english" => derive_in::<bip39::English>,
+        "french" => derive_in::<bip39::French>,
+        "italian" => derive_in::<bip39::Italian>,
+        "japanese" => derive_in::<bip39::Japanese>,
+        "korean" => derive_in::<bip39::Korean>,
+        "portuguese" => derive_in::<bip39::Portuguese>,
+        "spanish" => derive_in::<bip39::Spanish>,
+        _ => return Err(CheatError::new(format!("unsupported mnemonic language: {language:?}"))),
     };
-    let levels: Vec<u32> = path.split('/').map(level).collect::<Option<_>>()?;
-    (levels.len() <= MAX_LEVELS).then_some(levels)
+    // The library's errors quote the phrase, which is a secret.
+    derive(words, &path).ok_or(CheatError::new("the mnemonic has an unknown word or a wrong checksum"))
 }
 
-/// PBKDF2 of the words, with no passphrase.
-fn seed(words: &str) -> [u8; 64] {
-    let mut last = hmac(words.as_bytes(), &[b"mnemonic", &1_u32.to_be_bytes()]);
-    let mut sum = last;
-    for _ in 1..ROUNDS {
-        last = hmac(words.as_bytes(), &[&last]);
-        sum.iter_mut().zip(last).for_each(|(sum, byte)| *sum ^= byte);
-    }
-    sum
-}
-
-fn hmac(key: &[u8], parts: &[&[u8]]) -> [u8; 64] {
-    // Keys of every length are taken.
-    let Ok(mut mac) = Hmac::<Sha512>::new_from_slice(key) else { return [0; 64] };
-    parts.iter().for_each(|part| mac.update(part));
-    mac.finalize().into_bytes().into()
-}
-
-/// A key and its chain code.
-fn split(both: &[u8; 64]) -> (U256, [u8; 32]) {
-    let (key, chain) = both.split_at(32);
-    let mut code = [0; 32];
-    code.copy_from_slice(chain);
-    (U256::from_be_slice(key), code)
-}
-
-/// A child of a key; none for about one key in 2^127.
-fn child(key: U256, chain: [u8; 32], number: u32) -> Option<(U256, [u8; 32])> {
-    let bytes = key.to_be_bytes::<32>();
-    let parent = SecretKey::from_slice(&bytes).ok()?;
-    let both = if number >= HARDENED {
-        hmac(&chain, &[&[0], &bytes, &number.to_be_bytes()])
-    } else {
-        let point = parent.public_key().to_encoded_point(true);
-        hmac(&chain, &[point.as_bytes(), &number.to_be_bytes()])
-    };
-    let (added, chain) = split(&both);
-    let sum = added.add_mod(key, ORDER);
-    (added < ORDER && !sum.is_zero()).then_some((sum, chain))
+fn derive_in<W: Wordlist>(words: &str, path: &DerivationPath) -> Option<U256> {
+    let key = Mnemonic::<W>::new_from_phrase(words).ok()?.derive_key(path, None).ok()?;
+    let key: &SigningKey = key.as_ref();
+    Some(U256::from_be_slice(&key.to_bytes()))
 }
 
 #[cfg(test)]
@@ -102,10 +53,13 @@ mod tests {
     fn keys_are_those_of_every_other_wallet() {
         // The accounts of anvil and hardhat.
         let words = "test test test test test test test test test test test junk";
-        let key = |index: u64| derive(words, DEFAULT_PATH, U256::from(index)).unwrap();
+        let key = |index: u64| derive(words, ENGLISH, DEFAULT_PATH, U256::from(index)).unwrap();
         assert_eq!(format!("{:x}", key(0)), "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80");
         assert_eq!(format!("{:x}", key(1)), "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d");
-        assert!(derive(words, "m/44'/x", U256::ZERO).is_err());
-        assert!(derive(words, DEFAULT_PATH, U256::MAX).is_err());
+        assert!(derive(words, ENGLISH, "m/44'/x", U256::ZERO).is_err());
+        assert!(derive(words, ENGLISH, DEFAULT_PATH, U256::MAX).is_err());
+        assert!(derive(words, ENGLISH, "m/4294967295'", U256::ZERO).is_err());
+        assert!(derive(words, "french", DEFAULT_PATH, U256::ZERO).is_err());
+        assert!(derive(&words.replace("junk", "test"), ENGLISH, DEFAULT_PATH, U256::ZERO).is_err());
     }
 }
