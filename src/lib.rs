@@ -16,6 +16,7 @@ pub mod project;
 pub mod report;
 mod search;
 pub mod solve;
+mod syntax;
 pub mod tuning;
 pub mod world;
 

@@ -2,16 +2,15 @@
 //! again only if it, or the number of a source that its code comes from, changed.
 
 use super::{
-    ast::{ContractKind, NodeKind},
     batch::Output,
     build::{Build, Contract, Diagnostic, LeftOut, Severity, Source, SourceId},
     closures::FileId,
     compiled::CompiledFile,
     graph::Graph,
-    span::LineIndex,
     standard_json,
 };
 use crate::project::{FileRole, Project};
+use crate::syntax::{ContractKind, LineIndex, NodeKind};
 use semver::Version;
 use serde_json::Value;
 use std::{

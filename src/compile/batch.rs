@@ -14,9 +14,9 @@ use super::{
     progress::{CompileStage, StageReporter},
     solc::{Solc, SolcError},
     standard_json::{self, CodeGeneration, Request},
-    storage_layout,
 };
 use crate::project::{FileRole, Project};
+use crate::syntax::storage_layout;
 use fixedbitset::FixedBitSet;
 use serde_json::Value;
 use std::{

@@ -1,11 +1,8 @@
 //! A [`Build`] is the result of one compilation of a project: sources with their syntax trees, contracts with their bytecode,
 //! and the compiler's diagnostics. It is immutable, and knows nothing of how it was made.
 
-use super::{
-    ast::{Ast, ContractKind},
-    span::{LineIndex, Span},
-};
 use crate::project::{PropertyConfigs, TestConfig};
+use crate::syntax::{Ast, ContractKind, LineIndex, Span};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes};
 use foundry_compilers::artifacts::{EvmVersion, StorageLayout};

@@ -1,7 +1,8 @@
 //! A [`CompiledFile`] is the compiler's output for one source, as it is kept from one build to the next. It refers to other
 //! sources by name, since the compiler's numbers for them change.
 
-use super::{ast::Ast, build::Diagnostic};
+use super::build::Diagnostic;
+use crate::syntax::Ast;
 use alloy_primitives::B256;
 use semver::Version;
 use serde::{Deserialize, Serialize};

@@ -5,9 +5,9 @@ use super::{
     build::{Diagnostic, Severity},
     cache::hash,
     closures::{Closures, FileId},
-    span::Span,
 };
 use crate::project::{MAX_MIB, Project, read_bytes};
+use crate::syntax::Span;
 use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping, resolver::parse::SolData};
 use semver::VersionReq;
 use std::{

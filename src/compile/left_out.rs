@@ -7,9 +7,9 @@ use super::{
     graph::{Graph, MissingImport, apply_remappings},
     message::Message,
     solc::NO_ANSWER,
-    span::Span,
 };
 use crate::project::{Project, read_text};
+use crate::syntax::Span;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,

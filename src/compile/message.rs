@@ -5,10 +5,10 @@ use super::{
     build::{Diagnostic, Severity},
     closures::FileId,
     graph::Graph,
-    span::Span,
     standard_json,
 };
 use crate::project::Project;
+use crate::syntax::Span;
 use foundry_compilers::artifacts;
 use serde_json::Value;
 

@@ -1,19 +1,14 @@
 //! `compile` turns a [`Project`] into a [`Build`]: it finds a compiler for each file, compiles what changed since the last
 //! build, and reads the output. It does not look into bytecode (that is `code`).
 
-mod address_flow;
 mod assemble;
-mod ast;
 mod batch;
 mod build;
 mod cache;
 mod closures;
-mod comments;
 mod compilation;
 mod compiled;
 mod compiler;
-mod decisions;
-mod declarations;
 mod fetch;
 mod forgotten;
 mod graph;
@@ -25,52 +20,40 @@ mod link;
 mod message;
 mod names;
 mod needed;
-mod operations;
-mod placements;
 mod process;
 mod progress;
 mod releases;
 mod search_path;
-mod slot_expression;
 mod solc;
-mod span;
 mod standard_json;
-mod storage_layout;
 mod stub;
 mod toolchain;
 mod tools;
-mod tree;
 mod unescape;
 mod versions;
 
-pub(crate) use address_flow::indirect::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
-pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
-pub use ast::{Ast, ContractKind, Enum, Node, NodeKind};
+pub use crate::syntax::{
+    AddressFlow, Ast, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, Enum, Holder,
+    IntegerType, LineIndex, MemberWrite, Node, NodeKind, Operation, OperationKind, Parameters, Placements,
+    PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotExpression, SlotMention, SlotOperator, SlotParameter,
+    SlotValue, Span, StructDeclaration, StructUse, Uses, VariableDeclaration, WrittenHash, is_gap, used_as,
+    value_bytes,
+};
+pub(crate) use crate::syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
     SourceRange,
 };
 pub use cache::project_folder;
 pub(crate) use cache::{hash, tagged};
-pub use comments::Comments;
 pub use compiler::Compiler;
-pub use decisions::{Decider, Decision};
-pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
 pub(crate) use forgotten::{StoredFile, folders, surplus};
 pub use incremental::{CompilerEvent, IncrementalCompiler};
 pub use needed::{NeededCompiler, WantedCompiler};
-pub use operations::{IntegerType, Operation, OperationKind};
-pub use placements::{
-    MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
-    StructUse, WrittenHash,
-};
 pub use progress::{CompileStage, Listener};
 pub use search_path::{command, programs_in};
-pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
 pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
-pub use span::{LineIndex, Span};
 pub use standard_json::read_source_map;
-pub use storage_layout::value_bytes;
 pub(crate) use stub::Stub;
 pub use toolchain::{NoCompiler, Toolchain};
 pub(crate) use toolchain::{sweep, write_atomically};

@@ -4,9 +4,9 @@
 use super::{
     build::{Bytecode, Jump, Link, SourceElement, SourceId},
     graph::Graph,
-    span::Span,
 };
 use crate::project::Project;
+use crate::syntax::Span;
 use alloy_primitives::Bytes;
 use foundry_compilers::artifacts::{self, EvmVersion, sourcemap};
 use semver::Version;

@@ -1,9 +1,11 @@
 //! A [`Decision`] is a place of a source where a condition, or how a call ends, decides which way control goes: `if`, a loop, `? :`, `&&`,
 //! `||`, `try`, and the checks `require` and `assert`. It is read from the compiler's JSON tree, of which the rest is dropped.
 
-use super::span::Span;
+use super::{
+    span::Span,
+    tree::{Syntax, Tree},
+};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 /// What decides.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,44 +53,27 @@ impl Decision {
 }
 
 /// The decisions of a source, outer before inner.
-pub(super) fn read(tree: &Value) -> Vec<Decision> {
-    let mut decisions = Vec::new();
-    visit(tree, &mut decisions);
-    decisions
+pub(super) fn read(tree: Tree<'_>) -> Vec<Decision> {
+    tree.descendants().filter_map(decision).collect()
 }
 
-fn visit(json: &Value, decisions: &mut Vec<Decision>) {
-    match json {
-        Value::Object(object) => {
-            decisions.extend(decision(json));
-            object.values().for_each(|child| visit(child, decisions));
+fn decision(node: Tree<'_>) -> Option<Decision> {
+    let none = Tree::EMPTY;
+    let (decider, condition, when_true, when_false) = match node.syntax() {
+        Syntax::If { condition, then, otherwise } | Syntax::Conditional { condition, then, otherwise } => {
+            (Decider::Condition, condition, then, otherwise)
         }
-        Value::Array(items) => items.iter().for_each(|item| visit(item, decisions)),
-        _ => {}
-    }
-}
-
-fn decision(json: &Value) -> Option<Decision> {
-    let text = |pointer: &str| json.pointer(pointer).and_then(Value::as_str);
-    let part = |pointer: &str| Span::of_src(text(&format!("{pointer}/src"))?);
-    let decision = |decider, condition: &str, when_true: Option<Span>, when_false: Option<Span>| {
-        Some(Decision { span: part("")?, decider, condition: part(condition)?, when_true, when_false })
+        Syntax::Loop { condition, body } => (Decider::Condition, condition, body, none),
+        Syntax::Binary { operator: "&&", left, right } => (Decider::FirstOfTwo, left, right, none),
+        Syntax::Binary { operator: "||", left, right } => (Decider::FirstOfTwo, left, none, right),
+        Syntax::Try { call, then, catch } => (Decider::Call, call, then, catch),
+        Syntax::Call(call) if matches!(call.callee.name(), "require" | "assert") => {
+            (Decider::Check, call.arguments.get(0), none, none)
+        }
+        _ => return None,
     };
-    match text("/nodeType")? {
-        "IfStatement" => decision(Decider::Condition, "/condition", part("/trueBody"), part("/falseBody")),
-        "WhileStatement" | "ForStatement" => decision(Decider::Condition, "/condition", part("/body"), None),
-        "Conditional" => decision(Decider::Condition, "/condition", part("/trueExpression"), part("/falseExpression")),
-        "BinaryOperation" => match text("/operator")? {
-            "&&" => decision(Decider::FirstOfTwo, "/leftExpression", part("/rightExpression"), None),
-            "||" => decision(Decider::FirstOfTwo, "/leftExpression", None, part("/rightExpression")),
-            _ => None,
-        },
-        "TryStatement" => decision(Decider::Call, "/externalCall", part("/clauses/0/block"), part("/clauses/1/block")),
-        "FunctionCall" if matches!(text("/expression/name"), Some("require" | "assert")) => {
-            decision(Decider::Check, "/arguments/0", None, None)
-        }
-        _ => None,
-    }
+    let (when_true, when_false) = (when_true.span(), when_false.span());
+    Some(Decision { span: node.span()?, decider, condition: condition.span()?, when_true, when_false })
 }
 
 #[cfg(test)]
@@ -157,14 +142,14 @@ mod tests {
                 when_true: when_true.map(span),
                 when_false: when_false.map(span),
             };
-            assert_eq!(read(&tree), [found], "{tree}");
+            assert_eq!(read(Tree::new(&tree)), [found], "{tree}");
         }
         for tree in [
             json!({ "nodeType": "ForStatement", "src": "10:30:0", "condition": null, "body": yes }),
             json!({ "nodeType": "BinaryOperation", "operator": "<", "src": "10:30:0" }),
             json!({ "nodeType": "FunctionCall", "src": "10:30:0", "expression": { "name": "f" } }),
         ] {
-            assert_eq!(read(&tree), [], "{tree}");
+            assert_eq!(read(Tree::new(&tree)), [], "{tree}");
         }
     }
 

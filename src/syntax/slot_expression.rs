@@ -2,10 +2,9 @@
 //! numbers, texts, hashes of them, what is computed with them, and the names of constants. It is read from the compiler's tree of
 //! Solidity and of assembly, and before 0.6 from the text of assembly. Names are looked up by whoever asks.
 
-use super::tree::{text, type_of};
+use super::tree::{Call, CallKind, Literal, Syntax, Tree};
 use alloy_primitives::{U256, keccak256};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 /// Constants that refer to each other which are followed; chosen by hand.
 const MAX_DEPTH: usize = 16;
@@ -113,65 +112,51 @@ impl SlotExpression {
     }
 
     /// Reads an expression of Solidity. `local` gives what a local variable is.
-    pub(super) fn of_solidity(json: &Value, local: &dyn Fn(&str) -> Option<Self>) -> Self {
-        Self::read_solidity(json, local, 0).unwrap_or(Self::Unknown)
+    pub(super) fn of_solidity(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>) -> Self {
+        Self::read_solidity(node, local, 0).unwrap_or(Self::Unknown)
     }
 
-    fn read_solidity(json: &Value, local: &dyn Fn(&str) -> Option<Self>, depth: usize) -> Option<Self> {
+    fn read_solidity(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>, depth: usize) -> Option<Self> {
         let depth = depth + 1;
         if depth > MAX_DEPTH {
             return None;
         }
-        let read = |json: &Value| Self::read_solidity(json, local, depth);
-        let child = |key: &str| json.get(key).and_then(read);
-        match text(json, "nodeType") {
-            "Literal" => literal(json),
-            "Identifier" => {
-                let name = text(json, "name");
-                Some(local(name).unwrap_or_else(|| Self::Named(name.to_owned())))
+        let read = |node: Tree<'_>| Self::read_solidity(node, local, depth);
+        match node.syntax() {
+            Syntax::Literal(value) => literal(value),
+            Syntax::Identifier(name) => Some(local(name).unwrap_or_else(|| Self::Named(name.to_owned()))),
+            Syntax::Member { base, name } if base.ty().starts_with("type(") => {
+                Some(Self::Named(format!("{}.{name}", base.last_name())))
             }
-            "MemberAccess" => {
-                let of = json.get("expression").filter(|of| type_of(of).starts_with("type("))?;
-                let of = [text(of, "name"), text(of, "memberName")].concat();
-                Some(Self::Named(format!("{of}.{}", text(json, "memberName"))))
+            Syntax::Tuple(parts) => read(parts.only()?),
+            Syntax::Unary { operator: "~", operand } => Some(Self::Not(Box::new(read(operand)?))),
+            Syntax::Binary { operator, left, right } => {
+                Some(Self::Operation(SlotOperator::of_solidity(operator)?, Box::new([read(left)?, read(right)?])))
             }
-            "TupleExpression" => match json.get("components")?.as_array()?.as_slice() {
-                [only] => read(only),
-                _ => None,
-            },
-            "UnaryOperation" if text(json, "operator") == "~" => Some(Self::Not(Box::new(child("subExpression")?))),
-            "BinaryOperation" => {
-                let operator = SlotOperator::of_solidity(text(json, "operator"))?;
-                let sides = Box::new([child("leftExpression")?, child("rightExpression")?]);
-                Some(Self::Operation(operator, sides))
-            }
-            "FunctionCall" => Self::read_call(json, &read),
+            Syntax::Call(call) => Self::read_call(call, &read),
             _ => None,
         }
     }
 
-    fn read_call(json: &Value, read: &dyn Fn(&Value) -> Option<Self>) -> Option<Self> {
-        let arguments = json.get("arguments")?.as_array()?;
-        let callee = json.get("expression")?;
-        let only = || if let [only] = arguments.as_slice() { Some(only) } else { None };
-        if text(json, "kind") == "typeConversion" {
-            let inner = read(only()?)?;
-            return converted(inner, type_of(json));
-        }
-        match (text(callee, "nodeType"), text(callee, "name"), text(callee, "memberName")) {
-            ("Identifier", "keccak256" | "sha3", _) => Some(Self::Hash(Box::new(read(only()?)?))),
-            ("Identifier", "erc7201", _) => Some(Self::namespace(read(only()?)?)),
-            ("MemberAccess", _, "encode") => arguments.iter().map(read).collect::<Option<_>>().map(Self::Encoded),
-            ("MemberAccess", _, "encodePacked") => {
-                let is_whole = |argument: &&Value| is_word(type_of(argument)) || is_text(type_of(argument));
-                let all = arguments.iter().all(|argument| is_whole(&argument));
-                arguments.iter().map(read).collect::<Option<_>>().filter(|_| all).map(Self::Packed)
+    fn read_call(call: Call<'_>, read: &dyn Fn(Tree<'_>) -> Option<Self>) -> Option<Self> {
+        let arguments = call.arguments;
+        let only = || read(arguments.only()?);
+        let all = || arguments.iter().map(read).collect::<Option<_>>();
+        match call.callee.syntax() {
+            _ if call.kind == CallKind::Conversion => converted(only()?, call.node.ty()),
+            Syntax::Identifier("keccak256" | "sha3") => Some(Self::Hash(Box::new(only()?))),
+            Syntax::Identifier("erc7201") => only().map(Self::namespace),
+            Syntax::Member { name: "encode", .. } => all().map(Self::Encoded),
+            Syntax::Member { name: "encodePacked", .. }
+                if arguments.iter().all(|it| is_word(it.ty()) || is_text(it.ty())) =>
+            {
+                all().map(Self::Packed)
             }
-            ("MemberAccess", _, "wrap" | "unwrap") => read(only()?),
-            ("Identifier", name, _) if arguments.is_empty() => Some(Self::Named(format!("{name}()"))),
-            ("MemberAccess", _, name) if arguments.is_empty() => {
-                let of = callee.get("expression").filter(|of| type_of(of).starts_with("type("))?;
-                Some(Self::Named(format!("{}.{name}()", text(of, "name"))))
+            Syntax::Member { name: "wrap" | "unwrap", .. } => only(),
+            _ if arguments.count() > 0 => None,
+            Syntax::Identifier(name) => Some(Self::Named(format!("{name}()"))),
+            Syntax::Member { base, name } if base.ty().starts_with("type(") => {
+                Some(Self::Named(format!("{}.{name}()", base.name())))
             }
             _ => None,
         }
@@ -187,26 +172,20 @@ impl SlotExpression {
     }
 
     /// Reads an expression of assembly.
-    pub(super) fn of_assembly(json: &Value, local: &dyn Fn(&str) -> Option<Self>) -> Self {
-        Self::read_assembly(json, local, 0).unwrap_or(Self::Unknown)
+    pub(super) fn of_assembly(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>) -> Self {
+        Self::read_assembly(node, local, 0).unwrap_or(Self::Unknown)
     }
 
-    fn read_assembly(json: &Value, local: &dyn Fn(&str) -> Option<Self>, depth: usize) -> Option<Self> {
+    fn read_assembly(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>, depth: usize) -> Option<Self> {
         if depth > MAX_DEPTH {
             return None;
         }
-        match text(json, "nodeType") {
-            "YulLiteral" if text(json, "kind") == "string" => bytes_of(json).map(Self::Bytes),
-            "YulLiteral" => number(text(json, "value")).map(Self::Word),
-            "YulIdentifier" => {
-                let name = text(json, "name");
-                Some(local(name).unwrap_or_else(|| Self::Named(name.to_owned())))
-            }
-            "YulFunctionCall" => {
-                let arguments = json.get("arguments")?.as_array()?;
-                let read = |argument: &Value| Self::read_assembly(argument, local, depth + 1);
-                let arguments = arguments.iter().map(read).collect::<Option<Vec<_>>>()?;
-                Self::called(json.pointer("/functionName/name")?.as_str()?, arguments)
+        match node.syntax() {
+            Syntax::YulLiteral(value) => literal(value),
+            Syntax::YulIdentifier(name) => Some(local(name).unwrap_or_else(|| Self::Named(name.to_owned()))),
+            Syntax::YulCall { name, arguments } => {
+                let arguments = arguments.iter().map(|argument| Self::read_assembly(argument, local, depth + 1));
+                Self::called(name, arguments.collect::<Option<_>>()?)
             }
             _ => None,
         }
@@ -309,18 +288,11 @@ fn encode(values: &[SlotValue]) -> Vec<u8> {
 }
 
 /// The value of a literal.
-fn literal(json: &Value) -> Option<SlotExpression> {
-    match text(json, "kind") {
-        "number" if text(json, "subdenomination").is_empty() => number(text(json, "value")).map(SlotExpression::Word),
-        "number" | "bool" => None,
-        _ => bytes_of(json).map(SlotExpression::Bytes),
+fn literal(literal: Literal<'_>) -> Option<SlotExpression> {
+    match literal.hex().filter(|hex| hex.len() <= 2 * MAX_BYTES) {
+        Some(hex) => alloy_primitives::hex::decode(hex).ok().map(SlotExpression::Bytes),
+        None => number(literal.number()?).map(SlotExpression::Word),
     }
-}
-
-/// The bytes of a literal that is a text.
-fn bytes_of(json: &Value) -> Option<Vec<u8>> {
-    let hex = text(json, "hexValue");
-    (hex.len() <= 2 * MAX_BYTES).then(|| alloy_primitives::hex::decode(hex).ok()).flatten()
 }
 
 /// A number as it is written, without a fraction.

@@ -5,10 +5,9 @@
 
 use super::{
     span::Span,
-    tree::{nodes, text, type_of},
+    tree::{Syntax, Tree, Variable},
 };
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 /// The declarations of one source.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,104 +77,69 @@ pub fn is_gap(name: &str, ty: &str) -> bool {
 
 impl Declarations {
     /// Reads the compact JSON tree.
-    pub(super) fn read(json: &Value) -> Self {
+    pub(super) fn read(source: Tree<'_>) -> Self {
         let mut declarations = Self::default();
-        for node in nodes(json) {
+        for node in source.definitions() {
             declarations.note(node);
         }
         declarations
     }
 
-    fn note(&mut self, node: &Value) {
-        match text(node, "nodeType") {
-            "ContractDefinition" => {
-                nodes(node).for_each(|member| self.note(member));
-                self.contracts.push(contract(node));
+    fn note(&mut self, node: Tree<'_>) {
+        let name = node.canonical_name().to_owned();
+        match node.syntax() {
+            Syntax::Contract(definition) => {
+                node.definitions().for_each(|member| self.note(member));
+                self.contracts.push(contract(node, definition.bases().map(str::to_owned).collect()));
             }
-            "StructDefinition" => self.structs.push(StructDeclaration {
-                name: canonical_name(node),
+            Syntax::Struct { members } => self.structs.push(StructDeclaration {
+                name,
                 namespace: annotation(node, "storage-location"),
-                members: node.get("members").and_then(Value::as_array).into_iter().flatten().map(variable).collect(),
-                span: span(node),
+                members: members.iter().map(variable).collect(),
+                span: node.span().unwrap_or_default(),
             }),
-            "EnumDefinition" => {
-                let members = node.get("members").and_then(Value::as_array).into_iter().flatten();
-                let members = members.map(|member| text(member, "name").to_owned()).collect();
-                self.enums.push((canonical_name(node), members));
+            Syntax::Enum { members } => {
+                self.enums.push((name, members.iter().map(|member| member.name().to_owned()).collect()))
             }
-            "UserDefinedValueTypeDefinition" => {
-                let underlying = node.get("underlyingType").map_or("", type_of);
-                self.value_types.push((canonical_name(node), underlying.to_owned()));
-            }
+            Syntax::ValueType { underlying } => self.value_types.push((name, underlying.ty().to_owned())),
             _ => {}
         }
     }
 }
 
-fn contract(node: &Value) -> ContractDeclaration {
-    let is_kept = |member: &&Value| {
-        text(member, "nodeType") == "VariableDeclaration"
-            && member.get("constant").and_then(Value::as_bool) != Some(true)
-            && text(member, "mutability") != "immutable"
-    };
-    let name = text(node, "name").to_owned();
-    let bases: Vec<String> = node
-        .get("baseContracts")
-        .and_then(Value::as_array)
-        .into_iter()
-        .flatten()
-        .filter_map(|base| base.pointer("/baseName/name")?.as_str())
-        // `Module.Base` where a whole file was imported under a name.
-        .map(|base| base.rsplit('.').next().unwrap_or(base).to_owned())
-        .collect();
-    let is_transient = |member: &&Value| text(member, "storageLocation") == "transient";
-    let (transient, variables): (Vec<_>, Vec<_>) = nodes(node).filter(is_kept).partition(is_transient);
+fn contract(node: Tree<'_>, bases: Vec<String>) -> ContractDeclaration {
+    let name = node.name().to_owned();
+    let stored = node.definitions().filter(|member| member.as_variable().is_some_and(Variable::has_slot));
+    let (transient, variables): (Vec<_>, Vec<_>) =
+        stored.partition(|member| member.as_variable().is_some_and(Variable::is_transient));
     let [transient, variables] =
         [transient, variables].map(|members| members.into_iter().map(variable).collect::<Vec<_>>());
     let is_upgradeable = UPGRADEABLE.iter().any(|known| name == *known || bases.iter().any(|base| base == known))
         || variables.iter().any(|variable| is_gap(&variable.name, &variable.ty))
-        || std::iter::once(node).chain(nodes(node)).any(is_mark);
+        || std::iter::once(node).chain(node.definitions()).any(is_mark);
     ContractDeclaration { name, bases, variables, transient, is_upgradeable }
 }
 
 /// Whether a contract, or a member of one, says that it is upgraded.
-fn is_mark(node: &Value) -> bool {
-    let invocations = node.get("modifiers").and_then(Value::as_array).into_iter().flatten();
-    let mut modifiers = invocations.filter_map(|modifier| modifier.pointer("/modifierName/name")?.as_str());
-    documentation(node).contains("@custom:oz-upgrades")
+fn is_mark(node: Tree<'_>) -> bool {
+    node.documentation().contains("@custom:oz-upgrades")
         || annotation(node, "storage-location").is_some()
-        || modifiers.any(|name| INITIALIZERS.contains(&name))
+        || matches!(node.syntax(), Syntax::Function(it) if it.modifiers().any(|name| INITIALIZERS.contains(&name)))
 }
 
-fn variable(node: &Value) -> VariableDeclaration {
+fn variable(node: Tree<'_>) -> VariableDeclaration {
     VariableDeclaration {
-        name: text(node, "name").to_owned(),
-        ty: type_of(node).to_owned(),
-        span: span(node),
+        name: node.name().to_owned(),
+        ty: node.ty().to_owned(),
+        span: node.span().unwrap_or_default(),
         renamed_from: annotation(node, "oz-renamed-from"),
         retyped_from: annotation(node, "oz-retyped-from"),
     }
 }
 
-fn canonical_name(node: &Value) -> String {
-    let canonical = text(node, "canonicalName");
-    if canonical.is_empty() { text(node, "name") } else { canonical }.to_owned()
-}
-
-fn span(node: &Value) -> Span {
-    Span::of_src(text(node, "src")).unwrap_or_default()
-}
-
-/// The NatSpec comment above a node: a text, or a node with a text, as versions differ.
-fn documentation(node: &Value) -> &str {
-    let documentation = node.get("documentation");
-    let inner = documentation.and_then(|documentation| documentation.get("text"));
-    inner.or(documentation).and_then(Value::as_str).unwrap_or("")
-}
-
 /// The words after `@custom:` and this tag, up to the next tag.
-fn annotation(node: &Value, tag: &str) -> Option<String> {
-    let documentation = documentation(node);
+fn annotation(node: Tree<'_>, tag: &str) -> Option<String> {
+    let documentation = node.documentation();
     let of_tag = |rest: &str| {
         let rest = rest.strip_prefix(tag)?;
         (rest.is_empty() || rest.starts_with(char::is_whitespace)).then(|| rest.to_owned())
@@ -188,7 +152,13 @@ fn annotation(node: &Value, tag: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use serde_json::{Value, json};
+
+    fn contract(node: &Value) -> ContractDeclaration {
+        let mut source = json!({ "nodes": [node] });
+        source["nodes"][0]["nodeType"] = "ContractDefinition".into();
+        Declarations::read(Tree::new(&source)).contracts.remove(0)
+    }
 
     #[test]
     fn annotations_end_at_the_next_tag() {
@@ -200,17 +170,17 @@ mod tests {
             ("@custom:oz-renamed-from-something owner", None),
             ("renamed from owner", None),
         ] {
-            assert_eq!(annotation(&node(text), "oz-renamed-from").as_deref(), renamed, "{text:?}");
+            assert_eq!(annotation(Tree::new(&node(text)), "oz-renamed-from").as_deref(), renamed, "{text:?}");
         }
         let old = json!({ "documentation": " @custom:oz-retyped-from uint8" });
-        assert_eq!(annotation(&old, "oz-retyped-from").as_deref(), Some("uint8"), "a text before 0.6.3");
+        assert_eq!(annotation(Tree::new(&old), "oz-retyped-from").as_deref(), Some("uint8"), "a text before 0.6.3");
     }
 
     #[test]
     fn what_marks_a_contract_as_upgradeable() {
         let contract_with = |member: Value| contract(&json!({ "name": "Vault", "nodes": [member] })).is_upgradeable;
         let gap = json!({ "nodeType": "VariableDeclaration", "name": "__gap", "typeDescriptions": { "typeString": "uint256[50]" } });
-        let initializer = |name: &str| json!({ "modifiers": [{ "modifierName": { "name": name } }] });
+        let initializer = |name: &str| json!({ "nodeType": "FunctionDefinition", "modifiers": [{ "modifierName": { "name": name } }] });
         let documented = |text: &str| json!({ "documentation": { "text": text } });
         for (member, is_upgradeable) in [
             (gap, true),

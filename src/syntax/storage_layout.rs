@@ -2,7 +2,7 @@
 //! syntax trees in the form in which later releases give it. Bases come first, the most basic of all at the beginning, and values share a
 //! slot where the next one still fits.
 
-use super::tree::{nodes, text};
+use super::tree::{Syntax, Tree, Variable};
 use semver::Version;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
@@ -15,22 +15,20 @@ const SLOT: u128 = 32;
 const MAX_DEPTH: usize = 64;
 
 /// Whether this release tells the storage layouts of contracts.
-pub(super) fn is_told_by(solc: &Version) -> bool {
+pub(crate) fn is_told_by(solc: &Version) -> bool {
     (solc.major, solc.minor, solc.patch) >= (TOLD_SINCE.major, TOLD_SINCE.minor, TOLD_SINCE.patch)
 }
 
 /// Adds its storage layout to each contract of the compiler's output, which has the syntax trees of all sources. A contract of which something
 /// is not understood gets none.
-pub(super) fn add(output: &mut Value) {
+pub(crate) fn add(output: &mut Value) {
     let layouts = {
-        let trees: Vec<&Value> = sources(output).filter_map(|(_, source)| source.get("ast")).collect();
-        let definitions = Definitions::of(&trees);
+        let definitions = Definitions::of(sources(output).map(|(_, tree)| tree));
         let mut layouts = Vec::new();
         for (file, source) in sources(output) {
-            for contract in source.get("ast").into_iter().flat_map(nodes).filter(|node| is(node, "ContractDefinition"))
-            {
+            for contract in source.definitions() {
                 let layout = definitions.layout(contract);
-                layouts.extend(layout.map(|layout| (file.clone(), text(contract, "name").to_owned(), layout)));
+                layouts.extend(layout.map(|layout| (file.clone(), contract.name().to_owned(), layout)));
             }
         }
         layouts
@@ -45,7 +43,7 @@ pub(super) fn add(output: &mut Value) {
 
 /// The definitions of all sources, by the compiler's numbers for them.
 struct Definitions<'a> {
-    by_id: HashMap<u64, &'a Value>,
+    by_id: HashMap<i64, Tree<'a>>,
 }
 
 /// The types that variables of a contract have, by their identifiers.
@@ -60,28 +58,18 @@ struct Measured {
 }
 
 impl<'a> Definitions<'a> {
-    fn of(trees: &[&'a Value]) -> Self {
-        let mut by_id = HashMap::new();
-        let mut open: Vec<&Value> = trees.iter().copied().flat_map(nodes).collect();
-        while let Some(node) = open.pop() {
-            by_id.extend(node.get("id").and_then(Value::as_u64).map(|id| (id, node)));
-            if is(node, "ContractDefinition") {
-                open.extend(nodes(node));
-            }
-        }
-        Self { by_id }
+    fn of(sources: impl Iterator<Item = Tree<'a>>) -> Self {
+        let all = sources.flat_map(Tree::definitions).flat_map(|node| node.definitions().chain([node]));
+        Self { by_id: all.filter_map(|node| Some((node.id()?, node))).collect() }
     }
 
-    fn layout(&self, contract: &'a Value) -> Option<Value> {
+    fn layout(&self, contract: Tree<'a>) -> Option<Value> {
         let mut types = Types::new();
-        let linearized = contract.get("linearizedBaseContracts")?.as_array()?;
+        let Syntax::Contract(contract) = contract.syntax() else { return None };
         let mut variables = Vec::new();
-        for base in linearized.iter().rev() {
-            let base = *self.by_id.get(&base.as_u64()?)?;
-            let is_kept = |member: &&Value| {
-                is(member, "VariableDeclaration") && member.get("constant").and_then(Value::as_bool) != Some(true)
-            };
-            variables.extend(nodes(base).filter(is_kept));
+        for base in contract.linearized().rev() {
+            let members = self.by_id.get(&base)?.definitions();
+            variables.extend(members.filter(|member| member.as_variable().is_some_and(Variable::has_slot)));
         }
         let (storage, _) = self.place(variables.into_iter(), &mut types, 0)?;
         Some(json!({ "storage": storage, "types": types.into_iter().collect::<Map<_, _>>() }))
@@ -90,20 +78,20 @@ impl<'a> Definitions<'a> {
     /// Places variables one after the other: how the compiler tells of them, and the number of slots.
     fn place(
         &self,
-        variables: impl Iterator<Item = &'a Value>,
+        variables: impl Iterator<Item = Tree<'a>>,
         types: &mut Types,
         depth: usize,
     ) -> Option<(Vec<Value>, u128)> {
         let (mut placed, mut next) = (Vec::new(), 0_u128);
         for variable in variables {
-            let Measured { identifier, bytes, is_packed } = self.sized(variable.get("typeName")?, types, depth)?;
+            let Measured { identifier, bytes, is_packed } = self.sized(variable.type_name(), types, depth)?;
             let fits = is_packed && next % SLOT + bytes <= SLOT;
             let begin = if fits { next } else { next.checked_next_multiple_of(SLOT)? };
             next = begin.checked_add(bytes)?;
             placed.push(json!({
-                "astId": variable.get("id"),
+                "astId": variable.id(),
                 "contract": "",
-                "label": text(variable, "name"),
+                "label": variable.name(),
                 "offset": (begin % SLOT) as u64,
                 "slot": (begin / SLOT).to_string(),
                 "type": identifier,
@@ -113,34 +101,33 @@ impl<'a> Definitions<'a> {
     }
 
     /// A type, which is noted among the types together with those that it is made of.
-    fn sized(&self, name: &'a Value, types: &mut Types, depth: usize) -> Option<Measured> {
+    fn sized(&self, name: Tree<'a>, types: &mut Types, depth: usize) -> Option<Measured> {
         if depth > MAX_DEPTH {
             return None;
         }
-        let said = |key: &str| name.pointer(&format!("/typeDescriptions/{key}")).and_then(Value::as_str);
-        let label = said("typeString")?;
+        let label = name.ty();
         let label =
             [" storage ref", " storage pointer"].iter().find_map(|end| label.strip_suffix(end)).unwrap_or(label);
-        let identifier = plain(said("typeIdentifier").unwrap_or(label));
-        let inside = |name: &'a Value, types: &mut Types| self.sized(name, types, depth + 1);
+        let identifier = plain(name.type_identifier());
+        let inside = |name: Tree<'a>, types: &mut Types| self.sized(name, types, depth + 1);
         let mut told = json!({ "label": label });
-        let (bytes, is_packed) = match text(name, "nodeType") {
-            "ElementaryTypeName" if matches!(label, "string" | "bytes") => {
+        let (bytes, is_packed) = match name.syntax() {
+            Syntax::ElementaryType if matches!(label, "string" | "bytes") => {
                 told["encoding"] = json!("bytes");
                 (SLOT, false)
             }
-            "ElementaryTypeName" => (value_bytes(label)?.into(), true),
-            "FunctionTypeName" => (if text(name, "visibility") == "external" { 24 } else { 8 }, true),
-            "Mapping" => {
-                let key = inside(name.get("keyType")?, types)?;
-                let value = inside(name.get("valueType")?, types)?;
+            Syntax::ElementaryType => (value_bytes(label)?.into(), true),
+            Syntax::FunctionType { is_external } => (if is_external { 24 } else { 8 }, true),
+            Syntax::MappingType { key, value } => {
+                let key = inside(key, types)?;
+                let value = inside(value, types)?;
                 told["encoding"] = json!("mapping");
                 told["key"] = json!(key.identifier);
                 told["value"] = json!(value.identifier);
                 (SLOT, false)
             }
-            "ArrayTypeName" => {
-                let base = inside(name.get("baseType")?, types)?;
+            Syntax::ArrayType { element } => {
+                let base = inside(element, types)?;
                 told["base"] = json!(base.identifier);
                 let length = label.strip_suffix(']')?.rsplit_once('[')?.1;
                 if length.is_empty() {
@@ -155,20 +142,18 @@ impl<'a> Definitions<'a> {
                     (slots.checked_mul(SLOT)?, false)
                 }
             }
-            "UserDefinedTypeName" => {
-                let definition = *self.by_id.get(&name.get("referencedDeclaration")?.as_u64()?)?;
-                let members = || definition.get("members").and_then(Value::as_array).into_iter().flatten();
-                match text(definition, "nodeType") {
-                    "ContractDefinition" => (20, true),
-                    "EnumDefinition" => (if members().count() > 256 { 2 } else { 1 }, true),
-                    "StructDefinition" => {
+            Syntax::UserType => {
+                match self.by_id.get(&name.referenced()?)?.syntax() {
+                    Syntax::Contract(_) => (20, true),
+                    Syntax::Enum { members } => (if members.count() > 256 { 2 } else { 1 }, true),
+                    Syntax::Struct { members } => {
                         if let Some(known) = types.get(&identifier) {
                             // It contains itself, in a mapping or a list, where its size is of no account.
                             let bytes = known["numberOfBytes"].as_str().and_then(|bytes| bytes.parse().ok());
                             return Some(Measured { identifier, bytes: bytes.unwrap_or(SLOT), is_packed: false });
                         }
                         types.insert(identifier.clone(), Value::Null);
-                        let (members, slots) = self.place(members(), types, depth + 1)?;
+                        let (members, slots) = self.place(members.iter(), types, depth + 1)?;
                         told["members"] = json!(members);
                         (slots.checked_mul(SLOT)?, false)
                     }
@@ -218,12 +203,8 @@ fn plain(identifier: &str) -> String {
     plain
 }
 
-fn sources(output: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    output.get("sources").and_then(Value::as_object).into_iter().flatten()
-}
-
-fn is(node: &Value, kind: &str) -> bool {
-    text(node, "nodeType") == kind
+fn sources(output: &Value) -> impl Iterator<Item = (&String, Tree<'_>)> {
+    output["sources"].as_object().into_iter().flatten().map(|(file, source)| (file, Tree::new(&source["ast"])))
 }
 
 #[cfg(test)]

@@ -3,9 +3,8 @@
 //! It is recorded under an alias of the holder, which [`used_as`](super::used_as) does not follow. The types that `used_as` finds decide
 //! the order of a world's instances, and stored sequences rely on that order.
 
-use super::{AddressFlow, Holder, Reader, contract_type, is_attached, is_value, list, reached};
-use crate::compile::tree::text;
-use serde_json::Value;
+use super::{AddressFlow, Holder, Reader, contract_type, is_value, reached};
+use crate::syntax::tree::{Call, Literal, Syntax, Tree};
 use std::collections::BTreeSet;
 
 /// The type of an address on which ERC-20 transfers are made without an interface.
@@ -38,52 +37,51 @@ fn alias(holder: &Holder) -> Holder {
 }
 
 impl Reader {
-    pub(super) fn visit_indirect(&mut self, json: &Value) {
-        match text(json, "nodeType") {
-            "IndexAccess" if is_value(&json["indexExpression"]) => {
-                let (mut mapping, mut depth) = (&json["baseExpression"], 0);
-                while text(mapping, "nodeType") == "IndexAccess" {
-                    (mapping, depth) = (&mapping["baseExpression"], depth + 1);
+    pub(super) fn visit_indirect(&mut self, syntax: Syntax<'_>) {
+        match syntax {
+            Syntax::Index { base, index } if is_value(index) => {
+                let (mut mapping, mut depth) = (base, 0);
+                while let Syntax::Index { base, .. } = mapping.syntax() {
+                    (mapping, depth) = (base, depth + 1);
                 }
-                self.use_indirectly(&json["indexExpression"], &format!("{KEY}{}[{depth}]", name(mapping)));
+                self.use_indirectly(index, &format!("{KEY}{}[{depth}]", mapping.last_name()));
             }
-            "FunctionCall" => self.call_indirect(json),
+            Syntax::Call(call) => self.call_indirect(call),
             _ => {}
         }
     }
 
-    fn call_indirect(&mut self, json: &Value) {
-        let callee = &json["expression"];
-        let (receiver, first) = (&callee["expression"], &json["arguments"][0]);
-        let arguments: Vec<&Value> =
-            is_attached(callee).then_some(receiver).into_iter().chain(list(json, "/arguments")).collect();
-        let is_external = text(&callee["typeDescriptions"], "typeIdentifier").starts_with("t_function_external");
-        let is_library = text(callee, "nodeType") == "MemberAccess" && !is_external && name(receiver) != "super";
-        match (name(callee), arguments.len()) {
+    fn call_indirect(&mut self, call: Call<'_>) {
+        let callee = call.callee;
+        let (receiver, first) = (callee.receiver(), call.arguments.get(0));
+        let arguments: Vec<Tree<'_>> =
+            call.is_attached().then_some(receiver).into_iter().chain(call.arguments.iter()).collect();
+        let is_external = callee.type_identifier().starts_with("t_function_external");
+        let is_library =
+            matches!(callee.syntax(), Syntax::Member { .. }) && !is_external && receiver.last_name() != "super";
+        match (callee.last_name(), arguments.len()) {
             ("push", _) => self.copy_indirectly(first, self.holder(receiver)),
-            ("add" | "contains", 2) if is_attached(callee) && is_value(first) => {
-                self.use_indirectly(first, &format!("{KEY}{}", name(receiver)))
+            ("add" | "contains", 2) if call.is_attached() && is_value(first) => {
+                self.use_indirectly(first, &format!("{KEY}{}", receiver.last_name()))
             }
             ("safeTransfer" | "safeApprove", 3) | ("safeTransferFrom", 4) if is_library => {
                 self.use_indirectly(arguments[0], TRANSFERRED_TOKEN)
             }
             ("call" | "staticcall", 1) => {
-                let function = &first["arguments"][0];
+                let function = first.as_call().map_or(Tree::EMPTY, |encode| encode.arguments.get(0));
                 let is_transfer = matches!(
-                    text(function, "value"),
+                    function.as_literal().map_or("", Literal::value),
                     "transfer(address,uint256)" | "transferFrom(address,address,uint256)" | "0xa9059cbb" | "0x23b872dd"
                 );
-                if let Some(used_as) =
-                    contract_type(&function["expression"]).or(is_transfer.then_some(TRANSFERRED_TOKEN))
-                {
+                if let Some(used_as) = contract_type(function.receiver()).or(is_transfer.then_some(TRANSFERRED_TOKEN)) {
                     self.use_indirectly(receiver, used_as);
                 }
             }
-            _ if [callee, receiver].iter().any(|it| text(it, "nodeType") == "NewExpression") => {
+            _ if [callee, receiver].iter().any(|it| matches!(it.syntax(), Syntax::New)) => {
                 for (index, argument) in (0..).zip(arguments) {
                     self.copy_indirectly(
                         argument,
-                        contract_type(json).map(|it| Holder::Parameter(it.to_owned(), index)),
+                        contract_type(call.node).map(|it| Holder::Parameter(it.to_owned(), index)),
                     );
                 }
             }
@@ -91,16 +89,11 @@ impl Reader {
         }
     }
 
-    fn use_indirectly(&mut self, json: &Value, used_as: &str) {
-        self.flow.uses.extend(self.holder(json).map(|holder| (alias(&holder), used_as.to_owned())));
+    fn use_indirectly(&mut self, node: Tree<'_>, used_as: &str) {
+        self.flow.uses.extend(self.holder(node).map(|holder| (alias(&holder), used_as.to_owned())));
     }
 
-    fn copy_indirectly(&mut self, from: &Value, to: Option<Holder>) {
+    fn copy_indirectly(&mut self, from: Tree<'_>, to: Option<Holder>) {
         self.flow.copies.extend(self.holder(from).as_ref().map(alias).zip(to));
     }
-}
-
-/// The name of an identifier or a member.
-fn name(json: &Value) -> &str {
-    text(json, if text(json, "nodeType") == "MemberAccess" { "memberName" } else { "name" })
 }

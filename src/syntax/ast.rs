@@ -8,7 +8,8 @@ use super::{
     operations::{self, Operation},
     placements::Placements,
     span::Span,
-    tree::type_of,
+    tree::{CallKind, ContractKind, Syntax, Tree},
+    uninitialized,
 };
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
@@ -59,6 +60,7 @@ pub struct Node {
     /// Four-byte selector of an external function.
     pub selector: Option<[u8; 4]>,
     /// The compiler's number of what is defined or called here, which holds for the sources that were compiled together.
+    /// For a write through a storage pointer that Solidity code has not assigned, the number of that pointer.
     pub declaration: Option<i64>,
 }
 
@@ -69,19 +71,6 @@ pub struct Enum {
     pub name: String,
     /// The number of its members.
     pub members: u16,
-}
-
-/// The kind of a contract definition.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ContractKind {
-    /// Can be deployed.
-    Contract,
-    /// Has functions without a body.
-    Abstract,
-    /// Declares only.
-    Interface,
-    /// Deployed once and linked.
-    Library,
 }
 
 /// The nodes of one source.
@@ -112,11 +101,20 @@ pub struct Ast {
 impl Ast {
     /// Reads the compact JSON tree that solc gives from 0.4.12 on.
     pub fn read(json: &Value) -> Self {
-        let (addresses, declarations, operations, placements) =
-            (AddressFlow::read(json), Declarations::read(json), operations::read(json), Placements::read(json));
-        let decisions = decisions::read(json);
-        let mut ast = Self { addresses, declarations, operations, placements, decisions, ..Self::default() };
-        ast.visit(json);
+        let tree = Tree::new(json);
+        let mut ast = Self {
+            addresses: AddressFlow::of(tree),
+            declarations: Declarations::read(tree),
+            operations: operations::read(tree),
+            placements: Placements::read(tree),
+            decisions: decisions::read(tree),
+            ..Self::default()
+        };
+        tree.descendants().for_each(|node| ast.note(node));
+        let pointers = uninitialized::writes(tree);
+        for write in ast.nodes.iter_mut().filter(|node| node.kind == NodeKind::Write) {
+            write.declaration = pointers.get(&write.span).copied();
+        }
         ast
     }
 
@@ -153,168 +151,107 @@ impl Ast {
         decisions.find(|decision| decision.span == span).or_else(of_condition)
     }
 
+    /// The writes through local storage pointers that Solidity code has not assigned.
+    pub(crate) fn uninitialized_writes(&self) -> impl Iterator<Item = Span> {
+        self.nodes
+            .iter()
+            .filter(|node| node.kind == NodeKind::Write && node.declaration.is_some())
+            .map(|node| node.span)
+    }
+
     /// The contract that contains `span`.
     pub fn contract_at(&self, span: Span) -> Option<&Node> {
         self.smallest(span, |node| node.kind == NodeKind::Contract)
     }
 
-    fn visit(&mut self, json: &Value) {
-        match json {
-            Value::Object(object) => {
-                if let (Some(node_type), Some(span)) = (
-                    object.get("nodeType").and_then(Value::as_str),
-                    object.get("src").and_then(Value::as_str).and_then(Span::of_src),
-                ) {
-                    self.note(node_type, span, json);
-                }
-                for (key, child) in object {
-                    // Documentation and types hold no node that can fail.
-                    if !matches!(key.as_str(), "documentation" | "typeDescriptions" | "src" | "typeName") {
-                        self.visit(child);
-                    }
-                }
+    fn note(&mut self, node: Tree<'_>) {
+        let (syntax, Some(span)) = (node.syntax(), node.span()) else { return };
+        let plain = |kind, name: &str| Node { kind, span, name: name.to_owned(), selector: None, declaration: None };
+        match syntax {
+            Syntax::Contract(contract) => {
+                self.contract_kinds.push((node.name().to_owned(), contract.kind()));
+                self.bases.extend(node.id().map(|id| (id, contract.linearized().collect())));
             }
-            Value::Array(items) => items.iter().for_each(|item| self.visit(item)),
+            Syntax::Enum { members } => {
+                self.enums.push(Enum { name: node.canonical_name().to_owned(), members: members.count() as u16 })
+            }
+            Syntax::Literal(literal) => {
+                self.strings.extend(literal.string().filter(|text| !text.is_empty()).map(str::to_owned))
+            }
+            Syntax::Assembly(block) if CALLS.iter().any(|name| block.text().contains(&format!("{name}("))) => {
+                self.nodes.push(plain(NodeKind::Call, ""))
+            }
             _ => {}
         }
-    }
-
-    fn note(&mut self, node_type: &str, span: Span, json: &Value) {
-        let text = |key: &str| json.get(key).and_then(Value::as_str).unwrap_or("");
-        let (kind, name) = match node_type {
-            "ContractDefinition" => {
-                let kind = match text("contractKind") {
-                    "interface" => ContractKind::Interface,
-                    "library" => ContractKind::Library,
-                    _ if json.get("abstract").and_then(Value::as_bool).unwrap_or(false) => ContractKind::Abstract,
-                    _ => ContractKind::Contract,
-                };
-                self.contract_kinds.push((text("name").to_owned(), kind));
-                let bases = json.get("linearizedBaseContracts").and_then(Value::as_array);
-                let bases = bases.into_iter().flatten().filter_map(Value::as_i64).collect();
-                self.bases.extend(json.get("id").and_then(Value::as_i64).map(|id| (id, bases)));
-                (NodeKind::Contract, text("name"))
-            }
-            "FunctionDefinition" => {
-                let name = match (text("name"), text("kind")) {
-                    ("", "") if json.get("isConstructor").and_then(Value::as_bool).unwrap_or(false) => "constructor",
-                    ("", "") => "fallback",
-                    ("", kind) => kind,
-                    (name, _) => name,
-                };
-                (NodeKind::Function, name)
-            }
-            "ModifierDefinition" => (NodeKind::Modifier, text("name")),
-            "VariableDeclaration" if json.get("functionSelector").is_some() => (NodeKind::Getter, text("name")),
-            "EnumDefinition" => {
-                let members = json.get("members").and_then(Value::as_array).map_or(0, |members| members.len() as u16);
-                let name = if text("canonicalName").is_empty() { text("name") } else { text("canonicalName") };
-                self.enums.push(Enum { name: name.to_owned(), members });
-                return;
-            }
-            "Literal" => {
-                if text("kind") == "string" && !text("value").is_empty() {
-                    self.strings.push(text("value").to_owned());
-                }
-                return;
-            }
-            "EmitStatement" => (NodeKind::Emit, ""),
-            "IndexAccess" if json.get("baseExpression").is_some_and(has_bounds) => (NodeKind::Index, ""),
-            "ModifierInvocation" => {
-                (NodeKind::Invocation, json.pointer("/modifierName/name").and_then(Value::as_str).unwrap_or(""))
-            }
-            // Before 0.6 the tree ends here, with the text; the optimizer of the IR knows no smaller place either.
-            "InlineAssembly" => {
-                let has = |instruction: &str| text("operations").contains(&format!("{instruction}("));
-                if CALLS.into_iter().any(has) {
-                    let (kind, name) = (NodeKind::Call, String::new());
-                    self.nodes.push(Node { kind, span, name, selector: None, declaration: None });
-                }
-                if !has("sstore") && !json.get("AST").is_some_and(stores) {
-                    return;
-                }
-                (NodeKind::Write, "")
-            }
-            "YulFunctionCall" if stores(json) => (NodeKind::Write, "sstore"),
-            "YulFunctionCall" => match json.pointer("/functionName/name").and_then(Value::as_str) {
-                Some(name) if CALLS.contains(&name) => (NodeKind::Call, name),
-                _ => return,
-            },
-            "BinaryOperation" => match text("operator") {
-                "/" | "%" => (NodeKind::Division, ""),
-                "+" | "-" | "*" | "**" => (NodeKind::Arithmetic, ""),
-                _ => return,
-            },
-            "UnaryOperation" => match text("operator") {
-                // `a.length--` shrinks an array before 0.6, and fails on an empty one.
-                "--" if json.pointer("/subExpression/memberName").and_then(Value::as_str) == Some("length") => {
-                    (NodeKind::Pop, "length--")
-                }
-                "++" | "--" | "-" => (NodeKind::Arithmetic, ""),
-                "delete" => (NodeKind::Write, ""),
-                _ => return,
-            },
-            "Assignment" => match text("operator") {
-                "/=" | "%=" => (NodeKind::Division, ""),
-                "+=" | "-=" | "*=" => (NodeKind::Arithmetic, ""),
-                _ => (NodeKind::Write, ""),
-            },
-            "FunctionCall" => {
-                let callee = json.get("expression");
-                let of_callee = |key: &str| callee.and_then(|callee| callee.get(key)).and_then(Value::as_str);
-                let name = of_callee("memberName").or(of_callee("name")).unwrap_or("");
-                let argument = json.pointer("/arguments/0").unwrap_or(&Value::Null);
-                let kind = match (text("kind"), of_callee("nodeType"), name) {
-                    ("typeConversion", ..) if is_enum(json) || is_enum(argument) => NodeKind::Conversion,
-                    ("typeConversion", ..) => return,
-                    (_, Some("Identifier"), "assert") => NodeKind::Assert,
-                    (_, Some("Identifier"), "addmod" | "mulmod") => NodeKind::Division,
-                    (_, Some("MemberAccess"), "pop") => NodeKind::Pop,
-                    _ => NodeKind::Call,
-                };
-                (kind, name)
-            }
-            _ => return,
-        };
-        let selector = json
-            .get("functionSelector")
-            .and_then(Value::as_str)
-            .and_then(|hex| u32::from_str_radix(hex, 16).ok())
-            .map(u32::to_be_bytes)
-            .or_else(|| (kind == NodeKind::Function).then(|| selector_of(json)).flatten());
-        let declaration = match kind {
-            NodeKind::Contract | NodeKind::Function | NodeKind::Modifier => json.get("id"),
-            NodeKind::Call => json.pointer("/expression/referencedDeclaration"),
-            NodeKind::Invocation => json.pointer("/modifierName/referencedDeclaration"),
+        let Some((kind, name)) = classify(node) else { return };
+        if kind != NodeKind::Write && !node.written().is_empty() {
+            self.nodes.push(plain(NodeKind::Write, name));
+        }
+        let declaration = match syntax {
+            Syntax::Contract(_) | Syntax::Function(_) | Syntax::Modifier(_) => node.id(),
+            Syntax::Call(call) if kind == NodeKind::Call => call.callee.referenced(),
+            Syntax::Invocation { modifier, .. } => modifier.referenced(),
             _ => None,
-        }
-        .and_then(Value::as_i64);
-        let writes = match (node_type, kind) {
-            ("Assignment", _) => kind != NodeKind::Write,
-            ("UnaryOperation", _) => matches!(text("operator"), "++" | "--"),
-            ("FunctionCall", NodeKind::Pop) => true,
-            ("FunctionCall", NodeKind::Call) => name == "push",
-            _ => false,
         };
-        if writes {
-            let write = Node { kind: NodeKind::Write, span, name: name.to_owned(), selector: None, declaration: None };
-            self.nodes.push(write);
-        }
-        self.nodes.push(Node { kind, span, name: name.to_owned(), selector, declaration });
+        self.nodes.push(Node {
+            selector: node.selector().or_else(|| selector_of(node)),
+            declaration,
+            ..plain(kind, name)
+        });
     }
+}
+
+/// The kind and name of a node that findings may refer to.
+fn classify(node: Tree<'_>) -> Option<(NodeKind, &str)> {
+    Some(match node.syntax() {
+        Syntax::Contract(_) => (NodeKind::Contract, node.name()),
+        Syntax::Function(function) => (NodeKind::Function, function.label()),
+        Syntax::Modifier(_) => (NodeKind::Modifier, node.name()),
+        Syntax::Variable(_) if node.selector().is_some() => (NodeKind::Getter, node.name()),
+        Syntax::Emit => (NodeKind::Emit, ""),
+        Syntax::Index { base, .. } if has_bounds(base) => (NodeKind::Index, ""),
+        Syntax::Invocation { modifier, .. } => (NodeKind::Invocation, modifier.name()),
+        // Before 0.6, and with via-IR, the block is the smallest known location.
+        Syntax::Assembly(block) if block.text().contains("sstore(") || stores(block.yul()) => (NodeKind::Write, ""),
+        Syntax::YulCall { name: name @ "sstore", .. } => (NodeKind::Write, name),
+        Syntax::YulCall { name, .. } if CALLS.contains(&name) => (NodeKind::Call, name),
+        // `a.length--` shrinks an array before 0.6, and fails on an empty one.
+        Syntax::Unary { operator: "--", operand }
+            if matches!(operand.syntax(), Syntax::Member { name: "length", .. }) =>
+        {
+            (NodeKind::Pop, "length--")
+        }
+        Syntax::Binary { operator: "/" | "%", .. } | Syntax::Assignment { operator: "/=" | "%=", .. } => {
+            (NodeKind::Division, "")
+        }
+        Syntax::Binary { operator: "+" | "-" | "*" | "**", .. }
+        | Syntax::Unary { operator: "++" | "--" | "-", .. }
+        | Syntax::Assignment { operator: "+=" | "-=" | "*=", .. } => (NodeKind::Arithmetic, ""),
+        Syntax::Unary { operator: "delete", .. } | Syntax::Assignment { .. } => (NodeKind::Write, ""),
+        Syntax::Call(call) => {
+            let kind = match (call.kind, call.callee.syntax()) {
+                (CallKind::Conversion, _) if is_enum(node) || is_enum(call.arguments.get(0)) => NodeKind::Conversion,
+                (CallKind::Conversion, _) => return None,
+                (_, Syntax::Identifier("assert")) => NodeKind::Assert,
+                (_, Syntax::Identifier("addmod" | "mulmod")) => NodeKind::Division,
+                (_, Syntax::Member { name: "pop", .. }) => NodeKind::Pop,
+                _ => NodeKind::Call,
+            };
+            (kind, call.callee.last_name())
+        }
+        _ => return None,
+    })
 }
 
 /// The selector of a function that can be called from outside, by its name and types: the trees of solc before 0.6 do not have it. None if
 /// a type of it has another name in calldata, as a structure has.
-fn selector_of(function: &Value) -> Option<[u8; 4]> {
-    let text = |key: &str| function.get(key).and_then(Value::as_str).unwrap_or("");
-    let is_constructor = function.get("isConstructor").and_then(Value::as_bool).unwrap_or(false);
-    if text("name").is_empty() || is_constructor || !matches!(text("visibility"), "public" | "external") {
+fn selector_of(node: Tree<'_>) -> Option<[u8; 4]> {
+    let Syntax::Function(function) = node.syntax() else { return None };
+    if node.name().is_empty() || function.is_constructor() || !node.is_public() {
         return None;
     }
-    let parameters = function.pointer("/parameters/parameters")?.as_array()?;
-    let types = parameters.iter().map(|parameter| {
-        let ty = parameter.pointer("/typeDescriptions/typeString")?.as_str()?;
+    let types = function.parameters().iter().map(|parameter| {
+        let ty = parameter.ty();
         let ty = ["storage", "function", "struct"].iter().all(|word| !ty.contains(word)).then_some(ty)?;
         let ty = ty.trim_end_matches(" memory").trim_end_matches(" calldata");
         let (base, dimensions) = ty.split_at(ty.find('[').unwrap_or(ty.len()));
@@ -327,34 +264,27 @@ fn selector_of(function: &Value) -> Option<[u8; 4]> {
         Some(format!("{base}{dimensions}"))
     });
     let types = types.collect::<Option<Vec<String>>>()?.join(",");
-    keccak256(format!("{}({types})", text("name"))).first_chunk().copied()
+    keccak256(format!("{}({types})", node.name())).first_chunk().copied()
 }
 
 /// The instructions that run other code, or end a contract, as assembly calls them.
 const CALLS: [&str; 6] = ["call", "callcode", "delegatecall", "staticcall", "selfdestruct", "suicide"];
 
-fn is_enum(json: &Value) -> bool {
-    type_of(json).starts_with("enum ")
+fn is_enum(node: Tree<'_>) -> bool {
+    node.ty().starts_with("enum ")
 }
 
 /// Whether an index of this expression can be out of bounds: not the key of a mapping, and not the length in the name of a type.
-fn has_bounds(base: &Value) -> bool {
-    let name = type_of(base);
+fn has_bounds(base: Tree<'_>) -> bool {
+    let name = base.ty();
     // A list of mappings ends in its length.
     let is_mapping = name.starts_with("mapping(") && name.ends_with(')');
     !is_mapping && !name.starts_with("type(")
 }
 
 /// Whether there is an `sstore` in a tree of assembly.
-fn stores(json: &Value) -> bool {
-    match json {
-        Value::Object(object) => {
-            object.get("functionName").and_then(|name| name.get("name")).and_then(Value::as_str) == Some("sstore")
-                || object.values().any(stores)
-        }
-        Value::Array(items) => items.iter().any(stores),
-        _ => false,
-    }
+fn stores(node: Tree<'_>) -> bool {
+    node.descendants().any(|node| matches!(node.syntax(), Syntax::YulCall { name: "sstore", .. }))
 }
 
 #[cfg(test)]
@@ -410,10 +340,10 @@ mod tests {
         let selector = |visibility: &str, types: &[&str]| {
             let parameter = |name: &&str| json!({ "typeDescriptions": { "typeString": name } });
             let parameters: Vec<Value> = types.iter().map(parameter).collect();
-            let selector = selector_of(&json!({
+            let selector = selector_of(Tree::new(&json!({
                 "nodeType": "FunctionDefinition", "src": "0:1:0", "name": "transfer", "visibility": visibility,
                 "parameters": { "parameters": parameters },
-            }));
+            })));
             selector.map(alloy_primitives::hex::encode)
         };
         let of = |signature: &str| Some(alloy_primitives::hex::encode(&keccak256(signature)[..4]));

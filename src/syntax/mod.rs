@@ -1,0 +1,31 @@
+//! `syntax` reads Solidity. For compiled code, `tree` is a typed view of solc's AST, and the analyses built on it are kept in an
+//! [`Ast`]. Text without a build has comments, tokens and an outline. Nothing here runs a compiler or reads a file.
+
+mod address_flow;
+mod ast;
+mod comments;
+mod decisions;
+mod declarations;
+mod operations;
+mod placements;
+mod slot_expression;
+mod span;
+pub(crate) mod storage_layout;
+mod tree;
+mod uninitialized;
+
+pub(crate) use address_flow::indirect::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
+pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
+pub use ast::{Ast, Enum, Node, NodeKind};
+pub use comments::Comments;
+pub use decisions::{Decider, Decision};
+pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
+pub use operations::{IntegerType, Operation, OperationKind};
+pub use placements::{
+    MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
+    StructUse, WrittenHash,
+};
+pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
+pub use span::{LineIndex, Span};
+pub use storage_layout::value_bytes;
+pub use tree::ContractKind;

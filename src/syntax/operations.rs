@@ -1,0 +1,468 @@
+//! An [`Operation`] is arithmetic of a source whose result may not fit its type: a sum, a difference, a product, a power, or a
+//! conversion to a narrower type. It is read from the compiler's JSON tree, of which the rest is dropped.
+//!
+//! What wraps around on purpose is left out: what a mask, a shift or a remainder cuts afterwards, what is hashed, negations, products
+//! of 512 bits, and hashes that are computed number by number. Whether the compiler checks a result depends on its version, too,
+//! which the tree does not say.
+
+use super::{
+    span::Span,
+    tree::{Call, CallKind, Literal, Syntax, Tree},
+};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What an operation computes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum OperationKind {
+    /// `+`, `++`
+    Add,
+    /// `-`, `--`
+    Subtract,
+    /// `*`
+    Multiply,
+    /// `**`
+    Power,
+    /// `uint8(x)` of something wider.
+    Narrow,
+}
+
+/// The type of a number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct IntegerType {
+    /// Its width.
+    pub bits: u16,
+    /// Whether it can be below zero.
+    pub signed: bool,
+}
+
+/// Arithmetic whose result may not fit its type.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Operation {
+    /// Its range in the source.
+    pub span: Span,
+    /// What it computes.
+    pub kind: OperationKind,
+    /// The type of the result.
+    pub ty: IntegerType,
+    /// The type of what is narrowed; that of the result for all others.
+    pub from: IntegerType,
+    /// Whether no compiler checks it: it is in an `unchecked` block or in assembly, or a conversion.
+    pub unchecked: bool,
+    /// What the code may map to instead: the block of assembly that it is in, or what is computed, compared or assigned with
+    /// what is converted, and cuts it.
+    pub within: Option<Span>,
+    /// The arithmetic that what is converted is a side of, or the call of another contract that passes it: who checks a result cuts its
+    /// sides, and who encodes a call cuts its arguments.
+    pub side_of: Option<Span>,
+    /// Whether `within` is a structure that what is converted is a member of: each member is cut where it is put in memory.
+    pub is_member: bool,
+    /// Whether it is a difference without a sign that is compared with zero, `a - b >= 0`: however far it goes around, that holds.
+    pub always_holds: bool,
+}
+
+impl Operation {
+    /// Checked arithmetic that nothing else is known of.
+    fn new(span: Span, kind: OperationKind, ty: IntegerType) -> Self {
+        Self {
+            span,
+            kind,
+            ty,
+            from: ty,
+            unchecked: false,
+            within: None,
+            side_of: None,
+            is_member: false,
+            always_holds: false,
+        }
+    }
+}
+
+/// The words of the EVM.
+const WORD: IntegerType = IntegerType { bits: 256, signed: false };
+
+/// Instructions of assembly that tell a number as it is.
+const TOLD: [&str; 5] = ["timestamp", "number", "callvalue", "selfbalance", "sload"];
+
+/// Instructions of assembly that work on numbers with a sign.
+const SIGNED: [&str; 6] = ["sdiv", "smod", "slt", "sgt", "sar", "signextend"];
+
+/// Functions that hash.
+const HASHES: [&str; 5] = ["keccak256", "sha3", "sha256", "ripemd160", "blockhash"];
+
+/// What holds where a node of the tree stands.
+#[derive(Clone, Copy, Default)]
+struct Around<'a> {
+    unchecked: bool,
+    /// Whether what is computed here is cut or hashed.
+    mixes: bool,
+    /// Whether it is compared for equality, as check sums are.
+    equals: bool,
+    /// The assignment of this very value.
+    assignment: Option<Span>,
+    /// What it is assigned to.
+    turned: Option<Tree<'a>>,
+    /// The expression that it is a part of.
+    expression: Option<Span>,
+    /// The arithmetic or comparison that it is a side of, where nothing is assigned by it.
+    binary: Option<Span>,
+    /// The arithmetic that it is a side of, that of an assignment such as `+=` too.
+    side_of: Option<Span>,
+    /// The assignment such as `+=` that it is a side of, with the bits of its type: a narrower side is cut where it is widened.
+    widened: Option<(Span, u16)>,
+    /// The call of another contract that it is an argument of.
+    passed: Option<Span>,
+    /// The structure that it is a member of.
+    built: Option<Span>,
+    /// The expression in which it is compared with zero, where no number without a sign is below that.
+    at_least_zero: Option<Span>,
+}
+
+impl Around<'_> {
+    /// The assignment that widens a side of this type.
+    fn widening(&self, ty: IntegerType) -> Option<Span> {
+        self.widened.filter(|(_, bits)| ty.bits < *bits).map(|(assignment, _)| assignment)
+    }
+}
+
+/// The operations of a source.
+pub(super) fn read(tree: Tree<'_>) -> Vec<Operation> {
+    let mut reader = Reader::default();
+    reader.pass_on(tree);
+    reader.visit(tree, Around::default());
+    reader.found
+}
+
+#[derive(Default)]
+struct Reader {
+    found: Vec<Operation>,
+    /// Variables that the function shifts to the right: it takes them apart.
+    shifted: BTreeSet<String>,
+    /// Variables that begin with a narrowed value, by the compiler's number. What is too much is cut where they are used.
+    narrowed: BTreeMap<i64, Operation>,
+}
+
+impl Reader {
+    fn visit<'a>(&mut self, node: Tree<'a>, around: Around<'a>) {
+        let Some(mut around) = self.enter(node, around) else { return };
+        let (syntax, span) = (node.syntax(), node.span());
+        let is_expression = !node.ty().is_empty() && !matches!(syntax, Syntax::Identifier(_));
+        around.expression = span.filter(|_| is_expression).or(around.expression);
+        // Only the sides themselves are compared, and only the value itself is assigned.
+        around.equals &= !matches!(syntax, Syntax::Call(_));
+        let is_assignment = matches!(syntax, Syntax::Assignment { .. });
+        around.assignment = around.assignment.filter(|_| is_assignment);
+        around.turned = around.turned.filter(|_| is_assignment);
+        // Parentheses change nothing.
+        if !matches!(syntax, Syntax::Tuple(_)) {
+            let operator = node.operator();
+            let is_binary = matches!(syntax, Syntax::Binary { .. });
+            let computes = kind(operator.strip_suffix('=').unwrap_or(operator)).is_some();
+            let compares = matches!(operator, "<" | "<=" | ">" | ">=");
+            around.binary = span.filter(|_| is_binary && (computes || compares));
+            around.side_of = span.filter(|_| computes && (is_binary || is_assignment));
+            around.widened = span.zip(integer(node).filter(|_| computes && is_assignment).map(|ty| ty.bits));
+            around.passed = span.filter(|_| matches!(syntax, Syntax::Call(call) if is_external(call)));
+            around.built = span.filter(|_| matches!(syntax, Syntax::Call(Call { kind: CallKind::Struct, .. })));
+        }
+        node.children().for_each(|child| self.visit(child, around));
+    }
+
+    /// Notes a node, and says what holds inside of it; none if nothing there is of interest.
+    fn enter<'a>(&mut self, node: Tree<'a>, mut around: Around<'a>) -> Option<Around<'a>> {
+        match node.syntax() {
+            Syntax::Function(_) => {
+                // Who knows the upper half of a product knows that the lower half wraps around.
+                if calls(node, &["mulmod"]) {
+                    return None;
+                }
+                self.shifted = shifted(node);
+            }
+            Syntax::Unchecked => around.unchecked = true,
+            Syntax::Binary { operator, .. } => {
+                around.mixes |= matches!(operator, "&" | "|" | "^" | "%" | "<<" | ">>") || is_hash(node);
+                around.equals = matches!(operator, "==" | "!=");
+                if let Some(kind) = kind(operator)
+                    && !is_negation(node)
+                    && !is_of_a_counter(node, &around)
+                {
+                    self.note(node, kind, around);
+                }
+                around.at_least_zero = at_least_zero(node).and_then(Tree::span);
+            }
+            Syntax::Assignment { operator, left, .. } => {
+                around.turned = (operator == "=").then_some(left);
+                around.mixes |= matches!(operator, "&=" | "|=" | "^=" | "%=" | "<<=" | ">>=");
+                around.assignment = node.span().filter(|_| operator == "=");
+                if let Some(kind) = operator.strip_suffix('=').and_then(kind)
+                    && !is_of_a_counter(node, &around)
+                {
+                    self.note(node, kind, around);
+                }
+            }
+            Syntax::Unary { operator, .. } => match operator {
+                "++" => self.note(node, OperationKind::Add, around),
+                "--" => self.note(node, OperationKind::Subtract, around),
+                _ => {}
+            },
+            Syntax::Call(call) => {
+                self.found.extend(self.narrowing(node, around));
+                let name = callee(node);
+                let hashes = HASHES.contains(&name) || name.starts_with("encode");
+                // A conversion to an address or to bytes ends the arithmetic.
+                around.mixes |= hashes || (call.kind == CallKind::Conversion && integer(node).is_none());
+            }
+            Syntax::Assembly(block) => self.assembly(block.yul(), node.span()?),
+            Syntax::Let { variables, value } => {
+                self.narrowed.extend(variables.only().and_then(Tree::id).zip(self.narrowing(value.bare(), around)))
+            }
+            Syntax::Identifier(_) => {
+                if let Some(operation) = node.referenced().and_then(|id| self.narrowed.get(&id)).copied() {
+                    let within = match around.side_of {
+                        Some(_) => around.binary.or(around.widening(operation.ty)),
+                        None => around.expression,
+                    };
+                    let (side_of, is_member) = (around.side_of.or(around.passed), around.built.is_some());
+                    self.found.push(Operation { within, side_of, is_member, ..operation });
+                }
+            }
+            _ => {}
+        }
+        Some(around)
+    }
+
+    fn note(&mut self, node: Tree<'_>, kind: OperationKind, around: Around<'_>) {
+        if let (Some(span), Some(ty), false) = (node.span(), integer(node), around.mixes) {
+            let is_compared = kind == OperationKind::Subtract && !ty.signed && around.at_least_zero == Some(span);
+            self.found.push(Operation {
+                unchecked: around.unchecked,
+                always_holds: is_compared,
+                ..Operation::new(span, kind, ty)
+            });
+        }
+    }
+
+    /// Notes the parameters of functions of the same source that get a narrowed value, if one call only passes them one.
+    fn pass_on(&mut self, tree: Tree<'_>) {
+        let definitions = tree.definitions().chain(tree.definitions().flat_map(Tree::definitions));
+        let parameters: BTreeMap<_, _> = definitions
+            .filter_map(|node| match node.syntax() {
+                Syntax::Function(function) => Some((node.id()?, function.parameters())),
+                _ => None,
+            })
+            .collect();
+        let mut passed: BTreeMap<i64, Vec<Operation>> = BTreeMap::new();
+        for node in tree.descendants() {
+            match node.syntax() {
+                Syntax::Function(_) => self.shifted = shifted(node),
+                Syntax::Call(call) if !is_external(call) => {
+                    let Some(parameters) = call.callee.referenced().and_then(|id| parameters.get(&id)) else {
+                        continue;
+                    };
+                    // The receiver of an attached function is its first parameter.
+                    for (id, argument) in parameters.iter().filter_map(Tree::id).rev().zip(call.arguments.iter().rev())
+                    {
+                        passed.entry(id).or_default().extend(self.narrowing(argument.bare(), Around::default()));
+                    }
+                }
+                _ => {}
+            }
+        }
+        self.shifted.clear();
+        let only = passed.into_iter().filter(|(_, narrowed)| narrowed.len() == 1);
+        self.narrowed.extend(only.map(|(parameter, narrowed)| (parameter, narrowed[0])));
+    }
+
+    /// The conversion to a narrower type that an expression is, unless it takes a part of a word on purpose.
+    fn narrowing(&self, node: Tree<'_>, around: Around<'_>) -> Option<Operation> {
+        let argument = node.as_call().filter(|call| call.kind == CallKind::Conversion)?.arguments.get(0).bare();
+        let takes_part = matches!(argument.operator(), "&" | "|" | "^" | "%" | ">>" | "<<" | "~")
+            || self.shifted.contains(argument.name())
+            || HASHES.contains(&callee(argument));
+        let (span, ty, from) = (node.span()?, integer(node)?, integer(argument)?);
+        let is_narrower = ty.bits < from.bits && !takes_part && !around.mixes && !around.equals;
+        // What is too much is cut where the result is used.
+        let within = around.assignment.or(around.binary).or(around.widening(ty)).or(around.passed).or(around.built);
+        let (side_of, is_member) = (around.side_of.or(around.passed), around.built.is_some());
+        let operation = Operation { from, unchecked: true, ..Operation::new(span, OperationKind::Narrow, ty) };
+        is_narrower.then_some(Operation { within, side_of, is_member, ..operation })
+    }
+
+    /// Notes what a block of assembly stores as the result of an operation, whose type nobody says: it is taken for a word without a
+    /// sign.
+    fn assembly(&mut self, tree: Tree<'_>, block: Span) {
+        let (mut stored, mut assigned, mut own) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for syntax in tree.descendants().map(Tree::syntax) {
+            match syntax {
+                Syntax::YulCall { name: "sstore", arguments } => stored.push(arguments.get(1)),
+                Syntax::YulLet { variables, value } | Syntax::YulAssignment { variables, value } => {
+                    own.extend(variables.iter().filter(|_| matches!(syntax, Syntax::YulLet { .. })).map(Tree::name));
+                    assigned.extend(variables.only().map(|variable| (variable.name(), value)));
+                }
+                _ => {}
+            }
+        }
+        let mut values = Vec::new();
+        for value in stored {
+            match value.syntax() {
+                Syntax::YulIdentifier(name) => {
+                    values.extend(assigned.iter().filter(|(to, _)| *to == name).map(|(_, value)| *value))
+                }
+                _ => values.push(value),
+            }
+        }
+        // What a variable of Solidity gets: a product, or a sum or difference of two words that nothing was done with, since bits are
+        // juggled with in nested ones. Numbers with a sign go around by themselves.
+        if !calls(tree, &SIGNED) {
+            let is_amount = |value: Tree<'_>| match value.syntax() {
+                Syntax::YulCall { name: "mul", .. } => true,
+                Syntax::YulCall { name: "add" | "sub", arguments } => arguments.iter().all(is_plain),
+                _ => false,
+            };
+            let handed_out = assigned.iter().filter(|(to, value)| !own.contains(*to) && is_amount(*value));
+            values.extend(handed_out.map(|(_, value)| *value));
+        }
+        for value in values {
+            let (Syntax::YulCall { name, arguments }, Some(span)) = (value.syntax(), value.span()) else { continue };
+            let kind = match name {
+                "add" => OperationKind::Add,
+                "sub" if !is_zero(arguments.get(0)) => OperationKind::Subtract,
+                "mul" => OperationKind::Multiply,
+                _ => continue,
+            };
+            let is_negated = arguments.iter().any(|argument| callee(argument) == "not");
+            if !is_negated && self.found.iter().all(|known| known.span != span) {
+                self.found.push(Operation { unchecked: true, within: Some(block), ..Operation::new(span, kind, WORD) });
+            }
+        }
+    }
+}
+
+/// Whether a word of assembly is one that nothing was done with: a name, a number, or what an instruction tells.
+fn is_plain(word: Tree<'_>) -> bool {
+    !matches!(word.syntax(), Syntax::YulCall { name, .. } if !TOLD.contains(&name))
+}
+
+/// Whether a call is one of another contract, by its type.
+fn is_external(call: Call<'_>) -> bool {
+    call.kind == CallKind::Function && call.callee.ty().contains(" external")
+}
+
+fn kind(operator: &str) -> Option<OperationKind> {
+    Some(match operator {
+        "+" => OperationKind::Add,
+        "-" => OperationKind::Subtract,
+        "*" => OperationKind::Multiply,
+        "**" => OperationKind::Power,
+        _ => return None,
+    })
+}
+
+/// The type of an expression, if it is that of a number and no constant.
+fn integer(node: Tree<'_>) -> Option<IntegerType> {
+    let name = node.ty();
+    let (signed, bits) = match name.strip_prefix("uint") {
+        Some(bits) => (false, bits),
+        None => (true, name.strip_prefix("int")?),
+    };
+    Some(IntegerType { bits: bits.parse().ok()?, signed })
+}
+
+/// The name of what a node calls, in Solidity or in assembly.
+fn callee(node: Tree<'_>) -> &str {
+    match node.syntax() {
+        Syntax::Call(call) => call.callee.last_name(),
+        Syntax::YulCall { name, .. } => name,
+        _ => "",
+    }
+}
+
+/// The operands of a binary operation or an assignment, without parentheses.
+fn sides(node: Tree<'_>) -> [Tree<'_>; 2] {
+    match node.syntax() {
+        Syntax::Binary { left, right, .. } | Syntax::Assignment { left, right, .. } => [left.bare(), right.bare()],
+        _ => [Tree::EMPTY; 2],
+    }
+}
+
+/// The side of a comparison that is compared with zero in a way that holds for all numbers without a sign.
+fn at_least_zero(node: Tree<'_>) -> Option<Tree<'_>> {
+    let [left, right] = sides(node);
+    match node.operator() {
+        ">=" if is_zero(right) => Some(left),
+        "<=" if is_zero(left) => Some(right),
+        _ => None,
+    }
+}
+
+fn is_zero(node: Tree<'_>) -> bool {
+    matches!(node.as_literal().map(Literal::value), Some("0" | "0x0" | "0x00"))
+}
+
+/// Whether it is `0 - x` or `~x + 1`.
+fn is_negation(node: Tree<'_>) -> bool {
+    let [left, right] = sides(node);
+    (node.operator() == "-" && is_zero(left)) || left.operator() == "~" || right.operator() == "~"
+}
+
+/// Bits of a moment that goes around in our century, or in the next; chosen by hand.
+const MAX_MOMENT_BITS: u16 = 40;
+
+/// Whether it is arithmetic of counters that go around, of which only differences count: `outside = global - outside` turns one around,
+/// exchanges say `cumulative` and `growth`, and moments of few bits are told by their names.
+fn is_of_a_counter(node: Tree<'_>, around: &Around<'_>) -> bool {
+    let [left, right] = sides(node);
+    let is_turned = node.operator() == "-" && around.turned.is_some_and(|target| is_same(right, target));
+    let names = [left, right].map(|side| side.last_name().to_lowercase());
+    let is_called = |words: &[&str]| names.iter().any(|name| words.iter().any(|word| name.contains(word)));
+    let is_short = integer(node).is_some_and(|ty| ty.bits <= MAX_MOMENT_BITS);
+    is_turned || is_called(&["cumulative", "growth"]) || (is_short && is_called(&["time"]))
+}
+
+/// Whether two expressions name the same variable.
+fn is_same(one: Tree<'_>, other: Tree<'_>) -> bool {
+    match (one.syntax(), other.syntax()) {
+        (Syntax::Identifier(one), Syntax::Identifier(other)) => one == other,
+        (Syntax::Member { base, name }, Syntax::Member { base: of, name: other }) => name == other && is_same(base, of),
+        (Syntax::Index { base, index }, Syntax::Index { base: of, index: other }) => {
+            is_same(index, other) && is_same(base, of)
+        }
+        _ => false,
+    }
+}
+
+/// Whether it is `h * 31 + x`, `(h ^ x) * 31`, `(h << 5) + x` or `uint256(keccak256(x)) + 1`: a hash, or a random number. Amounts are multiplied by even numbers and by
+/// small ones.
+fn is_hash(node: Tree<'_>) -> bool {
+    let multiplies = |product: Tree<'_>| product.operator() == "*" && sides(product).into_iter().any(is_odd_constant);
+    let mixes = |side: Tree<'_>| matches!(side.operator(), "^" | "<<");
+    match node.operator() {
+        "+" if sides(node).into_iter().any(|side| multiplies(side) || mixes(side)) => true,
+        "+" | "-" => calls(node, &HASHES),
+        "*" => sides(node).into_iter().any(mixes),
+        _ => false,
+    }
+}
+
+fn is_odd_constant(node: Tree<'_>) -> bool {
+    let digits = node.as_literal().and_then(Literal::number).unwrap_or_default().replace('_', "");
+    let number = match digits.strip_prefix("0x") {
+        Some(hex) => u128::from_str_radix(&hex[hex.len().saturating_sub(30)..], 16),
+        None => digits[digits.len().saturating_sub(30)..].parse(),
+    };
+    number.is_ok_and(|number| number > 16 && number % 2 == 1)
+}
+
+/// Whether a function is called by this name, in Solidity or in assembly.
+fn calls(node: Tree<'_>, names: &[&str]) -> bool {
+    node.descendants().any(|node| match node.syntax() {
+        Syntax::Assembly(block) => names.iter().any(|name| block.text().contains(&format!("{name}("))),
+        _ => names.contains(&node.name()),
+    })
+}
+
+/// The variables that are shifted to the right.
+fn shifted(function: Tree<'_>) -> BTreeSet<String> {
+    let shifts = function.descendants().filter(|node| node.operator() == ">>");
+    shifts.map(|shift| sides(shift)[0].name().to_owned()).collect()
+}
