@@ -1,21 +1,22 @@
 //! The HTML form of a report: one page by itself, for a browser without a network. Nothing on it is a program, and the page says so to
-//! the browser, so that a hostile source cannot be one either; all text of others is escaped (`escape.rs`).
+//! the browser, so that a hostile source cannot be one either; the templates escape all text.
 
 mod bar;
 mod contracts;
-mod escape;
 mod findings;
 mod sources;
+mod text;
 
 use super::{
     Report, ReportedFinding,
     count::{counted, rate},
 };
 use contracts::{contracts, problems};
-use escape::escaped;
 use findings::findings;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sources::sources;
 use std::fmt::Write;
+use text::visible;
 
 /// The style of the page, for light and dark, phones and desks.
 const STYLE: &str = include_str!("html/style.css");
@@ -39,23 +40,24 @@ impl Report {
             Verdict::Unsure => "unsure",
             Verdict::Bad => "bad",
         };
-        let said = escaped(&said);
-        let mut page = format!(
-            "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-             <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-             <meta name=\"color-scheme\" content=\"light dark\">\n\
-             <meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n\
-             <title>Bellwether: {said}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n\
-             <header>\n<p class=\"name\">Bellwether</p>\n<h1 class=\"{class}\">{said}</h1>\n"
-        );
-        facts(&mut page, self);
-        page.push_str("</header>\n<main>\n");
-        findings(&mut page, self);
-        contracts(&mut page, self);
-        problems(&mut page, self);
-        sources(&mut page, self);
-        page.push_str("</main>\n</body>\n</html>\n");
-        page
+        let page = html! {
+            (DOCTYPE)
+            html lang="en" {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    meta name="color-scheme" content="light dark";
+                    meta http-equiv="Content-Security-Policy" content=(POLICY);
+                    title { "Bellwether: " (said) }
+                    style { (PreEscaped(STYLE)) }
+                }
+                body {
+                    header { p.name { "Bellwether" } h1 class=(class) { (said) } (facts(self)) }
+                    main { (findings(self)) (contracts(self)) (problems(self)) (sources(self)) }
+                }
+            }
+        };
+        visible(&page.into_string()) + "\n"
     }
 }
 
@@ -92,7 +94,7 @@ fn verdict(report: &Report) -> (Verdict, String) {
 }
 
 /// The numbers of the run, and where on the page to go.
-fn facts(page: &mut String, report: &Report) {
+fn facts(report: &Report) -> Markup {
     let facts = [
         counted(report.executions(), "transaction"),
         format!("{:.1} s ({})", report.elapsed.as_secs_f64(), rate(report.rate())),
@@ -100,18 +102,15 @@ fn facts(page: &mut String, report: &Report) {
         format!("seed {}", report.seed),
         format!("version {}", report.version),
     ];
-    let _ = writeln!(page, "<p class=\"facts\">{}</p>\n<nav>", facts.join(" · "));
-    for (id, title, is_there) in [
-        ("findings", "Findings", true),
-        ("contracts", "Contracts", true),
-        ("problems", "Problems and notes", contracts::has_problems(report)),
-        ("sources", "Sources", sources::has_sources(report)),
-    ] {
-        if is_there {
-            let _ = writeln!(page, "<a href=\"#{id}\">{title}</a>");
+    html! {
+        p.facts { (facts.join(" · ")) }
+        nav {
+            a href="#findings" { "Findings" }
+            a href="#contracts" { "Contracts" }
+            @if contracts::has_problems(report) { a href="#problems" { "Problems and notes" } }
+            @if sources::has_sources(report) { a href="#sources" { "Sources" } }
         }
     }
-    page.push_str("</nav>\n");
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@ mod json;
 mod junit;
 mod known;
 mod lcov;
-mod markup;
 mod path;
 mod problem;
 #[cfg(test)]

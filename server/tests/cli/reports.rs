@@ -95,13 +95,13 @@ fn junit_has_a_suite_for_each_contract_and_skips_what_was_not_fuzzed() {
     let text = written(folder.path(), &["--format", "junit", "--out", "junit.xml"], "junit.xml");
     expect![[r#"
         <?xml version="1.0" encoding="UTF-8"?>
-        <testsuites name="bellwether" tests="4" failures="1" errors="1" skipped="1" time="…">
-          <testsuite name="src/Counter.sol:Counter" tests="2" failures="1" errors="0" skipped="0">
-            <testcase name="fuzzed" classname="src/Counter.sol:Counter" file="src/Counter.sol" line="3">
-              <system-out>87 % of branches, 20,000 transactions</system-out>
-            </testcase>
-            <testcase name="assertion: assertion can fail (895da6f2e1548cd9)" classname="src/Counter.sol:Counter" file="src/Counter.sol" line="10">
-              <failure message="assertion can fail: add(5), check()" type="assertion">error[assertion]: assertion can fail: add(5), check()
+        <testsuites name="bellwether" tests="4" skipped="1" failures="1" errors="1" time="…">
+            <testsuite name="src/Counter.sol:Counter" tests="2" skipped="0" errors="0" failures="1">
+                <testcase name="fuzzed" classname="src/Counter.sol:Counter" file="src/Counter.sol" line="3">
+                    <system-out>87 % of branches, 20,000 transactions</system-out>
+                </testcase>
+                <testcase name="assertion: assertion can fail (895da6f2e1548cd9)" classname="src/Counter.sol:Counter" file="src/Counter.sol" line="10">
+                    <failure message="assertion can fail: add(5), check()" type="assertion">error[assertion]: assertion can fail: add(5), check()
         src/Counter.sol:10:9
         5 != 5: n is 5
           1. owner: new Counter() → ok
@@ -110,18 +110,18 @@ fn junit_has_a_suite_for_each_contract_and_skips_what_was_not_fuzzed() {
           3. owner: check() → panic 0x01: assertion failed
         An assertion states what always holds.
         </failure>
-            </testcase>
-          </testsuite>
-          <testsuite name="src/Refuses.sol:Refuses" tests="1" failures="0" errors="0" skipped="1">
-            <testcase name="fuzzed" classname="src/Refuses.sol:Refuses" file="src/Refuses.sol" line="3">
-              <skipped message="not fuzzed: its constructor always fails: revert &quot;never&quot;. To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is given; `--exclude` leaves its file out."/>
-            </testcase>
-          </testsuite>
-          <testsuite name="src/Broken.sol" tests="1" failures="0" errors="1" skipped="0">
-            <testcase name="compiles" classname="src/Broken.sol" file="src/Broken.sol" line="3">
-              <error message="Type literal_string &quot;&quot; is not implicitly convertible to expected type uint256." type="compiling"/>
-            </testcase>
-          </testsuite>
+                </testcase>
+            </testsuite>
+            <testsuite name="src/Refuses.sol:Refuses" tests="1" skipped="1" errors="0" failures="0">
+                <testcase name="fuzzed" classname="src/Refuses.sol:Refuses" file="src/Refuses.sol" line="3">
+                    <skipped message="not fuzzed: its constructor always fails: revert &quot;never&quot;. To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is given; `--exclude` leaves its file out."/>
+                </testcase>
+            </testsuite>
+            <testsuite name="src/Broken.sol" tests="1" skipped="0" errors="1" failures="0">
+                <testcase name="compiles" classname="src/Broken.sol" file="src/Broken.sol" line="3">
+                    <error message="Type literal_string &quot;&quot; is not implicitly convertible to expected type uint256." type="compiling"/>
+                </testcase>
+            </testsuite>
         </testsuites>
     "#]].assert_eq(&timeless(&redact(&text, folder.path()), "time=\""));
 }

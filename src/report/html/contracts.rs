@@ -3,26 +3,24 @@
 use super::{
     super::{ContractResult, Problem, ProblemKind, Report, ReportedFinding, count::counted, path::path},
     bar::bar,
-    escape::{escaped, with_code},
+    text::with_code,
 };
 use crate::fuzz::TargetState;
-use std::fmt::Write;
+use maud::{Markup, html};
 
 /// The section of the contracts.
-pub(super) fn contracts(page: &mut String, report: &Report) {
-    page.push_str("<section id=\"contracts\">\n<h2>Contracts</h2>\n");
-    if report.contracts.is_empty() {
-        page.push_str("<p>None.</p>\n");
-    }
+pub(super) fn contracts(report: &Report) -> Markup {
     let (fuzzed, not): (Vec<_>, Vec<_>) = report.contracts.iter().partition(|contract| contract.not_fuzzed.is_none());
-    page.push_str("<ul class=\"contracts\">\n");
-    for of in not.iter().chain(&fuzzed) {
-        contract(page, report, of);
+    html! {
+        section #contracts {
+            h2 { "Contracts" }
+            @if report.contracts.is_empty() { p { "None." } }
+            ul.contracts { @for it in not.iter().chain(&fuzzed) { (contract(report, it)) } }
+        }
     }
-    page.push_str("</ul>\n</section>\n");
 }
 
-fn contract(page: &mut String, report: &Report, contract: &ContractResult) {
+fn contract(report: &Report, contract: &ContractResult) -> Markup {
     let found = report.findings_of(contract).count() as u64;
     let partly = report.partly_fuzzed(contract);
     let (class, mark) = match (&contract.not_fuzzed, report.findings_of(contract).any(ReportedFinding::counts)) {
@@ -31,58 +29,43 @@ fn contract(page: &mut String, report: &Report, contract: &ContractResult) {
         (None, false) if partly.is_some() => ("unsure", "!"),
         (None, false) => ("good", "✓"),
     };
-    let place = path(&contract.project, &contract.file);
-    let _ = write!(
-        page,
-        "<li><span class=\"mark {class}\">{mark}</span><div><b>{}</b> <span class=\"place\">{}:{}</span>",
-        escaped(&contract.name),
-        escaped(&place),
-        contract.line
-    );
-    match contract.told_not_fuzzed() {
-        Some(reason) => {
-            let _ = write!(page, "<p class=\"unsure\">Not fuzzed: {}</p>", with_code(&reason));
-        }
-        None => {
-            let mut parts = vec![
-                format!("{} of branches", bar(contract.branches.covered as usize, contract.branches.known as usize)),
-                counted(contract.executions, "transaction"),
-            ];
-            parts.extend(
-                contract
-                    .suite
-                    .as_ref()
-                    .map(|suite| format!("also in the world that setUp() of {} makes", escaped(suite))),
-            );
-            if found > 0 {
-                parts.push(counted(found, "finding"));
+    html! {
+        li {
+            span.mark.(class) { (mark) }
+            div {
+                b { (contract.name) } " " span.place { (path(&contract.project, &contract.file)) ":" (contract.line) }
+                @if let Some(reason) = contract.told_not_fuzzed() {
+                    p.unsure { "Not fuzzed: " (with_code(&reason)) }
+                } @else {
+                    p {
+                        (bar(contract.branches.covered as usize, contract.branches.known as usize))
+                        " of branches · " (counted(contract.executions, "transaction"))
+                        @if let Some(suite) = &contract.suite { " · also in the world that setUp() of " (suite) " makes" }
+                        @if found > 0 { " · " (counted(found, "finding")) }
+                    }
+                }
+                @if let Some(why) = partly { p.unsure { "Partly fuzzed: " (with_code(&why)) } }
+                @if report.targeted && contract.not_fuzzed.is_none() { ul { (targets(contract)) } }
             }
-            let _ = write!(page, "<p>{}</p>", parts.join(" · "));
         }
     }
-    if let Some(why) = partly {
-        let _ = write!(page, "<p class=\"unsure\">Partly fuzzed: {}</p>", with_code(&why));
-    }
-    if report.targeted && contract.not_fuzzed.is_none() {
-        targets(page, contract);
-    }
-    page.push_str("</div></li>\n");
 }
 
 /// The lines that were to be reached.
-fn targets(page: &mut String, contract: &ContractResult) {
-    page.push_str("<ul>");
-    for target in &contract.targets {
-        let state = match target.state {
-            TargetState::Reached { executions, .. } => format!("reached after {}", counted(executions, "transaction")),
-            TargetState::Unreachable => "cannot be reached".to_owned(),
-            TargetState::Open => "not reached".to_owned(),
-        };
-        let what = if target.fails { "a failure on " } else { "" };
-        let place = path(&contract.project, &target.file);
-        let _ = write!(page, "<li>{what}{}:{}: {state}</li>", escaped(&place), target.line);
+fn targets(contract: &ContractResult) -> Markup {
+    html! {
+        @for target in &contract.targets {
+            li {
+                @if target.fails { "a failure on " }
+                (path(&contract.project, &target.file)) ":" (target.line) ": "
+                @match target.state {
+                    TargetState::Reached { executions, .. } => { "reached after " (counted(executions, "transaction")) }
+                    TargetState::Unreachable => { "cannot be reached" }
+                    TargetState::Open => { "not reached" }
+                }
+            }
+        }
     }
-    page.push_str("</ul>");
 }
 
 /// Whether there is anything else that is wrong, or to be said.
@@ -91,21 +74,21 @@ pub(super) fn has_problems(report: &Report) -> bool {
 }
 
 /// The section of it.
-pub(super) fn problems(page: &mut String, report: &Report) {
-    if !has_problems(report) {
-        return;
+pub(super) fn problems(report: &Report) -> Markup {
+    html! {
+        @if has_problems(report) {
+            section #problems {
+                h2 { "Problems and notes" }
+                ul.problems {
+                    @for it in report.errors.iter().filter(|it| it.kind != ProblemKind::NotFuzzed) { (problem(it)) }
+                    @for note in &report.notes { li { span.level.note { "note" } " " (with_code(note)) } }
+                }
+            }
+        }
     }
-    page.push_str("<section id=\"problems\">\n<h2>Problems and notes</h2>\n<ul class=\"problems\">\n");
-    for said in report.errors.iter().filter(|problem| problem.kind != ProblemKind::NotFuzzed) {
-        problem(page, said);
-    }
-    for note in &report.notes {
-        let _ = writeln!(page, "<li><span class=\"level note\">note</span> {}</li>", with_code(note));
-    }
-    page.push_str("</ul>\n</section>\n");
 }
 
-fn problem(page: &mut String, problem: &Problem) {
+fn problem(problem: &Problem) -> Markup {
     let (class, label) = match problem.kind {
         ProblemKind::Compiling | ProblemKind::NotFuzzed | ProblemKind::Ignore => ("error", "error"),
         ProblemKind::Internal => ("error", "internal error"),
@@ -116,10 +99,5 @@ fn problem(page: &mut String, problem: &Problem) {
         (false, 0) => path(&problem.project, &problem.file),
         (false, line) => format!("{}:{line}", path(&problem.project, &problem.file)),
     };
-    let _ = writeln!(
-        page,
-        "<li><span class=\"level {class}\">{label}</span> <span class=\"place\">{}</span> {}</li>",
-        escaped(&place),
-        with_code(&problem.message)
-    );
+    html! { li { span.level.(class) { (label) } " " span.place { (place) } " " (with_code(&problem.message)) } }
 }

@@ -3,12 +3,11 @@
 use super::{
     super::{FileCoverage, Report, ReportedFinding, path::path},
     bar::bar,
-    escape::escaped,
 };
 use crate::{finding::Finding, fuzz::BlockState};
+use maud::{Markup, html};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt::Write,
     sync::Arc,
 };
 
@@ -30,35 +29,37 @@ pub(super) fn has_sources(report: &Report) -> bool {
 }
 
 /// The section.
-pub(super) fn sources(page: &mut String, report: &Report) {
-    if !has_sources(report) {
-        return;
-    }
-    page.push_str("<section id=\"sources\">\n<h2>Sources</h2>\n<p class=\"legend\">");
-    for (class, sign, words) in [REACHED, PARTLY, OPEN, UNREACHABLE] {
-        let _ = write!(page, "<span><span class=\"sign {class}\">{sign}</span> {words}</span> ");
-    }
-    page.push_str("</p>\n");
+pub(super) fn sources(report: &Report) -> Markup {
     let sum = |counts: fn(&FileCoverage) -> (usize, usize)| {
         let all = report.coverage.iter().map(counts);
         let (reached, all) = all.fold((0, 0), |sum, it| (sum.0 + it.0, sum.1 + it.1));
         bar(reached, all)
     };
-    let _ = writeln!(
-        page,
-        "<p class=\"totals\"><span>Lines {}</span> <span>Branches {}</span> <span>Functions {}</span></p>",
-        sum(FileCoverage::line_counts),
-        sum(FileCoverage::branch_counts),
-        sum(FileCoverage::function_counts)
-    );
     let mut open = 0;
-    for file in &report.coverage {
+    let files = report.coverage.iter().map(|file| {
         let found = findings_in(report, file);
         let is_open = !found.is_empty() && open < MAX_OPEN;
         open += usize::from(is_open);
-        source(page, file, &found, is_open);
+        source(file, &found, is_open)
+    });
+    html! {
+        @if has_sources(report) {
+            section #sources {
+                h2 { "Sources" }
+                p.legend {
+                    @for (class, sign, words) in [REACHED, PARTLY, OPEN, UNREACHABLE] {
+                        span { span.sign.(class) { (sign) } " " (words) } " "
+                    }
+                }
+                p.totals {
+                    span { "Lines " (sum(FileCoverage::line_counts)) } " "
+                    span { "Branches " (sum(FileCoverage::branch_counts)) } " "
+                    span { "Functions " (sum(FileCoverage::function_counts)) }
+                }
+                @for file in files { (file) }
+            }
+        }
     }
-    page.push_str("</section>\n");
 }
 
 /// The findings in a file, by line.
@@ -73,43 +74,37 @@ fn findings_in<'a>(report: &'a Report, file: &FileCoverage) -> BTreeMap<u32, Vec
     found
 }
 
-fn source(page: &mut String, file: &FileCoverage, found: &BTreeMap<u32, Vec<&Arc<Finding>>>, is_open: bool) {
+fn source(file: &FileCoverage, found: &BTreeMap<u32, Vec<&Arc<Finding>>>, is_open: bool) -> Markup {
     let (reached, all) = file.line_counts();
-    let open = if is_open { " open" } else { "" };
-    let _ = writeln!(
-        page,
-        "<details class=\"source\"{open}>\n<summary><b>{}</b> {}</summary>\n<div class=\"code\">",
-        escaped(&path(&file.project, &file.file)),
-        bar(reached, all)
-    );
     let partly: BTreeSet<u32> = file
         .branches
         .iter()
         .filter(|branch| branch.went.was_true != branch.went.was_false)
         .map(|branch| branch.line)
         .collect();
-    for (number, line) in (1..).zip(file.text.lines()) {
-        let (class, sign, words) = match file.lines.get(&number) {
-            Some(BlockState::Reached) if partly.contains(&number) => PARTLY,
-            Some(BlockState::Reached) => REACHED,
-            Some(BlockState::Open) => OPEN,
-            Some(BlockState::Unreachable) => UNREACHABLE,
-            None => NO_CODE,
-        };
-        let sign = if sign.is_empty() {
-            "<span class=\"sign\"></span>".to_owned()
-        } else {
-            format!("<span class=\"sign\" title=\"{words}\">{sign}</span>")
-        };
-        let _ = writeln!(
-            page,
-            "<div class=\"l {class}\"><span class=\"n\">{number}</span>{sign}<code>{}</code></div>",
-            escaped(line)
-        );
-        for finding in found.get(&number).into_iter().flatten() {
-            let (id, level) = (&finding.id, finding.level.name());
-            let _ = writeln!(page, "<a class=\"found {level}\" href=\"#f-{id}\">{}</a>", escaped(&finding.message));
+    let mark = |number: u32| match file.lines.get(&number) {
+        Some(BlockState::Reached) if partly.contains(&number) => PARTLY,
+        Some(BlockState::Reached) => REACHED,
+        Some(BlockState::Open) => OPEN,
+        Some(BlockState::Unreachable) => UNREACHABLE,
+        None => NO_CODE,
+    };
+    html! {
+        details.source open[is_open] {
+            summary { b { (path(&file.project, &file.file)) } " " (bar(reached, all)) }
+            div.code {
+                @for (number, line) in (1..).zip(file.text.lines()) {
+                    @let (class, sign, words) = mark(number);
+                    div.l.(class) {
+                        span.n { (number) }
+                        span.sign title=[(!sign.is_empty()).then_some(words)] { (sign) }
+                        code { (line) }
+                    }
+                    @for finding in found.get(&number).into_iter().flatten() {
+                        a.found.(finding.level.name()) href={ "#f-" (finding.id) } { (finding.message) }
+                    }
+                }
+            }
         }
     }
-    page.push_str("</div>\n</details>\n");
 }
