@@ -6,8 +6,8 @@ use bellwether::{
     code::Programs,
     compile::{Compiler, cache_folder},
     finding::{
-        Finding, FindingError, LAST_COMMIT, Saved, TestChange, Verified, describe, last_violations, regression_path,
-        regression_test, regression_test_at, trace, upgrade_findings,
+        Finding, FindingError, LAST_COMMIT, LayoutChecks, Saved, TestChange, Verified, describe, last_violations,
+        regression_path, regression_test, regression_test_at, trace, upgrade_findings,
     },
     harness::Harness,
     input::Sequence,
@@ -125,8 +125,16 @@ impl Replayed {
         };
         let mut oracles = OracleSet::of(&harness, oracle::enabled(&project.config));
         let violations = last_violations(&harness, &mut harness.executor(), &mut oracles, &sequence);
-        let finding = if saved.is_of_layouts() {
-            upgraded(&saved, &harness, &project, trusted)?
+        let checks = LayoutChecks::of(&build, &project.config);
+        let compared =
+            sequence.transactions.is_empty().then(|| checks.findings(&harness, &project.config, saved.discovery));
+        let finding = if let Some(finding) = compared.into_iter().flatten().find(|finding| finding.id == saved.id) {
+            Some(finding)
+        } else if saved.is_of_layouts() {
+            match upgraded(&saved, &harness, &project, trusted) {
+                Err(_) if checks.has_earlier_version(contract) => None,
+                result => result?,
+            }
         } else {
             saved.recognise(&build, &violations).into_iter().find_map(|violation| {
                 let level = project.config.level_at(violation.oracle, &violation.place.names(&build));

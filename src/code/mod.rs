@@ -8,6 +8,7 @@ mod condition;
 mod contract_types;
 mod definitions;
 mod embedded;
+mod forwarding;
 mod instruction;
 mod layout;
 mod lines;
@@ -31,7 +32,9 @@ pub use claims::{
 pub use condition::{Conditions, StackEffect, Test, WordOrigin};
 pub use contract_types::{ContractTypes, Kept};
 pub use definitions::Definitions;
+pub(crate) use forwarding::forwards_calls;
 pub use instruction::{Instruction, disassemble};
+pub(crate) use layout::Declarers;
 pub(crate) use layout::Lineage;
 pub use layout::{
     Change as LayoutChange, ChangeKind, Clash, Derivation, DerivationStep, GetterArgument, Layout, Leaf, Part,

@@ -3,7 +3,7 @@
 use super::model::Finding;
 use crate::{
     harness::HarnessKind,
-    oracle::{Cause, PlaceKind, Violation},
+    oracle::{Cause, PlaceKind, Violation, is_layout_change},
     project::Level,
 };
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
@@ -21,12 +21,13 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         let place = (&finding.harness.build.source(place.source).name, place.span, oracle);
         places.entry(place).or_default().push(finding);
     }
-    fn owner(finding: &Finding) -> (Reverse<bool>, bool, (&str, &str), bool) {
+    fn owner(finding: &Finding) -> (bool, Reverse<bool>, bool, (&str, &str), bool) {
         let harness = &finding.harness;
         // A direct call says more than a test that happens to run the line, and its regression test is smaller.
         let is_test = harness.kind() == HarnessKind::Test
             && finding.sequence.transactions.last().is_none_or(|last| harness.calls.property(last.call).is_some());
         (
+            is_layout_change(&finding.violation),
             Reverse(is_declared_by(finding)),
             is_test,
             harness.build.qualified_name(harness.contract),

@@ -5,9 +5,10 @@
 //! of the contract, function or modifier that is declared there. Which oracles find anything there is not known here.
 
 use crate::{
-    compile::{Build, Comments, NodeKind, Source, SourceId, Span},
+    compile::{Build, Comments, LineIndex, NodeKind, Source, SourceId, Span},
     oracle::{OracleMeta, Violation},
     project::{CONFIG_FILE, Config, IgnoreRule, suggestion},
+    syntax::outline,
 };
 use std::ops::RangeInclusive;
 
@@ -160,12 +161,15 @@ pub fn ignore_comments(source: &Source) -> (Vec<IgnoreComment>, Vec<IgnoreMistak
 }
 
 /// The oracles that the comments of an uncompiled text ignore, each with the line of code (from 1) that its comment is on or above.
-/// Without a syntax tree, a comment above a declaration covers only its first line.
+/// A comment above a contract or function covers all its lines.
 pub fn ignored_lines(text: &str) -> Vec<(u32, &'static str)> {
     let mut found = Vec::new();
     if !text.contains(MARK) {
         return found;
     }
+    let (lines, contracts) = (LineIndex::new(text), outline(text));
+    let functions = contracts.iter().flat_map(|contract| &contract.members).filter_map(|member| member.function);
+    let declarations: Vec<Span> = functions.chain(contracts.iter().map(|contract| contract.span)).collect();
     let comments = Comments::of(text);
     for comment in comments.spans() {
         for (oracles, _) in marks(comment.text(text)).filter_map(|(_, written)| read(written).ok()) {
@@ -174,8 +178,11 @@ pub fn ignored_lines(text: &str) -> Vec<(u32, &'static str)> {
             } else {
                 comments.next_code(text, comment.end)
             };
-            let line = code.map(|at| text[..at as usize].matches('\n').count() as u32 + 1);
-            found.extend(oracles.into_iter().filter_map(|oracle| Some((line?, oracle))));
+            let Some(start) = code else { continue };
+            let end = declarations.iter().find(|span| span.start == start).map_or(start, |span| span.end);
+            for line in lines.line(start)..=lines.line(end) {
+                found.extend(oracles.iter().map(|oracle| (line, *oracle)));
+            }
         }
     }
     found

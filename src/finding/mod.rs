@@ -49,4 +49,4 @@ pub use story::{Change, Step, Story, tell, told_setup_calls};
 pub(crate) use story::{ending, told_call};
 pub use trace::trace;
 pub use turning_point::TurningPoint;
-pub use upgrade::{LAST_COMMIT, upgrade_findings};
+pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};

@@ -10,17 +10,15 @@ mod inheriting;
 mod layout;
 mod plan;
 mod replay;
-mod tokens;
 mod verify;
 mod write;
 
 use super::model::Finding;
-use crate::{compile::Compiler, project::Project};
+use crate::{compile::Compiler, project::Project, syntax::tokens::renamed};
 pub use error::RegressionError;
 use existing::Existing;
 use plan::Plan;
 use std::path::{Path, PathBuf};
-use tokens::renamed;
 pub use verify::{Verified, VerifyError};
 use write::{Suite, Test};
 

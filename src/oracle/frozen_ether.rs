@@ -13,11 +13,12 @@ use super::{
 };
 use crate::{
     code::{Instruction, Program, ProgramId, Programs, Stage, disassemble},
-    compile::{Build, ContractKind, Span},
+    compile::{Build, ContractKind},
     evm::{CallTarget, Status},
     input::CallTable,
     lookahead::Lookahead,
     project::Level,
+    syntax::Definition,
     world::is_deployer,
 };
 use revm::bytecode::opcode;
@@ -59,9 +60,8 @@ impl Oracle for FrozenEther {
         let (build, program) = (execution.build, execution.programs.get(visit.program));
         if is_own(build, program) && !may_send(execution.programs, visit.program) {
             let contract = build.contract(program.contract);
-            let text = contract.span.text(&build.source(contract.source).text);
-            let head = text.find('{').map_or(text, |end| text[..end].trim_end());
-            let span = Span { start: contract.span.start, end: contract.span.start + head.len() as u32 };
+            let span =
+                Definition::at(&build.source(contract.source).text, contract.span).head().unwrap_or(contract.span);
             violations.add(Place::of(build, contract.source, span), Cause::Other("ether is frozen"));
         }
     }

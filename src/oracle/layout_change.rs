@@ -5,6 +5,7 @@ use super::{
     evidence::{Evidence, Replay},
     execution::Execution,
     interface::{Needs, Oracle},
+    layout_collision::LAYOUT_COLLISION,
     meta::{OracleMeta, oracle_meta},
     trial::Trial,
     violation::{Cause, Place, PlaceKind, Violation},
@@ -33,9 +34,16 @@ pub(crate) fn layout_change((source, span): SourceRange) -> Violation {
     Violation { oracle: META.id, place, cause: Cause::Other("layout does not fit what is stored") }
 }
 
-/// Whether a violation is about the layouts of two builds, so that no transaction shows it.
+const OVERLAP: Cause = Cause::Other("variable shares storage with the implementation");
+
+/// The `layout-collision` that a comparison of layouts finds at a variable.
+pub(crate) fn proxy_overlap(at: SourceRange) -> Violation {
+    Violation { oracle: LAYOUT_COLLISION, cause: OVERLAP, ..layout_change(at) }
+}
+
+/// Whether a violation comes from comparing two layouts, so that no transaction shows it.
 pub(crate) fn is_layout_change(violation: &Violation) -> bool {
-    violation.oracle == META.id
+    violation.oracle == META.id || violation.cause == OVERLAP
 }
 
 impl Oracle for LayoutChange {

@@ -34,6 +34,8 @@ const META: OracleMeta = oracle_meta! {
     description: "An implementation writes to a slot that its proxy uses for another variable",
 };
 
+pub(crate) const LAYOUT_COLLISION: &str = META.id;
+
 #[derive(Debug)]
 pub(super) struct LayoutCollision;
 
@@ -90,7 +92,9 @@ impl Oracle for LayoutCollision {
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         let (build, calls) = (&replay.harness.build, &replay.harness.calls);
-        let Cause::Collision(own, written) = violation.cause else { return Err("nothing is overwritten any more") };
+        let Cause::Collision(own, written) = violation.cause else {
+            return Err("it was found by comparing layouts, and no call sequence through the proxy shows it yet");
+        };
         let slots = replay.failures.iter().filter_map(|failure| match failure.kind {
             FailureKind::DelegatedWrite { account, slot, .. } => Some((account, calls.at(account)?, slot)),
             _ => None,

@@ -34,6 +34,7 @@ mod slot_collision;
 mod timestamp;
 mod trial;
 mod unchecked_call;
+mod uninitialized_storage;
 mod violation;
 mod violations;
 mod weight;
@@ -57,7 +58,8 @@ pub use self::{
     weight::{Grounds, Overwriting, Weight},
 };
 pub(crate) use self::{
-    layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change},
+    layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
+    layout_collision::LAYOUT_COLLISION,
     set::is_stated,
     trial::{LastCall, OpenCall},
 };
@@ -83,6 +85,7 @@ static ORACLES: &[&dyn Oracle] = &[
     &layout_collision::LayoutCollision,
     &layout_change::LayoutChange,
     &slot_collision::SlotCollision,
+    &uninitialized_storage::UninitializedStorage,
     &overflow::Overflow,
     &property::PropertyHolds,
 ];

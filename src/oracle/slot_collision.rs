@@ -388,7 +388,8 @@ fn is_rival(owner: &SlotOwner, meant: &[SlotOwner]) -> bool {
         };
         !is_related && owner.declaration != meant.declaration && !owner.part.is_alike(&meant.part)
     };
-    meant.iter().all(is_apart)
+    // The optimizer merges writes to packed members into one SSTORE, which changes the neighbours too.
+    meant.iter().any(|meant| !(meant.part.mask & owner.part.mask).is_zero()) && meant.iter().all(is_apart)
 }
 
 /// Whether a constant is named after a variable, as `OWNER_SLOT` is after `_owner`.

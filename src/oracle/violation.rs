@@ -4,6 +4,7 @@
 use crate::{
     compile::{Build, Bytecode, ContractKind, Node, NodeKind, SourceElement, SourceId, SourceRange, Span},
     project::PlaceNames,
+    syntax::Definition,
 };
 
 /// A defect, independent of how it was reached.
@@ -48,9 +49,8 @@ impl Place {
     /// Whether the function that it is in does nothing else.
     pub fn is_all_of_its_function(self, build: &Build) -> bool {
         let source = build.source(self.source);
-        let function = source.ast.function_at(self.span).map(|node| node.span.text(&source.text));
-        let body = function.and_then(|text| text.split_once('{')?.1.strip_suffix('}'));
-        body.is_some_and(|body| body.trim().trim_end_matches(';') == self.span.text(&source.text))
+        let function = source.ast.function_at(self.span);
+        function.and_then(|node| Definition::at(&source.text, node.span).statements()) == Some(self.span)
     }
 
     /// Whether some of this code was made from it.

@@ -25,6 +25,7 @@ mod loading;
 mod model;
 mod names;
 mod nearest;
+pub(crate) mod openzeppelin;
 mod paths;
 mod products;
 mod regular_file;
@@ -203,6 +204,7 @@ impl Project {
         let (properties, mut said) = PropertyConfigs::read(&root);
         project.properties = properties;
         project.warnings.append(&mut said);
+        project.warnings.extend(openzeppelin::warnings(&project.root));
         project.read_config(settings);
         project.tell_missing_sources();
         Ok(project)

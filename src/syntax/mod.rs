@@ -6,13 +6,17 @@ mod ast;
 mod comments;
 mod decisions;
 mod declarations;
+mod definition;
 mod operations;
+mod outline;
 mod placements;
 mod slot_expression;
 mod span;
 pub(crate) mod storage_layout;
+pub(crate) mod tokens;
 mod tree;
 mod uninitialized;
+mod upgrade_calls;
 
 pub(crate) use address_flow::indirect::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
@@ -20,7 +24,9 @@ pub use ast::{Ast, Enum, Node, NodeKind};
 pub use comments::Comments;
 pub use decisions::{Decider, Decision};
 pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
+pub(crate) use definition::Definition;
 pub use operations::{IntegerType, Operation, OperationKind};
+pub(crate) use outline::{ContractOutline, outline};
 pub use placements::{
     MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
     StructUse, WrittenHash,
@@ -29,3 +35,4 @@ pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
 pub use span::{LineIndex, Span};
 pub use storage_layout::value_bytes;
 pub use tree::ContractKind;
+pub(crate) use upgrade_calls::upgrade_calls;

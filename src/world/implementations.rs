@@ -1,7 +1,7 @@
 //! Implementations: the contracts of the build whose code a contract is meant to run in its own place.
 
 use crate::{
-    code::{Programs, Stage},
+    code::{Programs, Stage, forwards_calls},
     compile::{Build, ContractId},
 };
 use alloy_json_abi::StateMutability;
@@ -33,6 +33,9 @@ pub(super) fn implementations(build: &Build, programs: &Programs, main: Contract
     if !takes_code || !programs.get(programs.id(main, Stage::Runtime)).has_opcode(opcode::DELEGATECALL) {
         return Vec::new();
     }
+    // Behind a proxy, an implementation may use DELEGATECALL itself: `multicall`, UUPS, linked libraries.
+    let is_proxy = forwards_calls(build, main);
+    let delegates = |id: &ContractId| programs.get(programs.id(*id, Stage::Runtime)).has_opcode(opcode::DELEGATECALL);
     let may_be = |id: &ContractId| {
         let other = build.contract(*id);
         let holds_main = programs.embedded(programs.id(*id, Stage::Runtime)).iter();
@@ -41,13 +44,17 @@ pub(super) fn implementations(build: &Build, programs: &Programs, main: Contract
             && !build.source(other.source).foreign
             && other.abi.functions().any(|function| !is_read_only(function.state_mutability))
             && holds_main.map(|id| programs.get(*id).contract).all(|held| held != main)
-            && !programs.get(programs.id(*id, Stage::Runtime)).has_opcode(opcode::DELEGATECALL)
+            && (!delegates(id) || (is_proxy && !forwards_calls(build, *id)))
     };
     let all: Vec<ContractId> = build.contract_ids().filter(may_be).collect();
-    let is_namesake = |id: &&ContractId| {
-        let stem = stem(&contract.name);
-        !stem.is_empty() && stem == self::stem(&build.contract(**id).name)
-    };
+    let plain = closest(build, main, all.iter().copied().filter(|id| !delegates(id)).collect());
+    if plain.is_empty() { closest(build, main, all) } else { plain }
+}
+
+/// The namesakes of a proxy among these contracts, or else the only one in its source.
+fn closest(build: &Build, proxy: ContractId, all: Vec<ContractId>) -> Vec<ContractId> {
+    let contract = build.contract(proxy);
+    let is_namesake = |id: &&ContractId| are_namesakes(&contract.name, &build.contract(**id).name);
     let namesakes: Vec<ContractId> = all.iter().filter(is_namesake).copied().collect();
     if !namesakes.is_empty() {
         return namesakes;
@@ -76,6 +83,12 @@ pub(super) fn created_implementation(build: &Build, programs: &Programs, main: C
 
 fn is_read_only(mutability: StateMutability) -> bool {
     matches!(mutability, StateMutability::Pure | StateMutability::View)
+}
+
+/// Whether two names differ only in suffixes such as `Proxy`, `Logic` or `V2`.
+pub(crate) fn are_namesakes(one: &str, other: &str) -> bool {
+    let own = stem(one);
+    !own.is_empty() && own == stem(other)
 }
 
 /// The name of a contract without what says that it is a proxy, or what is behind one.

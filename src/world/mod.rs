@@ -40,6 +40,7 @@ pub use blueprint::{Blueprint, minimal_proxy_of};
 pub(crate) use codeless::replace_codeless;
 pub use configured::unknown_contracts;
 pub use ground::{Account, World, WorldError};
+pub(crate) use implementations::are_namesakes;
 pub(crate) use inherited::inherited_definition;
 pub(crate) use initializer::is_called_initializer;
 pub use plan::Plan;

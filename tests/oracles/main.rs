@@ -16,6 +16,7 @@ mod payments;
 mod reentrancy;
 mod releases;
 mod slots;
+mod storage;
 mod token_theft;
 mod upgrades;
 mod weights;

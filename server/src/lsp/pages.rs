@@ -24,6 +24,7 @@ const PAGES: &[(&str, &str)] = &[
     ("oracles/ether-theft.md", include_str!("../../../docs/oracles/ether-theft.md")),
     ("oracles/exception-disorder.md", include_str!("../../../docs/oracles/exception-disorder.md")),
     ("oracles/frozen-ether.md", include_str!("../../../docs/oracles/frozen-ether.md")),
+    ("oracles/uninitialized-storage.md", include_str!("../../../docs/oracles/uninitialized-storage.md")),
     ("oracles/layout-change.md", include_str!("../../../docs/oracles/layout-change.md")),
     ("oracles/layout-collision.md", include_str!("../../../docs/oracles/layout-collision.md")),
     ("oracles/overflow.md", include_str!("../../../docs/oracles/overflow.md")),

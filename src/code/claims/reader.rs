@@ -15,6 +15,7 @@ use crate::{
         Build, ContractDeclaration, Node, NodeKind, Placements, SlotCall, SlotParameter, SourceId, SourceRange, Span,
         WrittenHash,
     },
+    syntax::tokens::tokens,
 };
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
@@ -325,5 +326,5 @@ impl<'a> ClaimReader<'a> {
 
 /// The words of a text of Solidity.
 fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|letter: char| !letter.is_alphanumeric() && !matches!(letter, '_' | '$'))
+    tokens(text).into_iter().map(|token| token.text)
 }

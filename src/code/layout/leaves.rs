@@ -132,6 +132,21 @@ impl Layout {
         None
     }
 
+    /// The parts of a proxy's variables (`before`) that share bytes with other variables of an implementation (`after`).
+    pub(crate) fn overlaps(&self, implementation: &Self) -> Vec<Clash> {
+        let mut found = Vec::new();
+        let plain = |leaf: &Leaf| leaf.name.replace('_', "").to_lowercase();
+        for own in self.fields.iter().filter(|field| !field.is_gap()) {
+            let others = implementation.fields.iter().filter(|it| !it.is_gap() && own.overlaps(it) && !own.is_same(it));
+            for after in others.flat_map(|field| implementation.leaves(field)) {
+                let met = self.leaves(own).into_iter().filter(|before| before.meets(&after));
+                found.extend(met.map(|before| Clash { before, after: after.clone() }));
+            }
+        }
+        found.retain(|clash| !clash.may_be_alias() || plain(&clash.before) != plain(&clash.after));
+        found
+    }
+
     fn leaves(&self, field: &Field) -> Vec<Leaf> {
         let whole = Leaf {
             name: field.name.clone(),
@@ -192,6 +207,14 @@ impl Layout {
             }
             _ => found.push(leaf),
         }
+    }
+}
+
+impl Clash {
+    /// Whether both have the same position and type.
+    pub(crate) fn may_be_alias(&self) -> bool {
+        let Self { before, after } = self;
+        before.begin == after.begin && (before.ty.reads(&after.ty) || (before.is_address() && after.is_address()))
     }
 }
 

@@ -4,6 +4,7 @@
 //! stored.
 
 mod compare;
+mod deployed;
 mod leaves;
 mod locate;
 mod model;
@@ -11,6 +12,7 @@ mod read;
 mod types;
 
 pub use compare::{Change, ChangeKind};
+pub(crate) use deployed::Declarers;
 pub use leaves::{Clash, GetterArgument, Leaf};
 pub use locate::{Derivation, DerivationStep, MAX_STEPS, Part};
 pub(super) use model::Field;

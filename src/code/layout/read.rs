@@ -5,7 +5,9 @@ use super::{
     model::{Field, Layout},
     types::{Definitions, Type},
 };
-use crate::compile::{Build, ContractDeclaration, ContractId, SourceId, StructDeclaration, VariableDeclaration};
+use crate::compile::{
+    Build, ContractDeclaration, ContractId, Declarations, SourceId, StructDeclaration, VariableDeclaration,
+};
 use alloy_primitives::{U256, U512, keccak256};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -49,9 +51,7 @@ impl Layout {
             });
         }
         for (source, definition) in lineage.structs(build) {
-            let Some(name) = &definition.namespace else { continue };
-            let fields = reader.members(source, definition, U512::from(namespace_slot(name)?) << 5, 0)?;
-            layout.namespaces.insert(name.clone(), fields);
+            reader.add_namespace(&mut layout, source, definition)?;
         }
         reader.finish(layout)
     }
@@ -81,6 +81,30 @@ impl Layout {
         let mut reader = Reader::of(build, &lineage.sources);
         let fields = reader.place(declared, U512::ZERO, 0)?;
         reader.finish(Self { fields, ..Self::default() })
+    }
+
+    /// The layout of variables that are in no source of the build, starting at a slot.
+    pub(super) fn of_declarations(
+        declarations: &Declarations,
+        variables: &[VariableDeclaration],
+        slot: U256,
+    ) -> Option<Self> {
+        let nowhere = SourceId(u32::MAX);
+        let mut reader = Reader::new([(nowhere, declarations)].into_iter());
+        let fields = reader.place(variables.iter().map(|it| (nowhere, it)), U512::from(slot) << 5, 0)?;
+        let mut layout = Self { fields, ..Self::default() };
+        for definition in &declarations.structs {
+            reader.add_namespace(&mut layout, nowhere, definition)?;
+        }
+        let mut layout = reader.finish(layout)?;
+        let nested = layout.namespaces.values_mut().chain(layout.structs.values_mut()).flatten();
+        for field in layout.fields.iter_mut().chain(nested) {
+            field.declaration = None;
+            if field.end >= U512::from(32) << 256_usize {
+                return None;
+            }
+        }
+        Some(layout)
     }
 
     /// The contracts that are deployed behind a proxy, as far as something marks them so, each with the sources that it knows.
@@ -144,7 +168,7 @@ impl<'a> Lineage<'a> {
     }
 
     /// The structs that its contracts define.
-    fn structs(&self, build: &'a Build) -> impl Iterator<Item = (SourceId, &'a StructDeclaration)> {
+    pub(super) fn structs(&self, build: &'a Build) -> impl Iterator<Item = (SourceId, &'a StructDeclaration)> {
         self.contracts.iter().flat_map(|(source, contract)| {
             let structs = build.source(*source).ast.declarations.structs.iter();
             let of_contract = |definition: &&StructDeclaration| {
@@ -175,14 +199,17 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn of(build: &'a Build, sources: &[SourceId]) -> Self {
-        let declarations = || sources.iter().map(|id| (*id, &build.source(*id).ast.declarations));
+        Self::new(sources.iter().map(|id| (*id, &build.source(*id).ast.declarations)))
+    }
+
+    fn new(sources: impl Iterator<Item = (SourceId, &'a Declarations)> + Clone) -> Self {
         let mut declared = BTreeMap::new();
-        for (source, declarations) in declarations() {
+        for (source, declarations) in sources.clone() {
             for definition in &declarations.structs {
                 declared.entry(definition.name.as_str()).or_insert((source, definition));
             }
         }
-        let definitions = Definitions::of(declarations().map(|(_, declarations)| declarations));
+        let definitions = Definitions::of(sources.map(|(_, declarations)| declarations));
         Self { definitions, declared, structs: BTreeMap::new() }
     }
 
@@ -204,6 +231,15 @@ impl<'a> Reader<'a> {
             }
             other => Some(U512::from(other.packed_bytes().unwrap_or(32))),
         }
+    }
+
+    /// Adds a struct to a layout, if it is annotated as a namespace.
+    fn add_namespace(&mut self, layout: &mut Layout, source: SourceId, definition: &StructDeclaration) -> Option<()> {
+        if let Some(name) = &definition.namespace {
+            let fields = self.members(source, definition, U512::from(namespace_slot(name)?) << 5, 0)?;
+            layout.namespaces.insert(name.clone(), fields);
+        }
+        Some(())
     }
 
     /// Lays out a struct, once.

@@ -1,10 +1,10 @@
 //! `vm.getCode` finds only what forge compiled. With a filter such as `--match-path`, forge leaves out the mocks and dependencies that no
 //! selected test imports, so a generated test imports their files.
 
-use super::tokens::pragmas;
 use crate::{
     compile::{Build, SourceId},
     harness::Harness,
+    syntax::tokens::pragmas,
 };
 use foundry_compilers::resolver::parse::SolData;
 use semver::Version;

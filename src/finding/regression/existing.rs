@@ -1,8 +1,9 @@
 //! An [`Existing`] is the test file in its current form, perhaps edited by hand: the declarations of its contract, and the
 //! place for another test. It changes nothing.
 
-use super::{
-    abi::Declaration,
+use super::abi::Declaration;
+use crate::syntax::{
+    ContractKind, ContractOutline, Span, outline,
     tokens::{Token, tokens},
 };
 use std::ops::Range;
@@ -14,7 +15,7 @@ pub(super) struct Existing<'a> {
     tokens: Vec<Token<'a>>,
     /// The tokens between the braces of the contract that takes the tests.
     body: Range<usize>,
-    inherits: bool,
+    contract: ContractOutline,
 }
 
 impl<'a> Existing<'a> {
@@ -24,39 +25,31 @@ impl<'a> Existing<'a> {
     ///
     /// The problem with the file, in words that follow its name.
     pub(super) fn read(text: &'a str, contract: &str) -> Result<Self, &'static str> {
-        let tokens = tokens(text);
-        let is_contract = |at: &usize| {
-            let follows = |word| *at > 0 && tokens[*at - 1].text == word;
-            tokens[*at].depth == 0 && tokens[*at].text == "contract" && !follows("abstract") && *at + 1 < tokens.len()
-        };
-        let contracts: Vec<usize> = (0..tokens.len()).filter(is_contract).collect();
-        let named = contracts.iter().find(|at| tokens[**at + 1].text == contract);
-        let at = *named.or(contracts.last()).ok_or("has no contract")?;
-        let brace = |from: usize, brace: &str| {
-            (from..tokens.len()).find(|at| tokens[*at].depth == 0 && tokens[*at].text == brace)
-        };
-        let open = brace(at, "{").ok_or("has a contract without a body")?;
-        let close = brace(open, "}").ok_or("has a brace that is never closed")?;
-        let inherits = tokens[at..open].iter().any(|token| token.text == "is");
-        Ok(Self { text, tokens, body: open + 1..close, inherits })
+        let (tokens, mut contracts) = (tokens(text), outline(text));
+        let end = contracts.last().map_or(0, |last| last.span.end as usize);
+        contracts.retain(|it| it.kind == ContractKind::Contract);
+        let named = contracts.iter().position(|it| it.name == contract);
+        let mut unfinished = tokens.iter().skip_while(|token| token.start < end || token.text != "contract");
+        if named.is_none() && unfinished.nth(1).is_some() {
+            return Err(match unfinished.any(|token| token.text == "{") {
+                true => "has a brace that is never closed",
+                false => "has a contract without a body",
+            });
+        }
+        let contract = contracts.swap_remove(named.or(contracts.len().checked_sub(1)).ok_or("has no contract")?);
+        let close = within(&tokens, contract.span).end - 1;
+        let open = tokens[..close].iter().rposition(|token| token.depth == 0).ok_or("has a contract without a body")?;
+        Ok(Self { text, tokens, body: open + 1..close, contract })
     }
 
     /// Whether the contract itself declares this name.
     pub(super) fn declares(&self, name: &str) -> bool {
-        let mut parentheses = 0usize;
-        self.tokens[self.body.clone()].iter().filter(|token| token.depth == 1).any(|token| {
-            match token.text {
-                "(" => parentheses += 1,
-                ")" => parentheses = parentheses.saturating_sub(1),
-                _ => {}
-            }
-            parentheses == 0 && token.text == name
-        })
+        self.contract.members.iter().any(|member| member.name == name)
     }
 
     /// Whether the contract may inherit this name.
     pub(super) fn inherits(&self) -> bool {
-        self.inherits
+        self.contract.inherits
     }
 
     /// Whether this word occurs anywhere in the file.
@@ -118,11 +111,8 @@ impl<'a> Existing<'a> {
     }
 
     fn functions(&self) -> impl Iterator<Item = (&str, &[Token<'a>])> {
-        let body = &self.tokens[self.body.clone()];
-        (1..body.len()).filter(|at| body[at - 1].text == "function" && body[*at].depth == 1).map(|at| {
-            let end = body[at..].iter().position(|token| token.depth == 1 && matches!(token.text, "}" | ";"));
-            (body[at].text, body_of(&body[at..end.map_or(body.len(), |end| at + end + 1)]))
-        })
+        let named = self.contract.members.iter().filter(|member| !member.name.is_empty());
+        named.filter_map(|it| Some((it.name.as_str(), body_of(&self.tokens[within(&self.tokens, it.function?)]))))
     }
 
     /// The offset and text at which new members of the contract are inserted: each begins with its own white space and ends
@@ -137,6 +127,12 @@ impl<'a> Existing<'a> {
         let text = if self.text.contains("\r\n") { text.replace('\n', "\r\n") } else { text };
         (if own_line { line } else { brace }, text)
     }
+}
+
+/// The indices of the tokens in a span.
+fn within(tokens: &[Token<'_>], span: Span) -> Range<usize> {
+    let index = |offset: u32| tokens.partition_point(|token| token.start < offset as usize);
+    index(span.start)..index(span.end)
 }
 
 /// The tokens from the first brace on.
@@ -200,6 +196,7 @@ library Last {}
             .collect();
         assert_eq!(declared, ["vm", "alice", "text", "test_a"]);
         assert!(!file.inherits());
+        assert!(!file.declares("Vm"), "a type is not a member");
         assert!(read("contract ATest is Test {}").inherits());
     }
 

@@ -1,7 +1,7 @@
 //! A generated test inherits the test contract whose `setUp()` makes the world. This module finds the expressions by which it refers
 //! to that world: addresses change whenever `setUp()` deploys one more contract.
 
-use super::{abi::is_value_type, tokens::tokens};
+use super::abi::is_value_type;
 use crate::{
     compile::{Build, Contract},
     evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS},
@@ -9,6 +9,7 @@ use crate::{
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence},
     oracle::{self, OracleSet},
+    syntax::Definition,
 };
 use alloy_primitives::{Address, U256};
 use std::collections::{BTreeMap, VecDeque};
@@ -40,8 +41,7 @@ pub(super) fn sequence(finding: &Finding) -> Sequence {
 /// Whether a derived contract can call this function internally, with literals as arguments.
 pub(super) fn is_callable(harness: &Harness, call: CallId) -> bool {
     let Some((source, span)) = harness.definition(call) else { return false };
-    let tokens = tokens(span.text(&harness.build.source(source).text));
-    tokens.iter().take_while(|token| token.text != "{").any(|token| token.text == "public")
+    Definition::at(&harness.build.source(source).text, span).is("public")
         && harness.calls.function(call).inputs.iter().all(|input| is_value_type(&input.ty))
 }
 
@@ -82,9 +82,7 @@ fn is_private(build: &Build, parent: &Contract, name: &str) -> bool {
         for source in &build.sources {
             for contract in source.ast.declarations.contracts.iter().filter(|contract| contract.name == base) {
                 let declared = contract.variables.iter().find(|variable| variable.name == name);
-                if declared
-                    .is_some_and(|it| tokens(it.span.text(&source.text)).iter().any(|token| token.text == "private"))
-                {
+                if declared.is_some_and(|it| Definition::at(&source.text, it.span).is("private")) {
                     return true;
                 }
                 let new: Vec<&str> =

@@ -1,9 +1,9 @@
 //! The lines of a test, laid out like those of `forge fmt`: a statement too long for one line is broken in the same places.
 
-use super::tokens::tokens;
 use crate::{
     evm::Moment,
     input::print::{self, solidity_string},
+    syntax::tokens::tokens,
 };
 use alloy_primitives::hex;
 use std::fmt::Write;

@@ -8,7 +8,6 @@ use super::{
     inheriting,
     layout::Data,
     replay::Replayed,
-    tokens::pragmas,
     write::{
         Account, Call, Code, Creation, Does, Expect, Given, Import, Other, Place, Preparation, QUESTION, Suite, Test,
     },
@@ -24,6 +23,7 @@ use crate::{
     },
     oracle::{Cause, Evidence, Getter, is_stated},
     project::{Layout, Project, SolcChoice},
+    syntax::tokens::pragmas,
     world::{ACTORS, Actor, World},
 };
 use alloy_primitives::{Address, hex};

@@ -7,12 +7,12 @@ mod evidence;
 use super::{
     abi::{Abi, TypedCall},
     layout::{Data, Lines, comment_line, grouped, path_string},
-    tokens::{renamed, tokens},
 };
 use crate::{
     evm::{CHEATCODE_ADDRESS, Moment},
     input::print::amount,
     oracle::Evidence,
+    syntax::tokens::{renamed, tokens},
 };
 use alloy_primitives::{Address, U256};
 use std::fmt::Write;

@@ -25,10 +25,12 @@ pub(super) struct Upgrade<'a> {
     after: Running<'a>,
     /// What the newer build stores by itself.
     fresh: Snapshot,
+    /// A manifest has only the old layout. `before` then runs the new code, and is not called.
+    has_old_code: bool,
 }
 
 /// A build that runs on a state.
-struct Running<'a> {
+pub(super) struct Running<'a> {
     harness: &'a Harness,
     executor: Executor,
     state: Snapshot,
@@ -53,8 +55,9 @@ struct Word {
 
 impl<'a> Upgrade<'a> {
     /// Sets both up, and puts the newer code where the older one stored its words. `None` if one cannot be set up.
-    pub(super) fn of(before: &'a Harness, after: &'a Harness) -> Option<Self> {
-        let before = Running::of(before)?;
+    pub(super) fn of(before: Option<&'a Harness>, after: &'a Harness) -> Option<Self> {
+        let has_old_code = before.is_some();
+        let before = Running::of(before.unwrap_or(after))?;
         let mut after = Running::of(after)?;
         let fresh = after.state.clone();
         let (old, new) = (before.main(), after.main());
@@ -68,7 +71,7 @@ impl<'a> Upgrade<'a> {
                 after.state = after.state.with_slot(new, slot, before.state.slot(old, slot));
             }
         }
-        Some(Self { before, after, fresh })
+        Some(Self { before, after, fresh, has_old_code })
     }
 
     /// Proves that a variable now reads what another one wrote: what its getter returns follows what the other one holds, and nothing
@@ -85,6 +88,7 @@ impl<'a> Upgrade<'a> {
             let [one, other] = words.map(|value| part.of(&self.after.call_with(&call, &word, value)));
             let own = self.before.same(&call, self.after.harness);
             let is_news = match &own {
+                _ if !self.has_old_code => true,
                 Some(own) => {
                     let part = self.before.part(own, &clash.after);
                     let [one, other] = words.map(|value| part.of(&self.before.call_with(own, &word, value)));
@@ -111,7 +115,7 @@ impl<'a> Upgrade<'a> {
 
     /// Proves that a variable does not return what it returned before the upgrade.
     pub(super) fn differs(&mut self, kept: &Clash) -> Option<Proof> {
-        let word = Word::of(&kept.before, kept.before.mask())?;
+        let word = Word::of(&kept.before, kept.before.mask()).filter(|_| self.has_old_code)?;
         let (own, call) = (self.before.getter(&kept.before)?, self.after.getter(&kept.after)?);
         let stored = self.before.state.slot(self.before.main(), word.slot);
         let [one, _] = word.two(stored, &kept.before);
@@ -169,10 +173,34 @@ impl<'a> Upgrade<'a> {
 }
 
 impl<'a> Running<'a> {
-    fn of(harness: &'a Harness) -> Option<Self> {
+    pub(super) fn of(harness: &'a Harness) -> Option<Self> {
         let mut executor = harness.executor();
         let (_, state) = harness.set_up(&mut executor, &harness.setup, |_| {});
         Some(Self { harness, executor, state: state? })
+    }
+
+    /// Shows that this code writes or reads the bytes that it shares with a proxy's variable, in words that start with the call.
+    pub(super) fn uses(&mut self, Clash { before: variable, after }: &Clash) -> Option<String> {
+        let word = Word::of(variable, variable.mask() & after.mask())?;
+        let rest = self.state.slot(self.main(), word.slot) & !word.mask;
+        let sender = U256::from_be_slice(World::owner().as_slice()) << after.mask().trailing_zeros();
+        let values = [U256::ZERO, sender, U256::MAX].map(|value| rest | (value & word.mask));
+        let mut read = None;
+        for function in self.harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function) {
+            let arguments = function.inputs.iter().map(|it| key(&it.ty).map_or_else(|| it.ty.zero(), |(key, _)| key));
+            let call = plain_call(function, arguments.collect());
+            let mut results = Vec::new();
+            for value in values {
+                results.push(Part(None).of(&self.call_with(&call, &word, value)));
+                if !((self.executor.slot_after(self.main(), word.slot) ^ value) & word.mask).is_zero() {
+                    return Some(format!("{} overwrites `{}`", self.told_call(&call), variable.name));
+                }
+            }
+            if read.is_none() && results.iter().any(|result| *result != results[0]) {
+                read = Some(format!("{} depends on `{}`", self.told_call(&call), variable.name));
+            }
+        }
+        read
     }
 
     fn main(&self) -> Address {

@@ -4,7 +4,7 @@
 use crate::{
     code::Programs,
     compile::Build,
-    finding::LAST_COMMIT,
+    finding::{LAST_COMMIT, LayoutChecks},
     harness::{Harness, Key},
     project::Config,
 };
@@ -17,6 +17,8 @@ pub(super) struct Baseline {
     committed: Option<Committed>,
     /// Contracts as they were first seen.
     first: BTreeMap<Key, Arc<Harness>>,
+    /// The checks of the latest build, under its settings.
+    checks: Option<(Arc<Build>, Config, Arc<LayoutChecks>)>,
 }
 
 /// The build of the last commit.
@@ -29,6 +31,13 @@ struct Committed {
 }
 
 impl Baseline {
+    /// The checks of a build, which all its contracts share.
+    pub(super) fn checks(&mut self, build: &Arc<Build>, config: &Config) -> Arc<LayoutChecks> {
+        self.checks.take_if(|(known, settings, _)| !Arc::ptr_eq(known, build) || settings != config);
+        let read = || (build.clone(), config.clone(), Arc::new(LayoutChecks::of(build, config)));
+        self.checks.get_or_insert_with(read).2.clone()
+    }
+
     /// The older build of a contract, and what it is in words. `None` if it is new.
     pub(super) fn of(&mut self, harness: &Arc<Harness>, config: &Config) -> Option<(Arc<Harness>, &'static str)> {
         let key = harness.key();

@@ -24,19 +24,22 @@ impl Campaign {
     /// Compares the layout of a session's contract with that of its older build, and reports what stored words do not survive.
     pub(super) fn compare_layout(&self, session: &Session, config: &Config) {
         let harness = &session.harness;
-        let level = config.level(LAYOUT_CHANGE);
-        if level == Level::Off || !Layout::is_upgradeable(&harness.build, harness.contract) {
-            return;
-        }
-        let Some((before, since)) = self.lock_baseline().of(harness, config) else { return };
-        if Arc::ptr_eq(&before, harness) {
-            return;
-        }
         let elapsed = Some(session.shared.started.elapsed());
         let discovery = Discovery { seed: session.seed, executions: session.executions(), elapsed };
-        for finding in upgrade_findings(&before, harness, since, level, discovery) {
-            session.publish(Arc::new(finding.under(config)));
+        let checks = self.lock_baseline().checks(&harness.build, config);
+        let mut findings = if session.is_support() { Vec::new() } else { checks.findings(harness, config, discovery) };
+        let level = config.level(LAYOUT_CHANGE);
+        let is_compared = level != Level::Off && Layout::is_upgradeable(&harness.build, harness.contract);
+        let before = is_compared.then(|| self.lock_baseline().of(harness, config)).flatten();
+        if let Some((before, since)) = before.filter(|(before, _)| !Arc::ptr_eq(before, harness)) {
+            for finding in upgrade_findings(&before, harness, since, level, discovery) {
+                if !findings.iter().any(|known| known.id == finding.id && known.most <= finding.most) {
+                    findings.retain(|known| known.id != finding.id);
+                    findings.push(finding.under(config));
+                }
+            }
         }
+        findings.into_iter().for_each(|finding| session.publish(Arc::new(finding)));
     }
 
     /// The ids of the findings on layouts.

@@ -1,6 +1,10 @@
 //! [`Findings`] are the violations of one session that were claimed, with the findings of those that were confirmed.
 
-use crate::{finding::Finding, oracle::Violation, project::Config};
+use crate::{
+    finding::Finding,
+    oracle::{Violation, is_layout_change},
+    project::Config,
+};
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     mem,
@@ -122,11 +126,13 @@ impl Findings {
     /// that is another one.
     pub(crate) fn insert(&self, finding: Arc<Finding>) -> bool {
         let mut claims = self.lock();
+        // A call sequence replaces a comparison of layouts.
+        let rank = |finding: &Finding| (finding.most, is_layout_change(&finding.violation));
         let is_same = |claim: &Claim| {
             let other = claim.finding().filter(|other| other.id == finding.id);
-            other.filter(|other| other.violation != finding.violation).map(|other| other.most)
+            other.filter(|other| other.violation != finding.violation).map(|other| rank(other))
         };
-        if claims.values().filter_map(is_same).any(|most| most <= finding.most) {
+        if claims.values().filter_map(is_same).any(|other| other <= rank(&finding)) {
             claims.insert(finding.violation, Claim::Open);
             return false;
         }

@@ -6,6 +6,7 @@ use crate::{
     code::BlockId,
     compile::{Build, ContractKind, Node, NodeKind, SourceRange},
     oracle::violation::Place,
+    syntax::Definition,
 };
 
 /// Whether a place is in a pure function of a library.
@@ -16,10 +17,8 @@ pub(super) fn is_guard(build: &Build, place: &Place) -> bool {
         kinds.any(|(name, kind)| *name == contract.name && *kind == ContractKind::Library)
     });
     let head = |function: &Node| {
-        let text = function.span.text(&source.text);
-        text.split('{').next().is_some_and(|head| {
-            head.split(|letter: char| !letter.is_alphanumeric()).any(|word| matches!(word, "pure" | "constant"))
-        })
+        let definition = Definition::at(&source.text, function.span);
+        definition.is("pure") || definition.is("constant")
     };
     is_library && source.ast.function_at(place.span).is_some_and(head)
 }

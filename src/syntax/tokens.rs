@@ -3,25 +3,29 @@
 
 /// One token and its place.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Token<'a> {
-    pub(super) text: &'a str,
-    pub(super) start: usize,
+pub(crate) struct Token<'a> {
+    pub(crate) text: &'a str,
+    pub(crate) start: usize,
     /// The number of braces open around it.
-    pub(super) depth: usize,
+    pub(crate) depth: usize,
 }
 
 impl Token<'_> {
-    pub(super) fn end(&self) -> usize {
+    pub(crate) fn end(&self) -> usize {
         self.start + self.text.len()
     }
 
-    pub(super) fn is_string(&self) -> bool {
+    pub(super) fn is_word(&self) -> bool {
+        self.text.starts_with(is_word)
+    }
+
+    pub(crate) fn is_string(&self) -> bool {
         self.text.starts_with(['"', '\''])
     }
 }
 
 /// The tokens of a text, in order. A brace has the depth of the text outside of it.
-pub(super) fn tokens(text: &str) -> Vec<Token<'_>> {
+pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
     let (mut tokens, mut at, mut depth) = (Vec::new(), 0, 0usize);
     while let Some(first) = text[at..].chars().next() {
         let rest = &text[at..];
@@ -50,7 +54,7 @@ pub(super) fn tokens(text: &str) -> Vec<Token<'_>> {
 }
 
 /// The text with another name for an identifier, as it stands in code; strings and comments stay.
-pub(super) fn renamed(text: &str, from: &str, to: &str) -> String {
+pub(crate) fn renamed(text: &str, from: &str, to: &str) -> String {
     let (mut renamed, mut end) = (String::with_capacity(text.len()), 0);
     for token in tokens(text).iter().filter(|token| token.text == from) {
         renamed.push_str(&text[end..token.start]);
@@ -61,7 +65,7 @@ pub(super) fn renamed(text: &str, from: &str, to: &str) -> String {
 }
 
 /// The texts between `pragma solidity` and the next semicolon.
-pub(super) fn pragmas(text: &str) -> Vec<&str> {
+pub(crate) fn pragmas(text: &str) -> Vec<&str> {
     let tokens = tokens(text);
     let starts =
         tokens.windows(2).filter(|pair| pair[0].text == "pragma" && pair[1].text == "solidity" && pair[0].depth == 0);

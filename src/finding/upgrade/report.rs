@@ -1,0 +1,70 @@
+//! Makes a [`Finding`] of a comparison of layouts.
+
+use super::proof::Proof;
+use crate::{
+    finding::{
+        confirm::text_range,
+        identity,
+        model::{Discovery, Finding},
+        story,
+    },
+    harness::Harness,
+    input::Sequence,
+    oracle::{Place, Violation},
+    project::Level,
+};
+use std::sync::Arc;
+
+pub(super) fn finding(
+    harness: &Arc<Harness>,
+    violation: Violation,
+    most: Level,
+    what: String,
+    because: String,
+    proof: Option<Proof>,
+    discovery: Discovery,
+) -> Finding {
+    let Place { source, span, .. } = violation.place;
+    let file = harness.build.source(source);
+    let (transactions, read) = match proof {
+        Some(proof) => (vec![proof.call], proof.read),
+        None => (Vec::new(), None),
+    };
+    let sequence = Sequence { setup: harness.setup.clone(), transactions };
+    let story = story::tell(harness, &sequence);
+    let mut finding = Finding {
+        id: identity::id(harness, &violation),
+        violation,
+        level: most,
+        most,
+        ignored: None,
+        because,
+        comparison: Default::default(),
+        contract: harness.compiled().name.clone(),
+        file: file.name.clone(),
+        path: file.path.clone(),
+        span,
+        lines: text_range(harness, source, span),
+        message: String::new(),
+        what,
+        discovery,
+        sequence,
+        passed: Vec::new(),
+        line_values: Arc::default(),
+        shrunk: true,
+        summary: story.clone(),
+        call_site: None,
+        story,
+        turning_point: None,
+        stored: read,
+        harness: harness.clone(),
+    };
+    finding.message = finding.told(", ");
+    finding
+}
+
+/// Lowers a finding to a warning, and says why.
+pub(super) fn doubtful(finding: Finding, doubt: &str) -> Finding {
+    let because = format!("{} Reported as a warning: {doubt}.", finding.because);
+    Finding { most: finding.most.max(Level::Warning), because, ..finding }
+}

@@ -1,0 +1,95 @@
+//! `uninitialized-storage`: a write through a local storage pointer that was never assigned changes a state variable (SWC-109).
+
+use super::{
+    evidence::{Evidence, Getter, Replay},
+    execution::Execution,
+    interface::{Needs, Oracle},
+    meta::{OracleMeta, oracle_meta},
+    trial::Trial,
+    violation::{Cause, Place, Violation},
+    violations::Violations,
+    weight::Weight,
+};
+use crate::{
+    code::{Part, Programs},
+    compile::{Build, Contract, NodeKind},
+    evm::{SlotWrite, Snapshot, Status},
+    project::Level,
+};
+
+const META: OracleMeta = oracle_meta! {
+    id: "uninitialized-storage",
+    title: "Uninitialised storage pointer",
+    swc: "109",
+    level: Level::Error,
+    description: "A write through an uninitialised storage pointer overwrites a state variable",
+};
+
+#[derive(Debug)]
+pub(super) struct UninitializedStorage;
+
+impl Oracle for UninitializedStorage {
+    fn meta(&self) -> &'static OracleMeta {
+        &META
+    }
+
+    fn needs(&self) -> Needs {
+        Needs::default()
+    }
+
+    fn needs_on(&self, build: &Build, _: &Programs) -> Needs {
+        let every_transaction = build.contracts.iter().any(|contract| is_affected(contract))
+            && build.sources.iter().any(|source| source.ast.uninitialized_writes().next().is_some());
+        Needs { every_transaction, ..Needs::default() }
+    }
+
+    fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        if execution.outcome.status != Status::Success {
+            return;
+        }
+        for write @ SlotWrite { address, slot, .. } in &execution.observation().writes {
+            if let Some((place, _)) = overwritten(execution.build, execution.programs, execution.before(), write)
+                && execution.slot_after(*address, *slot) != execution.before().slot(*address, *slot)
+            {
+                violations.add(place, Cause::Other("uninitialised storage pointer overwrites a state variable"));
+            }
+        }
+    }
+
+    fn weigh(&self, _: &Violation, _: &mut Trial<'_>) -> Option<Weight> {
+        Some(Weight::always(
+            "A local struct or array without a value points at storage slot 0. Declare it `memory`, or assign it first.",
+        ))
+    }
+
+    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        let harness = &replay.harness;
+        let getter = replay.writes.iter().filter(|_| !replay.is_deployment).find_map(|write| {
+            let found = overwritten(&harness.build, &harness.programs, &replay.before, write);
+            let (_, part) = found.filter(|(place, _)| *place == violation.place)?;
+            let getters = Getter::candidates(replay, harness.calls.at(write.address)?, &part.label, None);
+            getters.into_iter().find(|getter| replay.alters(getter))
+        });
+        getter.map(Evidence::Alters).ok_or("no function returns the variable that is overwritten")
+    }
+}
+
+/// From 0.5 on, the compiler rejects such pointers.
+fn is_affected(contract: &Contract) -> bool {
+    (contract.solc.major, contract.solc.minor) < (0, 5)
+}
+
+/// The location of a write through an uninitialised pointer, and the variable that it changes.
+fn overwritten(build: &Build, programs: &Programs, before: &Snapshot, write: &SlotWrite) -> Option<(Place, Part)> {
+    // Hashed slots hold no variable of their own.
+    let (program, pc) = write.at.filter(|_| write.slot.bit_len() <= 64)?;
+    let program = Some(programs.get(program)).filter(|program| is_affected(build.contract(program.contract)))?;
+    let (source, span) = program.range(pc)?;
+    let ast = &build.source(source).ast;
+    let statement = ast.uninitialized_writes().find(|statement| statement.contains(span))?;
+    // In `item.id = next++`, the inner write is to a variable by its name.
+    ast.smallest(span, |node| node.kind == NodeKind::Write).filter(|node| node.span == statement)?;
+    let changed = before.slot(write.address, write.slot) ^ write.value;
+    let parts = programs.layout(build, program.contract)?.parts_in(write.slot, None);
+    Some((Place::of(build, source, statement), parts.into_iter().find(|part| !(part.mask & changed).is_zero())?))
+}
