@@ -6,6 +6,7 @@ pub mod compile;
 pub mod corpus;
 mod deprecated;
 pub mod evm;
+mod experiment;
 pub mod finding;
 pub mod fuzz;
 pub mod harness;

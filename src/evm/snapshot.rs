@@ -121,6 +121,22 @@ impl Snapshot {
         changes
     }
 
+    /// The accounts that may differ in a later state, in order.
+    pub(crate) fn touched(&self, later: &Self) -> std::collections::BTreeSet<Address> {
+        let is_shared = |address: &Address| {
+            self.accounts
+                .get(address)
+                .zip(later.accounts.get(address))
+                .is_some_and(|(here, there)| Arc::ptr_eq(here, there))
+        };
+        self.accounts
+            .iter()
+            .chain(later.accounts.iter())
+            .map(|(address, _)| *address)
+            .filter(|it| !is_shared(it))
+            .collect()
+    }
+
     /// Whether one of these slots holds another word in the other state.
     pub fn differs_at(&self, other: &Self, slots: impl IntoIterator<Item = (Address, U256)>) -> bool {
         slots.into_iter().any(|(address, slot)| self.slot(address, slot) != other.slot(address, slot))

@@ -20,6 +20,7 @@ const LAYERS: [&str; 17] = [
     "harness",
     "solve",
     "lookahead",
+    "experiment",
     "oracle",
     "finding",
     "corpus",

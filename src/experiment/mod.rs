@@ -1,0 +1,21 @@
+//! An [`Experiment`] runs a call sequence twice, as it is and after some interventions, and checks a relation between
+//! observables of the two runs. This layer does not know which oracle asks, or whether a divergence is a bug.
+
+mod balances;
+mod intervention;
+mod ledger;
+mod observable;
+mod relation;
+mod run;
+mod runner;
+mod stub;
+
+pub(crate) use self::{
+    balances::Balances,
+    intervention::{Amounts, Intervention, Override, Scenario, Select, map_accounts, map_amounts},
+    ledger::{Amount, Asset, Ledger, Transfer, magnitude},
+    observable::{Divergence, Observable},
+    relation::{Compared, Experiment, Relation},
+    run::{Record, Run},
+    runner::Runner,
+};

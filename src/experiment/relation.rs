@@ -1,0 +1,63 @@
+//! An [`Experiment`] states a [`Relation`] between the actual run of a scenario and a counterfactual one.
+
+use super::{
+    intervention::{Intervention, Scenario},
+    observable::{Divergence, Observable},
+    run::Run,
+    runner::Runner,
+};
+
+/// What must hold between the actual and the counterfactual value of each observable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Relation {
+    Equal,
+    /// The actual value is not the greater one. Success is greater than failure, so this also means "still succeeds".
+    NoGreater,
+}
+
+impl Relation {
+    fn allows(self, divergence: &Divergence) -> bool {
+        self == Self::NoGreater
+            && match divergence {
+                Divergence::Outcome([actual, _]) => !actual,
+                Divergence::Balance { changes: [actual, other], .. } => actual < other,
+                Divergence::Slot { words: [actual, other], .. } => actual < other,
+                _ => false,
+            }
+    }
+}
+
+/// A scenario, the interventions that make its counterfactual, and what must hold between the two.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Experiment<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) interventions: &'a [Intervention],
+    pub(crate) observables: &'a [Observable],
+    pub(crate) relation: Relation,
+}
+
+/// The result of an experiment.
+#[derive(Debug)]
+pub(crate) struct Compared {
+    pub(crate) actual: Run,
+    pub(crate) counterfactual: Run,
+    /// What violates the relation, in the order of the observables.
+    pub(crate) divergences: Vec<Divergence>,
+}
+
+impl Experiment<'_> {
+    /// Runs both sides; `None` if one of them cannot be run.
+    pub(crate) fn run(&self, runner: &mut Runner<'_>) -> Option<Compared> {
+        let actual = runner.run(self.scenario)?;
+        self.against(runner, actual)
+    }
+
+    /// The same where the actual run is known.
+    pub(crate) fn against(&self, runner: &mut Runner<'_>, actual: Run) -> Option<Compared> {
+        let counterfactual = runner.run(&self.scenario.with(&runner.harness.calls, self.interventions))?;
+        let runs = [&actual, &counterfactual];
+        let all = self.observables.iter().flat_map(|it| it.compare(runs, || runs.map(|run| runner.total(run))));
+        let divergences = all.filter(|divergence| !self.relation.allows(divergence)).collect();
+        Some(Compared { actual, counterfactual, divergences })
+    }
+}

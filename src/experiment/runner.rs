@@ -1,0 +1,106 @@
+//! A [`Runner`] executes scenarios in one world, within a budget. It reuses the prefix shared with the previous run.
+
+use super::{
+    balances::Balances,
+    intervention::{Override, Scenario},
+    ledger::Ledger,
+    run::{Record, Run},
+    stub,
+};
+use crate::{
+    evm::{Executor, Snapshot},
+    harness::{Action, Harness},
+};
+use std::{cell::OnceCell, rc::Rc};
+
+/// Executes scenarios. After a run, its executor holds the detailed observation of the last call.
+#[derive(Debug)]
+pub(crate) struct Runner<'a> {
+    pub(crate) harness: &'a Harness,
+    pub(crate) executor: Executor,
+    balances: Balances,
+    /// The start of the previous run, and its records up to the first override.
+    previous: Option<(Rc<Snapshot>, Vec<Rc<Record>>)>,
+    budget: u64,
+}
+
+impl<'a> Runner<'a> {
+    /// A runner that starts no run after `budget` transactions, `balanceOf` calls included.
+    pub(crate) fn new(harness: &'a Harness, executor: Executor, budget: u64) -> Self {
+        Self { harness, executor, balances: Balances::default(), previous: None, budget }
+    }
+
+    /// The transactions executed so far.
+    pub(crate) fn runs(&self) -> u64 {
+        self.executor.runs() + self.balances.runs()
+    }
+
+    pub(crate) fn is_exhausted(&self) -> bool {
+        self.runs() >= self.budget
+    }
+
+    /// Runs a scenario; `None` if it has no call, an override is impossible or the budget is spent.
+    pub(crate) fn run(&mut self, scenario: &Scenario) -> Option<Run> {
+        if scenario.calls.is_empty() || self.is_exhausted() {
+            return None;
+        }
+        let plain = scenario.overrides.iter().map(|(at, _)| *at).fold(scenario.calls.len(), usize::min);
+        let previous = self.previous.take().filter(|(start, _)| Rc::ptr_eq(start, &scenario.start));
+        let mut records = previous.map(|(_, records)| records).unwrap_or_default();
+        let shared = records.iter().zip(&scenario.calls).take_while(|(record, call)| record.transaction == **call);
+        records.truncate(shared.count().min(plain).min(scenario.last()));
+        for at in records.len()..scenario.calls.len() {
+            let before = records.last().map_or(&*scenario.start, |record| &record.after).clone();
+            records.push(Rc::new(self.execute(scenario, at, before)?));
+        }
+        self.previous = Some((scenario.start.clone(), records[..plain].to_vec()));
+        let seen = self.executor.observation();
+        Some(Run {
+            records,
+            calls: seen.calls.nodes().to_vec(),
+            branches: seen.branches.clone(),
+            preimages: seen.preimages.clone(),
+            trace: seen.trace.clone(),
+        })
+    }
+
+    /// The ledger of one transaction.
+    pub(crate) fn ledger<'r>(&mut self, record: &'r Record) -> &'r Ledger {
+        record
+            .ledger
+            .get_or_init(|| self.balances.ledger(self.harness, &record.before, &record.after, &record.outcome.logs))
+    }
+
+    /// The ledger of a whole run.
+    pub(crate) fn total(&mut self, run: &Run) -> Ledger {
+        let mut total = Ledger::default();
+        run.records.iter().filter(|it| it.succeeded()).for_each(|record| total.merge(self.ledger(record)));
+        total
+    }
+
+    fn execute(&mut self, scenario: &Scenario, at: usize, mut before: Snapshot) -> Option<Record> {
+        let transaction = scenario.calls[at].clone();
+        let mut call = self.harness.call(Action::Call(&transaction), before.moment());
+        let mut saturated = None;
+        for (_, condition) in scenario.overrides.iter().filter(|(position, _)| *position == at) {
+            match *condition {
+                Override::Block(moment) => call.moment = moment,
+                Override::Callee { callee, ref input, ref output } => {
+                    before = stub::install(&before, callee, input, output)?
+                }
+                Override::Fund(asset, holder, extra) => {
+                    before = self.balances.fund(self.harness, &before, (asset, holder), extra)?
+                }
+                Override::Store(account, slot, word) => before = before.with_slot(account, slot, word),
+                Override::Saturate(program, pc) => saturated = Some((program, pc)),
+            }
+        }
+        self.executor.saturate(saturated);
+        self.executor.set_detailed(at == scenario.last());
+        let outcome = self.executor.run(&before, &call);
+        self.executor.set_detailed(false);
+        self.executor.saturate(None);
+        let after = self.executor.after().clone();
+        Some(Record { transaction, outcome, before, after, ledger: OnceCell::new() })
+    }
+}
