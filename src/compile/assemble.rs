@@ -5,8 +5,8 @@ use super::{
     batch::Output,
     build::{Build, Contract, Diagnostic, LeftOut, Severity, Source, SourceId},
     closures::FileId,
-    compiled::CompiledFile,
     graph::Graph,
+    metadata::{Emitted, Pinned},
     standard_json,
 };
 use crate::project::{FileRole, Project};
@@ -35,6 +35,8 @@ pub(super) struct CompiledProject {
 #[derive(Debug, Default)]
 pub(super) struct Assembler {
     read: HashMap<String, ReadFile>,
+    emitted: HashMap<String, Vec<Emitted>>,
+    pinned: Pinned,
 }
 
 /// The contracts of a file, read with certain numbers of sources.
@@ -62,6 +64,7 @@ impl Assembler {
             later,
             ..Build::default()
         };
+        self.pin_metadata(graph, &compiled);
         let mut kept = HashMap::new();
         for (id, output) in &compiled {
             let (file, name) = (graph.file(*id), graph.closures.name(*id));
@@ -76,7 +79,7 @@ impl Assembler {
                 foreign: file.foreign || role != FileRole::Contract,
                 is_test: role == FileRole::Test,
             }));
-            let read = self.read(project, output, numbers[name], &numbers);
+            let read = self.read(output, numbers[name], &numbers);
             match &read.contracts {
                 Ok(contracts) => build.contracts.extend(contracts.iter().cloned()),
                 Err(message) => diagnostics.push(Diagnostic {
@@ -97,20 +100,29 @@ impl Assembler {
         build
     }
 
-    fn read(
-        &mut self,
-        project: &Project,
-        output: &Output,
-        source: SourceId,
-        numbers: &HashMap<&str, SourceId>,
-    ) -> ReadFile {
+    /// Finds the metadata hashes that the sources depend on. If they have changed, all files are read again.
+    fn pin_metadata(&mut self, graph: &Graph, compiled: &BTreeMap<FileId, Output>) {
+        let mut known = std::mem::take(&mut self.emitted);
+        for Output { key, file, .. } in compiled.values() {
+            let read = || file.contracts.values().flat_map(standard_json::read_emitted).collect();
+            self.emitted.insert(key.clone(), known.remove(key).unwrap_or_else(read));
+        }
+        let literals = graph.files.values().flat_map(|file| &file.header.long_hex).collect();
+        let pinned = Pinned::by(&literals, self.emitted.values().flatten());
+        if pinned != self.pinned {
+            self.pinned = pinned;
+            self.read.clear();
+        }
+    }
+
+    fn read(&mut self, output: &Output, source: SourceId, numbers: &HashMap<&str, SourceId>) -> ReadFile {
         let file = &output.file;
         let sources = file.ids.iter().filter_map(|(id, name)| Some((*id, *numbers.get(name.as_str())?))).collect();
         if let Some(known) = self.read.remove(&output.key).filter(|it| it.source == source && it.sources == sources) {
             return known;
         }
         let contracts = file.contracts.iter().map(|(name, json)| {
-            let read = contract(project, name, source, file, json, &sources);
+            let read = contract(&self.pinned, name, source, output, json, &sources);
             read.map(Arc::new).map_err(|error| format!("the ABI of {name} cannot be read: {error}"))
         });
         ReadFile { source, contracts: contracts.collect(), sources }
@@ -118,10 +130,10 @@ impl Assembler {
 }
 
 fn contract(
-    project: &Project,
+    pinned: &Pinned,
     name: &str,
     source: SourceId,
-    compiled: &CompiledFile,
+    Output { file: compiled, evm_version, .. }: &Output,
     json: &Value,
     sources: &BTreeMap<u32, SourceId>,
 ) -> Result<Contract, serde_json::Error> {
@@ -137,12 +149,12 @@ fn contract(
         span: definition.map(|node| node.span).unwrap_or_default(),
         kind,
         abi: serde_json::from_value(part("/abi").clone())?,
-        creation: standard_json::read_bytecode(part("/evm/bytecode"), sources),
-        runtime: standard_json::read_bytecode(deployed, sources),
+        creation: standard_json::read_bytecode(part("/evm/bytecode"), sources, pinned),
+        runtime: standard_json::read_bytecode(deployed, sources, pinned),
         immutables: standard_json::read_immutables(deployed),
         storage: serde_json::from_value(part("/storageLayout").clone()).ok().map(Arc::new),
         solc: compiled.solc.clone(),
-        evm_version: standard_json::evm_version(project, &compiled.solc),
+        evm_version: *evm_version,
         settings: compiled.settings.clone(),
     })
 }

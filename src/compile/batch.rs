@@ -7,6 +7,7 @@ use super::{
     cache::{Cache, hash},
     closures::FileId,
     compiled::CompiledFile,
+    deep_json,
     graph::{File, Graph},
     inlining::{Inlining, Inputs},
     link,
@@ -15,7 +16,7 @@ use super::{
     solc::{Solc, SolcError},
     standard_json::{self, CodeGeneration, Request},
 };
-use crate::project::{FileRole, Project};
+use crate::project::{EvmVersion, FileRole, ProfileId, Project};
 use crate::syntax::storage_layout;
 use fixedbitset::FixedBitSet;
 use serde_json::Value;
@@ -72,6 +73,7 @@ impl Failures {
 pub(super) struct Output {
     pub(super) key: String,
     pub(super) file: Arc<CompiledFile>,
+    pub(super) evm_version: EvmVersion,
     /// Whether its contracts were compiled because the file was asked for, and not only because another file needs it.
     pub(super) asked_for: bool,
 }
@@ -102,6 +104,7 @@ pub(super) struct Batch<'a> {
     graph: &'a Graph,
     solc: &'a Solc,
     settings: Value,
+    evm_version: EvmVersion,
     /// The settings of code generation, as each contract records them.
     code_settings: Arc<str>,
     cache: &'a mut Cache,
@@ -126,14 +129,17 @@ impl<'a> Batch<'a> {
         project: &'a Project,
         graph: &'a Graph,
         solc: &'a Solc,
+        profile: ProfileId,
         how: CodeGeneration,
         cache: &'a mut Cache,
         failures: &'a mut Failures,
     ) -> Self {
-        let settings = standard_json::settings(project, graph, solc.version(), how);
+        let options = project.code_options(profile, solc.version());
+        let settings = standard_json::settings(&options, graph, solc.version(), how);
         Self {
             stem: [solc.version().to_string(), settings.to_string()],
-            code_settings: standard_json::code_settings(project, solc.version(), how).to_string().into(),
+            evm_version: standard_json::evm_version(&options, solc.version()),
+            code_settings: standard_json::code_settings(&options, solc.version(), how).to_string().into(),
             project,
             graph,
             solc,
@@ -343,7 +349,7 @@ impl<'a> Batch<'a> {
             let files = missing.len();
             for part in self.parts(missing) {
                 self.stages.tell(CompileStage::Compiling { done, files });
-                errors.extend(self.compile(&part)?);
+                errors.extend(deep_json::with_stack(|| self.compile(&part))?);
                 done += part.len();
             }
             let linked = self.libraries_without_code(&with_code);
@@ -499,7 +505,9 @@ impl<'a> Batch<'a> {
             let is_asked_for = asked_for.contains(&id);
             let code = is_asked_for || self.libraries.contains(&id);
             if let Some((key, file)) = self.find(id, code).or_else(|| self.find(id, false)) {
-                outcome.compiled.insert(id, Output { key, file, asked_for: is_asked_for });
+                outcome
+                    .compiled
+                    .insert(id, Output { key, file, evm_version: self.evm_version, asked_for: is_asked_for });
             }
         }
         outcome.failed = self.failed;

@@ -2,10 +2,10 @@
 //! and what came of the others.
 
 use super::{
-    batch::Output, closures::FileId, graph::Graph, inlining::Inlining, left_out::Reasons, message::Message, solc::Solc,
-    standard_json::CodeGeneration, toolchain::NoCompiler, versions,
+    batch::Output, closures::FileId, graph::Graph, inlining::Inlining, left_out::Reasons, message::Message,
+    pragma::Pragma, solc::Solc, standard_json::CodeGeneration, toolchain::NoCompiler, versions,
 };
-use crate::project::{FileRole, Project, SolcChoice};
+use crate::project::{FileRole, InlineConfig, ProfileId, Project, SolcChoice};
 use semver::{Version, VersionReq};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
@@ -20,6 +20,9 @@ pub(super) struct PendingFile {
     pub(super) requirements: Vec<VersionReq>,
     /// The releases that were not tried yet, the best first; none where the project names the compiler.
     pub(super) candidates: VecDeque<Version>,
+    pub(super) profile: ProfileId,
+    /// Whether no profile meets the restrictions on it and its imports.
+    pub(super) lacks_profile: bool,
     pub(super) how: CodeGeneration,
     /// The errors of the first compiler that was tried.
     pub(super) first: Option<FailedAttempt>,
@@ -74,6 +77,7 @@ pub(super) struct Uncached {
     pub(super) id: FileId,
     pub(super) key: String,
     pub(super) solc: Arc<Solc>,
+    pub(super) profile: ProfileId,
     pub(super) how: CodeGeneration,
     pub(super) is_via_ir: bool,
 }
@@ -82,11 +86,12 @@ impl Uncached {
     pub(super) fn all(
         project: &Project,
         solc: &Arc<Solc>,
+        profile: ProfileId,
         how: CodeGeneration,
         keys: BTreeMap<FileId, String>,
     ) -> Vec<Self> {
-        let is_via_ir = how.is_via_ir(project);
-        keys.into_iter().map(|(id, key)| Self { id, key, solc: solc.clone(), how, is_via_ir }).collect()
+        let is_via_ir = how.is_via_ir(&project.code_options(profile, solc.version()));
+        keys.into_iter().map(|(id, key)| Self { id, key, solc: solc.clone(), profile, how, is_via_ir }).collect()
     }
 }
 
@@ -104,7 +109,7 @@ impl PendingFile {
         }
         let too_deep = errors.iter().any(Message::is_stack_too_deep);
         let first = self.first.get_or_insert_with(|| FailedAttempt { solc: solc.clone(), errors }).errors.clone();
-        if too_deep && let Some(how) = self.how.next(project, solc) {
+        if too_deep && let Some(how) = self.how.next(&project.code_options(self.profile, solc), solc) {
             self.how = how;
             return ControlFlow::Continue(self);
         }
@@ -121,6 +126,20 @@ impl Compilation<'_> {
             if output.asked_for || !self.compiled.contains_key(&id) {
                 self.compiled.insert(id, output);
             }
+        }
+    }
+
+    /// Records the restrictions and the inline configuration that a file cannot follow.
+    pub(super) fn note_ignored_settings(&mut self, unit: &PendingFile) {
+        let mut notes = Vec::new();
+        if unit.lacks_profile {
+            notes.push("no profile meets its `compilation_restrictions`, so the main settings are used; add one to `additional_compiler_profiles`".to_owned());
+        }
+        for (comment, on_function) in &self.graph.file(unit.id).header.inline_configs {
+            notes.extend(InlineConfig::read(comment, self.project.tools.profile.as_deref()).unsupported(*on_function));
+        }
+        for note in notes {
+            self.notes.entry(note).or_default().insert(unit.id);
         }
     }
 
@@ -143,14 +162,17 @@ impl Compilation<'_> {
 pub(super) fn units(project: &Project, graph: &Graph, names: Vec<&str>) -> Vec<PendingFile> {
     let choice = project.compiler.solc.as_ref();
     let mut hints = None;
-    let mut known: HashMap<Vec<String>, VecDeque<Version>> = HashMap::new();
+    let mut known: HashMap<Vec<Pragma>, VecDeque<Version>> = HashMap::new();
     let unit = |name: &str| {
         let id = graph.closures.id(name)?;
-        let closure = graph.closures.of_id(id).ones();
-        let asked = closure.filter_map(|id| graph.file(id).requirement.clone());
-        let unique: BTreeMap<String, VersionReq> = asked.map(|asked| (asked.to_string(), asked)).collect();
-        let requirements: Vec<VersionReq> = unique.values().cloned().collect();
-        let candidates = known.entry(unique.into_keys().collect()).or_insert_with(|| match choice {
+        let closure: Vec<&str> = graph.closures.names(graph.closures.of_id(id)).collect();
+        let profile = project.profile_of(name, &closure);
+        let (lacks_profile, (profile, restricted)) = (profile.is_none(), profile.unwrap_or_default());
+        let asked = closure.iter().flat_map(|name| graph.files[*name].header.pragmas.iter().cloned());
+        let mut requirements: Vec<Pragma> = asked.chain(restricted.into_iter().map(Pragma::from)).collect();
+        requirements.sort_by_cached_key(|pragma| pragma.around(None).to_string());
+        requirements.dedup();
+        let candidates = known.entry(requirements.clone()).or_insert_with(|| match choice {
             Some(SolcChoice::Path(_)) => VecDeque::new(),
             Some(SolcChoice::Version(version)) => {
                 let fits = requirements.iter().all(|requirement| requirement.matches(version));
@@ -158,13 +180,22 @@ pub(super) fn units(project: &Project, graph: &Graph, names: Vec<&str>) -> Vec<P
             }
             Some(SolcChoice::Requirement(_)) | None => {
                 let mut requirements = requirements.clone();
-                requirements.extend(choice.and_then(SolcChoice::requirement).cloned());
+                requirements.extend(choice.and_then(SolcChoice::requirement).cloned().map(Pragma::from));
                 let hints = hints.get_or_insert_with(|| project.compiler_hints());
                 versions::candidates(&requirements, hints).into()
             }
         });
         let candidates = candidates.clone();
-        Some(PendingFile { id, requirements, candidates, how: CodeGeneration::Configured, first: None })
+        let requirements = requirements.iter().map(|pragma| pragma.around(candidates.front())).collect();
+        Some(PendingFile {
+            id,
+            requirements,
+            candidates,
+            profile,
+            lacks_profile,
+            how: CodeGeneration::Configured,
+            first: None,
+        })
     };
     let mut units: Vec<_> = names.into_iter().filter_map(unit).collect();
     follow_tests(project, graph, &mut units);

@@ -16,8 +16,8 @@ use super::{
     standard_json::CodeGeneration,
     toolchain::{CompilerLookup, ProjectToolchain, Toolchain},
 };
-use crate::project::{Project, PropertyConfigs, SolcChoice, TestConfig, ToolSettings};
-use semver::{Version, VersionReq};
+use crate::project::{ProfileId, Project, SolcChoice};
+use semver::VersionReq;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::ControlFlow,
@@ -26,12 +26,10 @@ use std::{
 };
 
 /// What tells a build from others: what its files were compiled from, and how its tests are run.
-fn build_id(project: &Project, keys: &BTreeSet<String>) -> String {
-    let configured = (&project.test_config, &project.properties);
+fn build_id(project: &Project, trusted: bool, keys: &BTreeSet<String>) -> String {
     let configured =
-        (configured != (&TestConfig::default(), &PropertyConfigs::default())).then(|| format!("{configured:?}"));
-    let tools = (project.tools != ToolSettings::default()).then(|| format!("{:?}", project.tools));
-    cache::hash(keys.iter().chain(&configured).chain(&tools).map(String::as_str))
+        format!("{:?} {:?} {}", project.test_config, project.properties, project.tool_fingerprint(trusted));
+    cache::hash(keys.iter().chain([&configured]).map(String::as_str))
 }
 
 /// The folder of the cache that compilers from npm are kept in.
@@ -119,11 +117,11 @@ impl Compiler {
     }
 
     /// Begins a build. Returns the project's own files that can be compiled.
-    pub(super) fn begin<'a>(&self, project: &'a Project, graph: &'a Graph) -> (Compilation<'a>, Vec<PendingFile>) {
-        self.toolchain.begin();
+    pub(super) fn begin<'a>(&mut self, project: &'a Project, graph: &'a Graph) -> (Compilation<'a>, Vec<PendingFile>) {
+        self.toolchain.begin(project.offline);
         let own = graph.files.iter().filter(|(_, file)| !file.foreign).map(|(name, _)| name.as_str());
         let (whole, broken): (Vec<_>, Vec<_>) = own.partition(|name| graph.is_whole(name));
-        let compilation = Compilation {
+        let mut compilation = Compilation {
             project,
             graph,
             reasons: Reasons::new(project, graph),
@@ -137,7 +135,9 @@ impl Compiler {
             notes: BTreeMap::new(),
             pending: BTreeMap::new(),
         };
-        (compilation, units(project, graph, whole))
+        let units = units(project, graph, [whole, graph.deployed_dependencies(project)].concat());
+        units.iter().for_each(|unit| compilation.note_ignored_settings(unit));
+        (compilation, units)
     }
 
     pub(super) fn compile(
@@ -164,7 +164,7 @@ impl Compiler {
         };
         let keys = compiled.values().map(|output| output.key.clone()).chain(later.iter().cloned()).collect();
         let parts = CompiledProject {
-            id: build_id(project, &keys),
+            id: build_id(project, self.trusted, &keys),
             diagnostics,
             failed,
             left_out: reasons.lines(),
@@ -173,7 +173,7 @@ impl Compiler {
             later,
             compiled,
         };
-        self.assembler.assemble(project, graph, parts).with_tools(project.tools.clone())
+        self.assembler.assemble(project, graph, parts).with_tools(project.tool_settings(self.trusted))
     }
 
     /// The files that have a compiler, by the one that they try next.
@@ -181,12 +181,16 @@ impl Compiler {
         &self,
         compilation: &mut Compilation<'_>,
         units: &[PendingFile],
-    ) -> Vec<(Arc<Solc>, Vec<FileId>)> {
+    ) -> Vec<(Arc<Solc>, ProfileId, Vec<FileId>)> {
         self.toolchain.fetch_all(units.iter().filter_map(|unit| unit.candidates.front()));
         let mut groups = BTreeMap::new();
         for unit in units {
             if let Ok(solc) = self.next_compiler(compilation.project, &mut unit.clone(), compilation) {
-                groups.entry(solc.version().clone()).or_insert((solc, Vec::new())).1.push(unit.id);
+                groups
+                    .entry((solc.version().clone(), unit.profile))
+                    .or_insert((solc, unit.profile, Vec::new()))
+                    .2
+                    .push(unit.id);
             }
         }
         groups.into_values().collect()
@@ -201,11 +205,11 @@ impl Compiler {
     ) -> Vec<PendingFile> {
         let (project, graph) = (compilation.project, compilation.graph);
         self.toolchain.fetch_all(units.iter().filter_map(|unit| unit.candidates.front()));
-        let mut batches: BTreeMap<(Version, CodeGeneration), (Arc<Solc>, Vec<PendingFile>)> = BTreeMap::new();
+        let mut batches: BTreeMap<_, (Arc<Solc>, Vec<PendingFile>)> = BTreeMap::new();
         for mut unit in units {
             match self.next_compiler(project, &mut unit, compilation) {
                 Ok(solc) => {
-                    let key = (solc.version().clone(), unit.how);
+                    let key = (solc.version().clone(), unit.profile, unit.how);
                     batches.entry(key).or_insert_with(|| (solc, Vec::new())).1.push(unit);
                 }
                 Err(why) => {
@@ -224,9 +228,9 @@ impl Compiler {
             }
         }
         let mut again = Vec::new();
-        for ((_, how), (solc, units)) in batches {
+        for ((_, profile, how), (solc, units)) in batches {
             let files = units.iter().map(|unit| unit.id).collect();
-            let batch = Batch::new(project, graph, &solc, how, &mut self.cache, &mut self.failures);
+            let batch = Batch::new(project, graph, &solc, profile, how, &mut self.cache, &mut self.failures);
             let batch = batch.telling(&self.stages);
             let mut outcome = match incremental {
                 Some(it) if it.only_cached => batch.incremental(it.inlining, it.is_cancelled).look_up(files),
@@ -253,7 +257,7 @@ impl Compiler {
                 }
             }
             compilation.add(outcome.compiled);
-            compilation.uncached.extend(Uncached::all(project, &solc, how, outcome.uncached));
+            compilation.uncached.extend(Uncached::all(project, &solc, profile, how, outcome.uncached));
             if let Some(error) = outcome.unanswered {
                 self.toolchain.forget(&solc);
                 compilation.reasons.no_answer(error.to_string());

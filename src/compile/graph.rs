@@ -5,11 +5,12 @@ use super::{
     build::{Diagnostic, Severity},
     cache::hash,
     closures::{Closures, FileId},
+    header::Header,
+    imports::{add_remappings, paths_config, relative_remappings, resolve, source_name},
 };
-use crate::project::{MAX_MIB, Project, read_bytes};
+use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
 use crate::syntax::Span;
-use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping, resolver::parse::SolData};
-use semver::VersionReq;
+use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::ErrorKind,
@@ -26,8 +27,7 @@ pub(super) struct File {
     pub(super) text: Arc<str>,
     /// A hash over name and text.
     pub(super) digest: String,
-    /// The versions that its pragma allows.
-    pub(super) requirement: Option<VersionReq>,
+    pub(super) header: Header,
     /// Names of the files that it imports.
     pub(super) imports: BTreeSet<String>,
     /// Whether it is outside the set of files whose contracts are fuzzed.
@@ -87,9 +87,13 @@ impl Graph {
             }
             if !unreadable.contains_key(&name) {
                 let text = texts.get(&path).map(|text| Ok(text.to_string()));
-                match text.unwrap_or_else(|| read_source(&path, bounds.as_deref())) {
-                    Ok(text) => {
-                        graph.add(project, &paths, (name, path, foreign), text, &mut queue, &mut edges);
+                let with_header = |text: String| match Header::read(&text) {
+                    Ok(header) => Ok((text, header)),
+                    Err((span, message)) => Err(error_at(&path, Some(span), message)),
+                };
+                match text.unwrap_or_else(|| read_source(&path, bounds.as_deref())).and_then(with_header) {
+                    Ok(source) => {
+                        graph.add(project, &paths, (name, path, foreign), source, &mut queue, &mut edges);
                         continue;
                     }
                     Err(error) => drop(unreadable.insert(name.clone(), error)),
@@ -102,6 +106,8 @@ impl Graph {
         }
         graph.tell_unreadable(&edges, &unreadable);
         graph.tell_missing();
+        let imports: Vec<_> = edges.iter().map(|(it, found)| (&*it.importer, &*it.target, &**found)).collect();
+        add_remappings(&mut graph.remappings, &imports);
         graph.remappings.sort_by(|a, b| (&a.context, &a.name, &a.path).cmp(&(&b.context, &b.name, &b.path)));
         let imports = graph.files.iter().map(|(name, file)| (name.as_str(), &file.imports));
         graph.closures = Closures::of(&imports.collect());
@@ -114,31 +120,26 @@ impl Graph {
         project: &Project,
         paths: &ProjectPathsConfig,
         (name, path, foreign): (String, PathBuf, bool),
-        text: String,
+        (text, header): (String, Header),
         queue: &mut Vec<(PathBuf, bool)>,
         edges: &mut Vec<(MissingImport, String)>,
     ) {
-        let data = SolData::parse(&text, &path);
         let mut imports = BTreeSet::new();
-        for import in &data.imports {
-            let target = &super::unescape::import_path(import.data().path());
-            let statement = MissingImport {
-                importer: name.clone(),
-                span: Span::new(import.span().start as u32, import.span().end as u32),
-                target: target.to_string_lossy().into_owned(),
-            };
-            let Some(found) = resolve(paths, project, &path, target) else {
+        for (span, written) in &header.imports {
+            let target = &super::unescape::import_path(Path::new(written));
+            let statement =
+                MissingImport { importer: name.clone(), span: *span, target: target.to_string_lossy().into_owned() };
+            let Some(found) = resolve(paths, &self.remappings, project, &path, target) else {
                 self.missing.push(statement);
                 continue;
             };
             let found_name = source_name(&project.root, &found);
-            self.remap_library_import(&name, target, &found_name);
             edges.push((statement, found_name.clone()));
             imports.insert(found_name);
             queue.push((found, true));
         }
-        let (requirement, digest) = (data.version_req.clone(), hash([name.as_str(), &text]));
-        self.files.insert(name, File { path, text: text.into(), digest, requirement, imports, foreign });
+        let digest = hash([name.as_str(), &text]);
+        self.files.insert(name, File { path, text: text.into(), digest, header, imports, foreign });
     }
 
     /// The file of this number.
@@ -182,24 +183,18 @@ impl Graph {
         }
     }
 
-    /// The compiler resolves an import by remappings alone; where a library folder answered it, say so to the compiler.
-    fn remap_library_import(&mut self, importer: &str, import: &Path, found: &str) {
-        let import = import.to_string_lossy().replace('\\', "/");
-        if import.starts_with('.') || apply_remappings(&self.remappings, importer, &import) == found {
-            return;
-        }
-        let mut segments = import.split('/');
-        let package = match (segments.next(), segments.next()) {
-            (Some(scope), Some(name)) if scope.starts_with('@') => format!("{scope}/{name}/"),
-            (Some(first), Some(_)) => format!("{first}/"),
-            _ => import.clone(),
+    /// The dependencies whose contracts tests deploy. They need code of their own, as targets and as artifacts.
+    pub(super) fn deployed_dependencies(&self, project: &Project) -> Vec<&str> {
+        let tests =
+            self.files.values().filter(|file| matches!(project.role(&file.path), FileRole::Test | FileRole::Script));
+        let deployed: BTreeSet<&String> = tests.flat_map(|file| &file.header.deploys).collect();
+        let is_deployed = |file: &File| {
+            file.foreign
+                && file.header.contracts.iter().any(|name| deployed.contains(name))
+                && project.role(&file.path) == FileRole::Dependency
         };
-        let rest = import.strip_prefix(&package).unwrap_or("");
-        let (name, path) = match found.strip_suffix(rest) {
-            Some(folder) if !rest.is_empty() => (package, folder.to_owned()),
-            _ => (import, found.to_owned()),
-        };
-        self.remappings.push(Remapping { context: None, name, path });
+        let files = self.files.iter().filter(|(name, file)| is_deployed(file) && self.is_whole(name));
+        files.map(|(name, _)| name.as_str()).collect()
     }
 }
 
@@ -226,81 +221,6 @@ fn read_source(path: &Path, bounds: Option<&[PathBuf]>) -> Result<String, Diagno
         let at = error.utf8_error().valid_up_to() as u32;
         error_at(path, Some(Span::new(at, at + 1)), format!("byte {at} is not UTF-8: save the file as UTF-8"))
     })
-}
-
-/// Resolves an import that is not relative as solc does: the longest context wins, then the longest prefix.
-pub(super) fn apply_remappings(remappings: &[Remapping], importer: &str, import: &str) -> String {
-    remappings
-        .iter()
-        .filter(|remapping| import.starts_with(&remapping.name))
-        .filter(|remapping| remapping.context.as_deref().is_none_or(|context| importer.starts_with(context)))
-        .max_by_key(|remapping| (remapping.context.as_ref().map_or(0, String::len), remapping.name.len()))
-        .map_or_else(|| import.to_owned(), |remapping| format!("{}{}", remapping.path, &import[remapping.name.len()..]))
-}
-
-fn resolve(paths: &ProjectPathsConfig, project: &Project, importer: &Path, import: &Path) -> Option<PathBuf> {
-    let folder = importer.parent()?;
-    let relative = import.starts_with(".") || import.starts_with("..");
-    let beside = || folder.join(import);
-    let in_root = || project.root.join(import);
-    let by_rules = || paths.resolve_import(folder, import).ok().map(|found| project.root.join(found));
-    // A pipe or a device counts as well: reading it reports that it is none to be read.
-    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir());
-    let in_library = || project.libraries.iter().map(|library| library.join(import)).find(is_there);
-    let found = if relative {
-        Some(beside()).filter(is_there).or_else(by_rules)
-    } else {
-        by_rules().filter(is_there).or_else(|| Some(in_root()).filter(is_there)).or_else(in_library)
-    }?;
-    is_there(&found).then(|| std::path::absolute(normalize(&found)).unwrap_or(found))
-}
-
-/// Removes `.` and `..` without following links, as the compiler does with names.
-fn normalize(path: &Path) -> PathBuf {
-    let mut parts = PathBuf::new();
-    for part in path.components() {
-        match part {
-            std::path::Component::CurDir => {}
-            std::path::Component::ParentDir => {
-                parts.pop();
-            }
-            other => parts.push(other),
-        }
-    }
-    parts
-}
-
-fn paths_config(project: &Project) -> ProjectPathsConfig {
-    let sources = project.sources.first().cloned().unwrap_or_else(|| project.root.clone());
-    let sources = if sources.is_file() { project.root.clone() } else { sources };
-    ProjectPathsConfig::builder()
-        .sources(sources)
-        .tests(&project.tests)
-        .libs(project.libraries.iter())
-        .remappings(project.remappings.iter().cloned())
-        .include_paths(project.include_paths.iter())
-        .build_with_root(&project.root)
-}
-
-/// A source's name in the compiler's input: the same on every machine for files below the root.
-pub(super) fn source_name(root: &Path, path: &Path) -> String {
-    path.strip_prefix(root).unwrap_or(path).to_string_lossy().replace('\\', "/")
-}
-
-fn relative_remappings(project: &Project) -> Vec<Remapping> {
-    let relative = |text: &str| {
-        let relative = source_name(&project.root, Path::new(text));
-        if text.ends_with('/') && !relative.is_empty() && !relative.ends_with('/') { relative + "/" } else { relative }
-    };
-    project
-        .remappings
-        .iter()
-        .map(|remapping| Remapping {
-            context: remapping.context.as_deref().filter(|context| !context.is_empty()).map(relative),
-            name: remapping.name.clone(),
-            path: relative(&remapping.path),
-        })
-        .collect()
 }
 
 fn error_at(path: &Path, span: Option<Span>, message: String) -> Diagnostic {

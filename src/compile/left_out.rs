@@ -4,7 +4,8 @@
 use super::{
     build::{Diagnostic, LeftOut, Severity},
     closures::FileId,
-    graph::{Graph, MissingImport, apply_remappings},
+    graph::{Graph, MissingImport},
+    imports::apply_remappings,
     message::Message,
     solc::NO_ANSWER,
 };

@@ -5,6 +5,7 @@
 use super::{
     build::{Build, Contract, ContractId},
     compiled::Embedding,
+    metadata::Pinned,
     standard_json::read_code,
     stub::Stub,
 };
@@ -14,7 +15,9 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 /// Where the contracts of `file` hold the `linked` ones, by file and name, in the compiler's output.
 pub(super) fn embeddings(output: &Value, file: &str, linked: &[(&str, &str)]) -> Vec<Embedding> {
-    let code = |contract: &Value, kind: &str| read_code(contract["evm"][kind]["object"].as_str().unwrap_or_default());
+    let code = |contract: &Value, kind: &str| {
+        read_code(contract["evm"][kind]["object"].as_str().unwrap_or_default(), &Pinned::default())
+    };
     let created = linked.iter().map(|(file, name)| (*file, *name, code(&output["contracts"][file][name], "bytecode")));
     let mut created: Vec<_> = created.filter(|(.., code)| !code.is_empty()).collect();
     // A contract that is inside another linked one is replaced with it.

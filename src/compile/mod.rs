@@ -9,17 +9,23 @@ mod closures;
 mod compilation;
 mod compiled;
 mod compiler;
+mod deep_json;
 mod fetch;
 mod forgotten;
 mod graph;
+mod hardhat_cache;
+mod header;
+mod imports;
 mod incremental;
 mod inlining;
 mod known_files;
 mod left_out;
 mod link;
 mod message;
+mod metadata;
 mod names;
 mod needed;
+mod pragma;
 mod process;
 mod progress;
 mod releases;
@@ -72,6 +78,11 @@ pub fn default_cache() -> PathBuf {
 /// The cache folder that a project's settings name, or else [`default_cache`].
 pub fn cache_folder(project: &Project) -> PathBuf {
     project.config.cache.as_ref().map_or_else(default_cache, |cache| project.root.join(cache))
+}
+
+/// Whether a source stays within the limits on nesting. A recursive parser must not be given one that does not.
+pub fn is_within_limits(text: &str) -> bool {
+    header::Header::read(text).is_ok()
 }
 
 /// The compilers that the project's own files want, and where they are. It is looked up only: nothing is started, fetched or compiled.

@@ -1,7 +1,7 @@
 //! A [`NeededCompiler`] is a compiler that files of a project want, with where it is. It is looked up only: nothing is started, fetched
 //! or compiled.
 
-use super::fetch::package_folder;
+use super::{fetch::package_folder, hardhat_cache};
 use semver::Version;
 use std::{
     collections::BTreeMap,
@@ -50,9 +50,10 @@ pub(super) fn gather(
     gathered.into_iter().map(needed).collect()
 }
 
-/// Where a release is kept: by svm, or as a package in our cache.
+/// Where a release is kept: by svm or Hardhat, or as a package in our cache.
 fn kept(version: &Version, packages: &Path) -> Option<PathBuf> {
     let native = svm::version_binary(&version.to_string());
     let package = package_folder(packages, version);
-    if native.is_file() { Some(native) } else { package.join("package.json").is_file().then_some(package) }
+    let native = native.is_file().then_some(native).or_else(|| hardhat_cache::compilers().remove(version));
+    native.or_else(|| package.join("package.json").is_file().then_some(package))
 }

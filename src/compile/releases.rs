@@ -1,18 +1,38 @@
-//! The releases of solc. The list is part of the program, because there may be no network to ask.
+//! The releases of solc: a built-in list, and any later release that a project names.
 
-use semver::{Version, VersionReq};
+use semver::{Comparator, Op, Version, VersionReq};
+use std::collections::BTreeSet;
 
 /// `(minor, first patch, last patch)` of every series from 0.4.11, the first with standard JSON.
 const SERIES: [(u64, u64, u64); 5] = [(4, 11, 26), (5, 0, 17), (6, 0, 12), (7, 0, 6), (8, 0, 37)];
 
-/// Every known release, oldest first.
-pub(super) fn releases() -> impl DoubleEndedIterator<Item = Version> {
-    SERIES.into_iter().flat_map(|(minor, first, last)| (first..=last).map(move |patch| Version::new(0, minor, patch)))
+/// The built-in releases and the later ones that requirements begin at, oldest first. Only a download shows whether those exist.
+pub(super) fn releases<'a>(requirements: impl IntoIterator<Item = &'a VersionReq>) -> Vec<Version> {
+    let series = SERIES
+        .into_iter()
+        .flat_map(|(minor, first, last)| (first..=last).map(move |patch| Version::new(0, minor, patch)));
+    let mut releases: Vec<_> = series.collect();
+    let named = requirements.into_iter().flat_map(|requirement| &requirement.comparators).filter_map(lower_bound);
+    let later: BTreeSet<_> = named.filter(|version| Some(version) > releases.last()).collect();
+    releases.extend(later);
+    releases
 }
 
-/// The newest known release that meets every requirement.
+fn lower_bound(comparator: &Comparator) -> Option<Version> {
+    let Comparator { op, major, minor, patch, .. } = *comparator;
+    match (op, minor, patch) {
+        (Op::Less | Op::LessEq, ..) | (Op::Greater, None, _) => None,
+        (Op::Greater, Some(minor), Some(patch)) => Some(Version::new(major, minor, patch.checked_add(1)?)),
+        (Op::Greater, Some(minor), None) => Some(Version::new(major, minor.checked_add(1)?, 0)),
+        _ => Some(Version::new(major, minor.unwrap_or(0), patch.unwrap_or(0))),
+    }
+}
+
+/// The newest release that meets every requirement.
 pub(super) fn newest(requirements: &[VersionReq]) -> Option<Version> {
-    releases().rev().find(|version| requirements.iter().all(|requirement| requirement.matches(version)))
+    releases(requirements)
+        .into_iter()
+        .rfind(|version| requirements.iter().all(|requirement| requirement.matches(version)))
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! waited for longer than the [`Timeouts`]; and the process of an unused package is ended.
 
 use super::{
+    deep_json,
     process::{Process, Processes, RunError, Wait, how_it_ended},
     search_path::Workspaces,
 };
@@ -308,11 +309,11 @@ impl Solc {
                 RunError::Hung => AnswerError::Hung,
             },
         )?;
-        serde_json::from_slice(&output.stdout).map_err(|error| {
+        deep_json::parse(&output.stdout).map_err(|error| {
             let complaint = String::from_utf8_lossy(&output.stderr);
             match complaint.lines().rev().find(|line| !line.trim().is_empty()) {
                 _ if output.status.code().is_none() => AnswerError::Died(how_it_ended(output.status)),
-                _ if output.status.success() => AnswerError::Nonsense(error.to_string()),
+                _ if output.status.success() => AnswerError::unreadable(&error),
                 Some(line) => AnswerError::Refused(line.trim().to_owned()),
                 None => AnswerError::Died(how_it_ended(output.status)),
             }
@@ -340,6 +341,11 @@ impl Solc {
 }
 
 impl AnswerError {
+    /// An answer that nests too deeply is the fault of one file, which the caller can find.
+    fn unreadable(error: &serde_json::Error) -> Self {
+        if error.is_data() { Self::Refused(error.to_string()) } else { Self::Nonsense(error.to_string()) }
+    }
+
     fn words(self, limit: Duration) -> String {
         match self {
             Self::Died(how) => format!("its process {how}"),
@@ -413,7 +419,7 @@ impl Worker {
 
     fn line(&mut self, wait: Wait<'_>) -> Result<Value, AnswerError> {
         match wait.receive(&self.answers) {
-            Ok(Ok(line)) => serde_json::from_str(&line).map_err(|error| AnswerError::Nonsense(error.to_string())),
+            Ok(Ok(line)) => deep_json::parse(line.as_bytes()).map_err(|error| AnswerError::unreadable(&error)),
             Ok(Err(error)) => Err(AnswerError::Nonsense(error.to_string())),
             Err(RecvTimeoutError::Timeout) => Err(AnswerError::Hung),
             Err(RecvTimeoutError::Disconnected) => {

@@ -4,8 +4,9 @@
 use super::{
     build::{Bytecode, Jump, Link, SourceElement, SourceId},
     graph::Graph,
+    metadata::{Emitted, Pinned},
 };
-use crate::project::Project;
+use crate::project::CodeOptions;
 use crate::syntax::Span;
 use alloy_primitives::Bytes;
 use foundry_compilers::artifacts::{self, EvmVersion, sourcemap};
@@ -26,9 +27,11 @@ pub(super) struct Request<'a> {
 }
 
 /// The EVM version that the project asks for, as far as this compiler knows it; else the compiler's own default.
-pub(super) fn evm_version(project: &Project, solc: &Version) -> EvmVersion {
-    let wanted = project.compiler.evm_version.unwrap_or_else(|| default_evm_version(solc));
-    wanted.normalize_version_solc(&plain(solc)).unwrap_or(wanted)
+pub(super) fn evm_version(options: &CodeOptions, solc: &Version) -> EvmVersion {
+    options
+        .evm_version
+        .and_then(|wanted| wanted.normalize_version_solc(&plain(solc)))
+        .unwrap_or_else(|| default_evm_version(solc))
 }
 
 /// The default EVM version of a solc release (its release notes).
@@ -37,8 +40,8 @@ fn default_evm_version(solc: &Version) -> EvmVersion {
         (..=4, ..=20) => EvmVersion::Homestead,
         (..=4, _) | (5, ..=4) => EvmVersion::Byzantium,
         (5, ..=13) => EvmVersion::Petersburg,
-        (5..=7, _) | (8, ..=6) => EvmVersion::Istanbul,
-        (8, ..=9) => EvmVersion::Berlin,
+        (5..=7, _) | (8, ..=4) => EvmVersion::Istanbul,
+        (8, ..=6) => EvmVersion::Berlin,
         (8, ..=17) => EvmVersion::London,
         (8, ..=19) => EvmVersion::Paris,
         (8, ..=24) => EvmVersion::Shanghai,
@@ -68,8 +71,8 @@ pub(super) enum CodeGeneration {
 
 impl CodeGeneration {
     /// The next one to try if the stack is too deep with this one.
-    pub(super) fn next(self, project: &Project, solc: &Version) -> Option<Self> {
-        let (optimized, ir) = (project.compiler.optimizer.unwrap_or(false), project.compiler.via_ir);
+    pub(super) fn next(self, options: &CodeOptions, solc: &Version) -> Option<Self> {
+        let (optimized, ir) = (options.optimizer.unwrap_or(false), options.via_ir == Some(true));
         // Before 0.8.13 the IR is experimental.
         let has_ir = plain(solc) >= Version::new(0, 8, 13);
         match self {
@@ -79,8 +82,8 @@ impl CodeGeneration {
         }
     }
 
-    pub(super) fn is_via_ir(self, project: &Project) -> bool {
-        self == Self::ThroughIr || (project.compiler.via_ir && self != Self::Fast)
+    pub(super) fn is_via_ir(self, options: &CodeOptions) -> bool {
+        self == Self::ThroughIr || (options.via_ir == Some(true) && self != Self::Fast)
     }
 
     /// In words that follow "compiled".
@@ -95,36 +98,51 @@ impl CodeGeneration {
 }
 
 /// Everything in the settings but which files give code: part of the build's identity.
-pub(super) fn settings(project: &Project, graph: &Graph, solc: &Version, how: CodeGeneration) -> Value {
+pub(super) fn settings(options: &CodeOptions, graph: &Graph, solc: &Version, how: CodeGeneration) -> Value {
     let mut settings = Map::new();
     let remappings: Vec<String> = graph.remappings.iter().map(ToString::to_string).collect();
     settings.insert("remappings".to_owned(), json!(remappings));
-    for (key, value) in code_settings(project, solc, how).as_object().into_iter().flatten() {
+    for (key, value) in code_settings(options, solc, how).as_object().into_iter().flatten() {
         settings.insert(key.clone(), value.clone());
     }
     // Before 0.4.21 solc knows no such setting.
     if plain(solc) >= Version::new(0, 4, 21) {
-        settings.insert("evmVersion".to_owned(), json!(evm_version(project, solc).to_string()));
+        settings.insert("evmVersion".to_owned(), json!(evm_version(options, solc).to_string()));
     }
-    // The hash of the metadata covers comments: without it a comment changes no byte.
-    if plain(solc) >= Version::new(0, 6, 0) {
-        settings.insert("metadata".to_owned(), json!({ "bytecodeHash": "none" }));
+    let mut metadata = options.metadata.clone();
+    metadata.retain(|key, _| match key.as_str() {
+        "bytecodeHash" => plain(solc) >= Version::new(0, 6, 0),
+        "appendCBOR" => plain(solc) >= Version::new(0, 8, 18),
+        key => key == "useLiteralContent",
+    });
+    if !metadata.is_empty() {
+        settings.insert("metadata".to_owned(), metadata.into());
     }
     Value::Object(settings)
 }
 
 /// Those of the settings that decide how code is made, beside the EVM version.
-pub(super) fn code_settings(project: &Project, solc: &Version, how: CodeGeneration) -> Value {
+pub(super) fn code_settings(options: &CodeOptions, solc: &Version, how: CodeGeneration) -> Value {
     let mut settings = Map::new();
-    let optimizer = project.compiler.optimizer.unwrap_or(false) || how >= CodeGeneration::Optimized;
-    let via_ir = how.is_via_ir(project);
+    let optimizer = options.optimizer.unwrap_or(false) || how >= CodeGeneration::Optimized;
+    let via_ir = how.is_via_ir(options);
     settings.insert(
         "optimizer".to_owned(),
         json!({
             "enabled": optimizer,
-            "runs": project.compiler.optimizer_runs.unwrap_or(200),
+            "runs": options.optimizer_runs.unwrap_or(200),
         }),
     );
+    if let Some(details) = options
+        .optimizer_details
+        .as_ref()
+        .filter(|_| options.optimizer == Some(true) && plain(solc) >= Version::new(0, 5, 5))
+    {
+        settings["optimizer"]["details"] = details.clone();
+    }
+    if let Some(strings) = options.revert_strings.as_ref().filter(|_| plain(solc) >= Version::new(0, 6, 3)) {
+        settings.insert("debug".to_owned(), json!({ "revertStrings": strings }));
+    }
     if via_ir && plain(solc) >= Version::new(0, 7, 5) {
         settings.insert("viaIR".to_owned(), json!(true));
     }
@@ -163,7 +181,7 @@ pub(super) fn input(graph: &Graph, settings: &Value, request: &Request<'_>) -> V
 }
 
 /// Reads `evm.bytecode` or `evm.deployedBytecode`. `sources` translates the compilation's file ids.
-pub(super) fn read_bytecode(json: &Value, sources: &BTreeMap<u32, SourceId>) -> Bytecode {
+pub(super) fn read_bytecode(json: &Value, sources: &BTreeMap<u32, SourceId>, pinned: &Pinned) -> Bytecode {
     let mut links = Vec::new();
     for (file, libraries) in json.get("linkReferences").and_then(Value::as_object).into_iter().flatten() {
         for (library, places) in libraries.as_object().into_iter().flatten() {
@@ -176,17 +194,25 @@ pub(super) fn read_bytecode(json: &Value, sources: &BTreeMap<u32, SourceId>) -> 
     }
     let object = json.get("object").and_then(Value::as_str).unwrap_or("");
     let map = json.get("sourceMap").and_then(Value::as_str).unwrap_or("");
-    Bytecode { code: read_code(object), links, map: read_source_map(map, sources) }
+    Bytecode { code: read_code(object, pinned), links, map: read_source_map(map, sources) }
 }
 
-/// The bytes before the metadata hash in the code of compilers that always add one, up to a digit that is 0 or 1.
-const METADATA: &[u8] = b"\x65bzzr";
-/// The rest of these bytes; the hash of 32 bytes follows.
-const HASH: &[u8] = b"\x58\x20";
+/// The creation and runtime code of a contract, before any hash is zeroed.
+pub(super) fn read_emitted(contract: &Value) -> impl Iterator<Item = Emitted> {
+    let objects =
+        ["bytecode", "deployedBytecode"].into_iter().filter_map(|kind| contract["evm"][kind]["object"].as_str());
+    objects.map(|object| Emitted::of(&decode(object)))
+}
 
-/// Hex with placeholders (`__$…$__`, or `__Name____` of old) where library addresses go; those become zeros, and so does the hash
-/// of the metadata, which covers comments.
-pub(super) fn read_code(object: &str) -> Bytes {
+/// Code in which only the `pinned` metadata hashes are not zero.
+pub(super) fn read_code(object: &str, pinned: &Pinned) -> Bytes {
+    let mut code = decode(object);
+    pinned.zero_others(&mut code);
+    code.into()
+}
+
+/// Hex with placeholders (`__$…$__`, or `__Name____` of old) where library addresses go; those become zeros.
+fn decode(object: &str) -> Vec<u8> {
     let text = object.strip_prefix("0x").unwrap_or(object).as_bytes();
     let nibble = |byte: u8| (byte as char).to_digit(16).unwrap_or(0) as u8;
     let mut code = Vec::with_capacity(text.len() / 2);
@@ -200,18 +226,7 @@ pub(super) fn read_code(object: &str) -> Bytes {
             at += 2;
         }
     }
-    let before = METADATA.len() + 1 + HASH.len();
-    let is_metadata = |window: &[u8]| window.starts_with(METADATA) && window[METADATA.len() + 1..].starts_with(HASH);
-    let found: Vec<usize> = code
-        .windows(before + 32)
-        .enumerate()
-        .filter(|(_, window)| is_metadata(window))
-        .map(|(at, _)| at + before)
-        .collect();
-    for hash in found {
-        code[hash..hash + 32].fill(0);
-    }
-    code.into()
+    code
 }
 
 /// Reads a source map (`s:l:f:j:m;…`, in which what is left out is as in the element before): one element for each instruction.
@@ -262,7 +277,7 @@ mod tests {
         let modern = format!("6001__${}$__02", "a".repeat(34));
         let old = format!("6001__Lib{}02", "_".repeat(35));
         for object in [modern, old] {
-            let code = read_code(&object);
+            let code = decode(&object);
             assert_eq!(code.len(), 23, "{object}");
             assert_eq!((code[1], code[2], code[22]), (1, 0, 2));
         }

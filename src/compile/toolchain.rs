@@ -3,6 +3,7 @@
 
 use super::{
     fetch::{self, Fetch, Fetches, Npm, package_folder},
+    hardhat_cache,
     process::Processes,
     progress::{CompileStage, StageReporter},
     releases,
@@ -136,6 +137,7 @@ impl Toolchain {
             membership,
             searched: Mutex::default(),
             failed: Mutex::default(),
+            offline: false,
             stages: StageReporter::default(),
         }
     }
@@ -200,13 +202,16 @@ pub(super) struct ProjectToolchain {
     searched: Mutex<BTreeMap<String, Result<Arc<Solc>, NoCompiler>>>,
     /// The compilers that could not be started in this build.
     failed: Mutex<BTreeMap<SolcKey, String>>,
+    /// Whether this build must not download compilers.
+    offline: bool,
     /// Receives the stages of fetching.
     pub(super) stages: StageReporter,
 }
 
 impl ProjectToolchain {
     /// Begins a build: compilers that could not be started before are tried again.
-    pub(super) fn begin(&self) {
+    pub(super) fn begin(&mut self, offline: bool) {
+        self.offline = offline;
         lock(&self.failed).clear();
         lock(&self.searched).clear();
     }
@@ -228,7 +233,7 @@ impl ProjectToolchain {
         }
     }
 
-    /// The first compiler that meets `choice` and all `requirements`, in this order: the configured path, svm's, PATH, our
+    /// The first compiler that meets `choice` and all `requirements`, in this order: the configured path, svm's, PATH, Hardhat's, our
     /// cache; else one that is fetched, by svm or by npm.
     pub(super) fn find(&self, choice: Option<&SolcChoice>, requirements: &[VersionReq]) -> CompilerLookup {
         let key = format!("{choice:?} {requirements:?}");
@@ -269,6 +274,10 @@ impl ProjectToolchain {
             // It is there, and was tried.
             return CompilerLookup::Missing(no_compiler(&requirements, attempts));
         }
+        if self.offline {
+            attempts.push("no download, because Foundry's `offline` is set".to_owned());
+            return CompilerLookup::Missing(no_compiler(&requirements, attempts));
+        }
         let has_native = svm::version_binary(&version.to_string()).is_file();
         let (shared, wanted) = (self.shared.clone(), version.clone());
         let npm = Npm {
@@ -306,6 +315,12 @@ impl ProjectToolchain {
             Some(Ok(solc)) => attempts.push(format!("solc on PATH is {}", solc.version())),
             Some(Err(error)) => attempts.push(format!("solc on PATH: {error}")),
             None => attempts.push("there is no solc on PATH".to_owned()),
+        }
+        if let Some((version, path)) = hardhat_cache::compilers().into_iter().rfind(|(version, _)| matches(version)) {
+            match self.native(&path) {
+                Ok(solc) => return Ok(solc),
+                Err(error) => attempts.push(format!("Hardhat's {version}: {error}")),
+            }
         }
         match self.packages().into_iter().filter(|v| matches(v)).max() {
             Some(version) => match self.package(&version) {

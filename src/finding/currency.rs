@@ -26,7 +26,9 @@ impl Finding {
         }
         let (harness, place) = (&self.harness, self.violation.place);
         // Older compilers ignore the setting.
-        let is_fast = |it: &Contract| !it.is_through_ir() && (it.solc.minor, it.solc.patch) >= (7, 5);
+        let is_fast = |it: &Contract| {
+            !it.is_through_ir() && (it.solc.minor, it.solc.patch) >= (7, 5) && harness.build.wants_via_ir(it, project)
+        };
         let fails = |it: &Contract| {
             it.source == place.source || place.is_in_code(&it.runtime) || place.is_in_code(&it.creation)
         };

@@ -93,7 +93,10 @@ impl Options {
         let contract = build.contract(id);
         let source = build.source(contract.source);
         let states_something = || HarnessKind::of(build, id) != HarnessKind::Contract;
-        if !contract.is_deployable() || (source.foreign && !(source.is_test && states_something())) {
+        if !contract.is_deployable()
+            || crate::world::foundry::is_deselected(build, id)
+            || (source.foreign && !(source.is_test && states_something()))
+        {
             return false;
         }
         self.contracts.is_empty()

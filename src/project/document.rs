@@ -76,6 +76,22 @@ impl DocumentNode {
         Self { line: None, value }
     }
 
+    /// The value as JSON, without the entries that JSON cannot hold.
+    pub(super) fn to_json(&self) -> serde_json::Value {
+        match &self.value {
+            Value::Table(entries) => entries
+                .iter()
+                .map(|(key, node)| (key.clone(), node.to_json()))
+                .filter(|(_, it)| !it.is_null())
+                .collect(),
+            Value::List(items) => items.iter().map(Self::to_json).collect(),
+            Value::Text(text) => text.as_str().into(),
+            Value::Integer(integer) => i64::try_from(*integer).ok().into(),
+            Value::Boolean(boolean) => (*boolean).into(),
+            Value::Nothing | Value::Other(_) => serde_json::Value::Null,
+        }
+    }
+
     /// The entries of a table in order; none for any other value.
     pub(super) fn entries(&self) -> &[(String, Self)] {
         match &self.value {
@@ -87,6 +103,12 @@ impl DocumentNode {
     /// The value under `key`, if this is a table that has one.
     pub(super) fn get(&self, key: &str) -> Option<&Self> {
         self.entries().iter().find(|(name, _)| name == key).map(|(_, node)| node)
+    }
+
+    /// A document that has only this value, at a dotted path.
+    pub(super) fn nested(self, path: &str) -> Self {
+        path.rsplit('.')
+            .fold(self, |inner, name| Self { line: inner.line, value: Value::Table(vec![(name.to_owned(), inner)]) })
     }
 
     /// The value at a dotted path.

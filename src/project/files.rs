@@ -38,7 +38,8 @@ impl Project {
         let wanted = self.solidity_files(folders).into_iter().filter_map(|file| {
             let role = self.role_of(&file);
             let place = roles.iter().position(|wanted| *wanted == role)?;
-            (!is_generated(&file) && !excludes.matches(&self.relative(&file))).then_some((place, file))
+            let relative = self.relative(&file);
+            (!is_generated(&file) && !excludes.matches(&relative) && !self.skips(&relative)).then_some((place, file))
         });
         let mut files: Vec<(usize, PathBuf)> = wanted.collect();
         files.sort();
@@ -75,6 +76,11 @@ impl Project {
     pub fn relative(&self, file: &Path) -> String {
         let file = self.inside(file);
         slashed(file.strip_prefix(&self.root).unwrap_or(&file))
+    }
+
+    /// Whether Foundry's `skip` leaves a file out. Its patterns may also match the absolute path, as `*/test/**` does.
+    fn skips(&self, relative: &str) -> bool {
+        self.skip.iter().any(|glob| glob.matches(relative) || glob.matches(&slashed(&self.root.join(relative))))
     }
 
     fn excludes(&self) -> Globs {

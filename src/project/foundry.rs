@@ -1,21 +1,29 @@
 //! A project whose root holds a `foundry.toml`: its folders, its compiler and its remappings, as forge would have them.
 
+mod compilation;
+mod testing;
+
 use std::path::{Path, PathBuf};
 
 use super::{
     config::Config,
+    document::DocumentNode,
+    environment::Environment,
     error::ProjectError,
     foundry_toml::FoundryToml,
     model::{Layout, Project},
     remappings::Remappings,
+    test_filter::Pattern,
+    warning::ProjectWarning,
 };
 
 /// The project whose root holds a `foundry.toml`.
 ///
 /// # Errors
 /// When the file is not readable, not TOML, or gives a key that matters here a value of the wrong kind.
-pub(super) fn load(root: &Path, profile: Option<&str>) -> Result<Project, ProjectError> {
-    let mut toml = FoundryToml::read(root, profile)?;
+pub(super) fn load(root: &Path, environment: &Environment) -> Result<Project, ProjectError> {
+    let variables = environment.literal();
+    let mut toml = FoundryToml::read(root, &variables, environment.home())?;
     let compiler = toml.compiler()?;
     let test = toml.folder("test", "test")?;
     let config = Config { seed: toml.seed(), ..Config::default() };
@@ -28,7 +36,9 @@ pub(super) fn load(root: &Path, profile: Option<&str>) -> Result<Project, Projec
         libraries: toml.libraries()?,
         include_paths: toml.folders("include_paths")?.unwrap_or_default(),
         compiler,
-        test_config: toml.test_config(),
+        profiles: compilation::profiles(&mut toml),
+        skip: toml.items("skip").iter().filter_map(|glob| Pattern::glob(glob.text()?)).collect(),
+        offline: toml.get("offline").and_then(DocumentNode::boolean).unwrap_or(false),
         config,
         ..Project::empty(root)
     };
@@ -37,6 +47,14 @@ pub(super) fn load(root: &Path, profile: Option<&str>) -> Result<Project, Projec
     }
 
     let mut remappings = Remappings::new(root);
+    if let Some((name, lines)) =
+        ["DAPP_REMAPPINGS", "FOUNDRY_REMAPPINGS"].into_iter().find_map(|it| variables.get_key_value(it))
+    {
+        for reason in lines.lines().filter(|line| !line.trim().is_empty()).filter_map(|line| remappings.add(line).err())
+        {
+            project.warnings.push(ProjectWarning { file: None, line: None, message: format!("{name}: {reason}") });
+        }
+    }
     remappings.read_text_file(&mut project.warnings);
     toml.remappings(|text| remappings.add(text))?;
     if toml.boolean("auto_detect_remappings")?.unwrap_or(true) {
@@ -45,7 +63,8 @@ pub(super) fn load(root: &Path, profile: Option<&str>) -> Result<Project, Projec
         remappings.detect(&project.libraries, &own);
     }
     project.remappings = remappings.finish();
-    project.warnings.append(&mut toml.warnings);
+    testing::configure(&mut project, &toml);
+    project.warnings.extend(toml.into_warnings());
     Ok(project)
 }
 

@@ -1,18 +1,17 @@
 //! A [`FoundryToml`] is a `foundry.toml`, read as forge 1.x reads it: the chosen profile over `default`, keys in any case, forge's own
-//! defaults and its folder detection. Keys that have nothing to do with what is compiled, and the environment's `FOUNDRY_*` keys apart
-//! from the profile, are passed over.
+//! defaults and its folder detection.
 
-use alloy_primitives::U256;
 use std::path::{Path, PathBuf};
 
 use super::{
     document::{self, DocumentNode},
+    environment::Variables,
     error::ProjectError,
     evm::parse_evm_version,
+    foundry_layers::Layers,
     model::CompilerConfig,
     paths::resolve,
     solc::SolcChoice,
-    test_config::TestConfig,
     warning::ProjectWarning,
 };
 
@@ -23,50 +22,35 @@ pub(super) const FILE: &str = "foundry.toml";
 pub(super) struct FoundryToml {
     file: PathBuf,
     root: PathBuf,
-    /// The tables that keys are looked up in, the first wins.
-    profiles: Vec<DocumentNode>,
-    /// The tables `[invariant]` and `[fuzz]`, which stand outside of all profiles.
-    invariant: Option<DocumentNode>,
-    fuzz: Option<DocumentNode>,
-    /// The parts of the file that could not be used as written.
-    pub(super) warnings: Vec<ProjectWarning>,
+    layers: Layers,
+    /// The chosen profile, unless it is `default`.
+    pub(super) profile: Option<String>,
 }
 
 impl FoundryToml {
-    /// Reads the file of a root. Without a profile, or where the profile is not there, `default` serves alone.
-    pub(super) fn read(root: &Path, profile: Option<&str>) -> Result<Self, ProjectError> {
-        let file = root.join(FILE);
-        let text = document::read(&file).map_err(|source| ProjectError::Unreadable { file: file.clone(), source })?;
-        let node = DocumentNode::from_toml(&text).map_err(|(line, message)| ProjectError::Syntax {
-            file: file.clone(),
-            line,
-            message,
-        })?;
-        let mut toml = Self {
-            file,
-            root: root.to_path_buf(),
-            profiles: Vec::new(),
-            invariant: node.get("invariant").cloned(),
-            fuzz: node.get("fuzz").cloned(),
-            warnings: Vec::new(),
-        };
-        let all = node.get("profile");
-        let profile = profile.filter(|name| !name.is_empty() && *name != "default");
-        if let Some(name) = profile {
-            match all.and_then(|all| all.get(name)) {
-                Some(node) => toml.profiles.push(node.clone()),
-                None => {
-                    let message =
-                        format!("there is no `[profile.{name}]`, which FOUNDRY_PROFILE names; `default` is used");
-                    toml.warn(None, message);
-                }
-            }
+    /// Reads the file of a root, under the variables and over the global file in `home`. Where the profile is not there,
+    /// `default` serves alone.
+    pub(super) fn read(root: &Path, variables: &Variables, home: Option<&Path>) -> Result<Self, ProjectError> {
+        let profile = variables.get("FOUNDRY_PROFILE").filter(|name| !name.is_empty() && *name != "default").cloned();
+        let file =
+            resolve(root, variables.get("FOUNDRY_CONFIG").filter(|path| !path.is_empty()).map_or(FILE, String::as_str));
+        let global = home.map(|home| home.join(".foundry").join(FILE)).filter(|file| file.is_file());
+        let mut layers = Layers::default();
+        layers.add_variables(variables);
+        for file in std::iter::once(&file).chain(&global) {
+            layers.add_file(file, profile.as_deref().unwrap_or("default"))?;
         }
-        toml.profiles.extend(all.and_then(|all| all.get("default")).cloned());
-        if let Some(line) = toml.get("extends").map(|node| node.line) {
-            toml.warn(line, "`extends` is not followed: repeat here the keys that matter for compiling".to_owned());
+        if let Some(name) = profile.as_ref().filter(|_| !layers.has_profile) {
+            let message = format!("there is no `[profile.{name}]`, which FOUNDRY_PROFILE names; `default` is used");
+            layers.warnings.push(ProjectWarning { file: Some(file.clone()), line: None, message });
         }
-        Ok(toml)
+        Ok(Self { file, root: root.to_path_buf(), layers, profile })
+    }
+
+    /// The parts of the configuration that could not be used as written.
+    pub(super) fn into_warnings(mut self) -> Vec<ProjectWarning> {
+        self.layers.check();
+        self.layers.warnings
     }
 
     /// The folder of the contracts: as configured, else `src`, else `contracts` where only that is there.
@@ -96,7 +80,7 @@ impl FoundryToml {
         };
         for item in items {
             if let Some(Err(reason)) = item.text().map(&mut add) {
-                self.warn(item.line, reason);
+                self.warn("remappings", item.line, reason);
             }
         }
         Ok(())
@@ -104,7 +88,8 @@ impl FoundryToml {
 
     pub(super) fn compiler(&mut self) -> Result<CompilerConfig, ProjectError> {
         // forge prefers `solc` to its older name where both are given.
-        let key = if self.get("solc").is_some() { "solc" } else { "solc_version" };
+        let named = |table: &DocumentNode| ["solc", "solc_version"].into_iter().find(|key| table.get(key).is_some());
+        let key = self.layers.layers.iter().find_map(|layer| named(&layer.table)).unwrap_or("solc");
         let solc = match self.text(key)? {
             Some(text) => Some(SolcChoice::parse(text, &self.root).map_err(|_| {
                 self.wrong(key, "a version (`0.8.28`), a range (`^0.8.20`) or a path", format!("{text:?}"))
@@ -114,8 +99,7 @@ impl FoundryToml {
         let evm_version = match self.text("evm_version")?.map(parse_evm_version).transpose() {
             Ok(version) => version,
             Err(reason) => {
-                let line = self.get("evm_version").and_then(|node| node.line);
-                self.warn(line, format!("`evm_version` {reason}; the compiler's default is used"));
+                self.warn("evm_version", None, format!("`evm_version` {reason}; the default is used"));
                 None
             }
         };
@@ -132,30 +116,25 @@ impl FoundryToml {
         })
     }
 
-    /// How tests are run: `[invariant]` under the profiles' own tables, and the profiles' own keys.
-    pub(super) fn test_config(&self) -> TestConfig {
-        let of_profiles = self.profiles.iter().rev().filter_map(|profile| profile.get("invariant"));
-        let config = self.invariant.iter().chain(of_profiles).fold(TestConfig::default(), TestConfig::with_table);
-        let allows = self.get("allow_internal_expect_revert").and_then(DocumentNode::boolean).unwrap_or(false);
-        TestConfig { allow_internal_expect_revert: allows, ..config }
-    }
-
-    /// The seed of `[fuzz]`: a number, also as text and in hexadecimal digits, of which the last 64 bits count here.
+    /// The seed of `[fuzz]`, of which the last 64 bits count here.
     pub(super) fn seed(&mut self) -> Option<u64> {
-        let of_profiles = self.profiles.iter().filter_map(|profile| profile.get("fuzz"));
-        let node = of_profiles.chain(&self.fuzz).find_map(|fuzz| fuzz.get("seed"))?;
-        let said = node.integer().map(U256::from).or_else(|| node.text()?.trim().parse().ok());
-        let line = node.line;
-        if said.is_none() {
-            self.warn(line, "`seed` of `[fuzz]` is not used: write a number, such as `7` or `\"0x7\"`".to_owned());
+        let seed = self.get("fuzz.seed")?.uint();
+        if seed.is_none() {
+            self.warn(
+                "fuzz.seed",
+                None,
+                "`seed` of `[fuzz]` is not used: write a number, such as `7` or `\"0x7\"`".to_owned(),
+            );
         }
-        said.map(|seed| seed.as_limbs()[0])
+        seed.map(|seed| seed.as_limbs()[0])
     }
 
-    fn get(&self, key: &str) -> Option<&DocumentNode> {
-        let in_profile =
-            |profile: &'_ DocumentNode| profile.entries().iter().position(|(name, _)| snake_case(name) == key);
-        self.profiles.iter().find_map(|profile| in_profile(profile).map(|at| &profile.entries()[at].1))
+    pub(super) fn get(&self, key: &str) -> Option<&DocumentNode> {
+        self.layers.find(key).map(|(_, node)| node)
+    }
+
+    pub(super) fn items(&self, key: &str) -> &[DocumentNode] {
+        self.get(key).map(DocumentNode::items).unwrap_or_default()
     }
 
     /// The value of a key that must be of one kind.
@@ -197,7 +176,7 @@ impl FoundryToml {
 
     fn wrong(&self, key: &str, expected: &'static str, found: String) -> ProjectError {
         ProjectError::Value {
-            file: self.file.clone(),
+            file: self.layers.find(key).map_or(&self.file, |(layer, _)| &layer.origin).clone(),
             line: self.get(key).and_then(|node| node.line).unwrap_or(1),
             key: key.to_owned(),
             expected,
@@ -205,21 +184,9 @@ impl FoundryToml {
         }
     }
 
-    fn warn(&mut self, line: Option<usize>, message: String) {
-        self.warnings.push(ProjectWarning { file: Some(self.file.clone()), line, message });
+    /// Warns about a key that is set, at `line` or else at the key's own.
+    pub(super) fn warn(&mut self, key: &str, line: Option<usize>, message: String) {
+        let warning = self.layers.find(key).map(|(layer, node)| layer.warning(line.or(node.line), message));
+        self.layers.warnings.extend(warning);
     }
-}
-
-/// forge takes `viaIR`, `via-ir` and `via_ir` for one key.
-fn snake_case(key: &str) -> String {
-    let mut snake = String::new();
-    let mut after_lower = false;
-    for c in key.chars() {
-        if c.is_ascii_uppercase() && after_lower {
-            snake.push('_');
-        }
-        after_lower = c.is_ascii_lowercase() || c.is_ascii_digit();
-        snake.push(if c == '-' { '_' } else { c.to_ascii_lowercase() });
-    }
-    snake
 }

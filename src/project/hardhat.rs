@@ -1,18 +1,23 @@
 //! `hardhat.config.*`, read as text and never executed: the compiler's version and settings and the folders, as far as they stand
 //! there as literals. What is computed is left to the files' pragmas and Hardhat's defaults, with a warning.
 
-use std::{fs, path::Path};
+mod compilers;
+pub(super) mod keys;
+
+use std::{collections::BTreeSet, fs, path::Path};
 
 use super::{
-    document,
-    evm::parse_evm_version,
+    document::{self, DocumentNode, Value},
     javascript::{Literal, Script},
-    model::{CompilerConfig, Layout, Project},
+    model::{Layout, Project},
+    node,
     paths::resolve,
     remappings::Remappings,
-    solc::SolcChoice,
+    test_chain,
+    test_config::TestConfig,
     warning::ProjectWarning,
 };
+use compilers::Compilers;
 
 /// The largest configuration that is read, in bytes; chosen by hand.
 const MAX_CONFIG_BYTES: u64 = 1 << 20;
@@ -35,15 +40,34 @@ pub(super) fn load(root: &Path, file: &Path) -> Project {
     };
     let script = Script::new(&text);
 
-    if let Some((solidity, line)) = script.property("solidity") {
-        let mut unread = |what: &str| {
-            warn(Some(line), format!("{what}; each file's pragma decides (`solc` in bellwether.toml pins one)"));
-        };
-        project.compiler = compiler(&solidity, &mut unread);
-    }
+    let section = |name: &str| script.property(name).map(|(value, line)| value.into_document(line));
     let paths = script.property("paths").map_or(Literal::Unknown, |(paths, _)| paths);
+    let mut checked =
+        Vec::from_iter(section("paths").and_then(|it| it.get("root").cloned()).map(|it| it.nested("paths.root")));
+    for key in ["sources", "tests"].into_iter().filter(|key| paths.get(key) == Some(&Literal::Unknown)) {
+        warn(None, format!("`paths.{key}` is computed, and this file is never executed; the default folder is used"));
+    }
+    if let Some(solidity) = section("solidity") {
+        let compilers = Compilers::of(&solidity);
+        if compilers.has_computed_version() {
+            let message = "the version in `solidity` is computed, and this file is never executed; each file's pragma decides \
+                           (`solc` in bellwether.toml pins one)";
+            warn(solidity.line, message.to_owned());
+        }
+        (project.compiler, project.profiles) = compilers.settings();
+        let tables = compilers.all().chain([&solidity]).filter(|it| matches!(it.value, Value::Table(_)));
+        checked.extend(tables.map(|table| table.clone().nested("solidity")));
+    }
+    if let Some(tests) = section("test").as_ref().and_then(|test| test.get("solidity")) {
+        let tests = tests.at("profiles.default").unwrap_or(tests);
+        configure_tests(&mut project, tests);
+        checked.push(tests.clone().nested("test.solidity"));
+    }
+    project.warnings.extend(checked.iter().flat_map(|it| keys::KEYS.check(it, file)).collect::<BTreeSet<_>>());
+    project.is_hardhat_2 = node::major_version(root, "hardhat") == Some(2);
+
     let folder = |text: &str| resolve(root, text);
-    let sources = folders(paths.get("sources"));
+    let sources = folders(paths.get("sources").map(|sources| sources.get("solidity").unwrap_or(sources)));
     project.sources =
         if sources.is_empty() { vec![folder("contracts")] } else { sources.into_iter().map(folder).collect() };
     // Hardhat 3 has one folder for each kind of test.
@@ -61,64 +85,32 @@ pub(super) fn load(root: &Path, file: &Path) -> Project {
     project
 }
 
-/// The compiler that `solidity:` asks for. `unread` is called with a description of each part that could not be read.
-fn compiler(solidity: &Literal, unread: &mut dyn FnMut(&str)) -> CompilerConfig {
-    // Hardhat 3 has build profiles, of which `default` is built by default.
-    let solidity = solidity.get("profiles").and_then(|profiles| profiles.get("default")).unwrap_or(solidity);
-    let compilers: Vec<&Literal> = match (solidity.get("compilers"), solidity) {
-        (Some(Literal::List(compilers)), _) | (None, Literal::List(compilers)) => compilers.iter().collect(),
-        (Some(other), _) => vec![other],
-        (None, one) => vec![one],
-    };
-    // One version for all files can be pinned; where there are several, each file's pragma knows which it needs.
-    let overrides: Vec<&Literal> = match solidity.get("overrides") {
-        Some(Literal::Object(overrides)) => overrides.iter().map(|(_, compiler)| compiler).collect(),
-        other => other.into_iter().collect(),
-    };
-    let versions: Vec<Option<&str>> = compilers
-        .iter()
-        .chain(&overrides)
-        .map(|compiler| compiler.text().or_else(|| compiler.get("version")?.text()))
-        .collect();
-    let mut solc = None;
-    if let [first, others @ ..] = versions.as_slice()
-        && others.iter().all(|other| other == first)
-    {
-        let version = first.and_then(|version| semver::Version::parse(version.trim()).ok());
-        solc = version.map(SolcChoice::Version);
-        if solc.is_none() {
-            unread("the version in `solidity` is computed, and this file is never executed");
-        }
-    }
-    // Settings that all compilers share hold for all files.
-    let shared = |path: &[&str]| {
-        let follow = |compiler: &&Literal| path.iter().try_fold(*compiler, |literal, name| literal.get(name)).cloned();
-        let mut values = compilers.iter().map(follow);
-        let first = values.next().flatten()?;
-        values.all(|value| value.as_ref() == Some(&first)).then_some(first)
-    };
-    let is = |literal: Option<Literal>| {
-        literal.and_then(|literal| match literal {
-            Literal::Boolean(boolean) => Some(boolean),
-            _ => None,
+/// Applies `test.solidity`.
+fn configure_tests(project: &mut Project, tests: &DocumentNode) {
+    let by_foundry_key = |key: &str| {
+        tests.at(match key {
+            "isolate" => "isolate",
+            "sender" => "from",
+            "initial_balance" => "initialBalance",
+            "block_base_fee_per_gas" => "blockBaseFeePerGas",
+            "block_coinbase" => "coinbase",
+            "block_timestamp" => "blockTimestamp",
+            "block_prevrandao" => "prevRandao",
+            "gas_limit" => "gasLimit",
+            "block_gas_limit" => "blockGasLimit",
+            "allow_internal_expect_revert" => "allowInternalExpectRevert",
+            "invariant.fail_on_revert" => "invariant.failOnRevert",
+            _ => return None,
         })
     };
-    let evm_version = shared(&["settings", "evmVersion"]).and_then(|name| {
-        let parsed = name.text().map_or_else(|| Err("is computed".to_owned()), parse_evm_version);
-        parsed.inspect_err(|reason| unread(&format!("`evmVersion` {reason}"))).ok()
-    });
-    let listed = versions.iter().filter_map(|version| semver::Version::parse(version.as_ref()?.trim()).ok());
-    let listed = if solc.is_none() { listed.collect() } else { Vec::new() };
-    CompilerConfig {
-        listed,
-        solc,
-        evm_version,
-        optimizer: is(shared(&["settings", "optimizer", "enabled"])),
-        optimizer_runs: match shared(&["settings", "optimizer", "runs"]) {
-            Some(Literal::Number(runs)) => u32::try_from(runs).ok(),
-            _ => None,
-        },
-        via_ir: is(shared(&["settings", "viaIR"])).unwrap_or(false),
+    project.tools.chain = test_chain::read(by_foundry_key);
+    project.tools.chain.origin = tests.get("txOrigin").and_then(DocumentNode::address);
+    project.test_config = TestConfig::default().with_values(by_foundry_key);
+    project.config.seed = tests.at("fuzz.seed").and_then(DocumentNode::uint).map(|seed| seed.as_limbs()[0]);
+    if let Some(host) = &mut project.host {
+        let lists = ["readFile", "readWriteFile", "readDirectory", "dangerouslyReadWriteDirectory"];
+        let paths = lists.into_iter().filter_map(|key| tests.get("fsPermissions")?.get(key)?.texts()).flatten();
+        host.permissions = paths.map(|path| (resolve(&project.root, path), true)).collect();
     }
 }
 

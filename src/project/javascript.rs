@@ -1,6 +1,7 @@
 //! A [`Script`] is a JavaScript or TypeScript file as a list of tokens, in which literals can be looked up by the name of their
 //! property. Nothing is ever executed; a computed value is [`Literal::Unknown`].
 
+use super::document::{DocumentNode, Value};
 use std::{cell::Cell, collections::BTreeMap};
 
 /// A value as it stands in the text.
@@ -24,6 +25,22 @@ impl Literal {
         }
     }
 
+    /// The value as a document whose parts all stand on `line`.
+    pub(super) fn into_document(self, line: usize) -> DocumentNode {
+        let value = match self {
+            Self::Text(text) => Value::Text(text),
+            Self::Number(number) => Value::Integer(number.into()),
+            Self::Boolean(boolean) => Value::Boolean(boolean),
+            Self::List(items) => Value::List(items.into_iter().map(|item| item.into_document(line)).collect()),
+            Self::Object(entries) => {
+                let last: BTreeMap<_, _> = entries.into_iter().collect();
+                Value::Table(last.into_iter().map(|(key, value)| (key, value.into_document(line))).collect())
+            }
+            Self::Unknown => Value::Other("a computed value (this file is never executed)"),
+        };
+        DocumentNode { line: Some(line), value }
+    }
+
     /// The text, if this is one.
     pub(super) fn text(&self) -> Option<&str> {
         match self {
@@ -37,7 +54,7 @@ impl Literal {
 enum Token {
     Word(String),
     Text(String),
-    Number(Option<u64>),
+    Number(String),
     Mark(char),
     /// A template with substitutions, or a regular expression.
     Opaque,
@@ -115,7 +132,8 @@ impl Script {
         };
         let literal = match token {
             Token::Text(text) => Literal::Text(text.clone()),
-            Token::Number(Some(number)) => Literal::Number(*number),
+            // Large, hexadecimal and scientific numbers stay text, which documents read as numbers.
+            Token::Number(digits) => digits.parse().map_or_else(|_| Literal::Text(digits.clone()), Literal::Number),
             Token::Word(word) if word == "true" || word == "false" => Literal::Boolean(word == "true"),
             Token::Word(word) if self.ends(at + 1) => match self.variables.get(word) {
                 Some(&value) => self.value(value, depth - 1).0,
@@ -146,6 +164,13 @@ impl Script {
                 Some(name) if at + 1 == end || self.is_mark(at + 1, ',') => {
                     let (value, next) = self.value(at, depth);
                     (Some((name.clone(), value)), next)
+                }
+                None if (at..at + 3).all(|dot| self.is_mark(dot, '.')) => {
+                    let (spread, next) = self.value(at + 3, depth);
+                    if let Literal::Object(spread) = spread {
+                        entries.extend(spread);
+                    }
+                    (None, next)
                 }
                 _ => (None, self.skip(at)),
             };
@@ -285,7 +310,7 @@ fn tokenize(text: &str) -> Vec<(Token, usize)> {
                 while let Some(d) = rest.next_if(within) {
                     word.push(d);
                 }
-                if is_number { Token::Number(word.replace('_', "").parse().ok()) } else { Token::Word(word) }
+                if is_number { Token::Number(word.trim_end_matches('n').replace('_', "")) } else { Token::Word(word) }
             }
             c => Token::Mark(c),
         };

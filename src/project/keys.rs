@@ -45,6 +45,8 @@ pub(super) enum Kind {
     Text,
     OneOf(&'static [&'static str]),
     ListOf(&'static Kind),
+    /// A description of the values, and their test.
+    Checked(&'static str, fn(&DocumentNode) -> bool),
 }
 
 impl Keys {
@@ -153,6 +155,7 @@ impl Kind {
     fn mismatch(self, node: &DocumentNode) -> Option<&DocumentNode> {
         let fits = match self {
             Self::Any => true,
+            Self::Checked(_, fits) => fits(node),
             Self::Boolean => node.boolean().is_some(),
             Self::U64 => node.u64().is_some(),
             Self::Uint => node.uint().is_some(),
@@ -170,6 +173,7 @@ impl Kind {
     fn describe(self) -> String {
         match self {
             Self::Any => "a value".to_owned(),
+            Self::Checked(description, _) => description.to_owned(),
             Self::Boolean => "`true` or `false`".to_owned(),
             Self::U64 => "a whole number below 2^64".to_owned(),
             Self::Uint => "a whole number below 2^256".to_owned(),

@@ -5,7 +5,13 @@ use super::{model::Project, paths::slashed, sample_settings::SETTINGS, tree::Tre
 impl Tree {
     /// Loads the project at a folder, whatever profile the environment asks for.
     pub(super) fn load(&self, relative: &str) -> Project {
-        Project::load_with_profile(&self.path(relative), None, None, &SETTINGS).unwrap()
+        Project::load_with_variables(&self.path(relative), None, [].into(), &SETTINGS).unwrap()
+    }
+
+    /// Loads the project at the root with these environment variables.
+    pub(super) fn load_with(&self, variables: &[(&str, &str)]) -> Project {
+        let variables = variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        Project::load_with_variables(&self.path(""), None, variables.collect(), &SETTINGS).unwrap()
     }
 
     /// Remappings as `context:name=target`, with targets relative to the tree.

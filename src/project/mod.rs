@@ -1,22 +1,26 @@
 //! A [`Project`] is a folder of contracts with its configuration: its layout (Foundry, Hardhat or plain), folders, remappings,
 //! the compiler it asks for, and our own settings, the [`Config`]. This module finds and reads configuration by a given table
 //! of [`Settings`]; `oracle/settings.rs` adds [`Project::load`] and its like, which pass the complete one. It opens no Solidity
-//! file, runs nothing (a Hardhat configuration is read as text), writes nothing, and reads no environment variable but
-//! `FOUNDRY_PROFILE`.
+//! file, runs nothing (a Hardhat configuration is read as text), and writes nothing.
 
 mod boundary;
 mod chain;
 mod choices;
 mod config;
 mod document;
+mod effective;
+mod environment;
 mod error;
 mod evm;
 mod exclude;
 mod files;
 mod foundry;
+mod foundry_keys;
+mod foundry_layers;
 mod foundry_toml;
 mod hardhat;
 mod hints;
+mod inline;
 mod javascript;
 mod keys;
 mod level;
@@ -25,9 +29,11 @@ mod loading;
 mod model;
 mod names;
 mod nearest;
+mod node;
 pub(crate) mod openzeppelin;
 mod paths;
 mod products;
+mod profiles;
 mod regular_file;
 mod remappings;
 mod root;
@@ -37,6 +43,7 @@ mod sample_settings;
 mod settings;
 mod solc;
 mod stated;
+mod test_chain;
 mod test_config;
 mod test_filter;
 #[cfg(test)]
@@ -56,6 +63,7 @@ pub(crate) use self::chain::{ChainConfig, HostAccess};
 use self::{
     boundary::Boundary,
     document::DocumentNode,
+    environment::{Environment, Variables},
     paths::{absolute, resolve},
     remappings::Remappings,
 };
@@ -76,7 +84,12 @@ pub use self::{
     warning::ProjectWarning,
     world::{WorldConfig, Written},
 };
-pub(crate) use self::{model::ToolSettings, nearest::suggestion};
+pub(crate) use self::{
+    inline::InlineConfig,
+    model::ToolSettings,
+    nearest::suggestion,
+    profiles::{CodeOptions, ProfileId},
+};
 
 impl Project {
     /// The root of the project that `path` belongs to, a file or folder that need not exist.
@@ -102,7 +115,7 @@ impl Project {
     /// # Errors
     /// As [`Project::load`].
     pub fn load_with(root: &Path, workspace: Option<&Path>, settings: &Settings) -> Result<Self, ProjectError> {
-        Self::load_with_profile(root, workspace, std::env::var("FOUNDRY_PROFILE").ok().as_deref(), settings)
+        Self::load_with_variables(root, workspace, Environment::of_process(), settings)
     }
 
     /// Finds a root and reads the project there by this table of settings: [`Project::open`].
@@ -165,10 +178,10 @@ impl Project {
         folders.chain(modules.iter().map(PathBuf::as_path)).filter_map(|folder| folder.canonicalize().ok()).collect()
     }
 
-    fn load_with_profile(
+    fn load_with_variables(
         root: &Path,
         workspace: Option<&Path>,
-        profile: Option<&str>,
+        variables: Variables,
         settings: &Settings,
     ) -> Result<Self, ProjectError> {
         let root = absolute(root);
@@ -178,13 +191,20 @@ impl Project {
         if !root.is_dir() {
             return Err(ProjectError::NotAFolder { path: root });
         }
+        let mut warnings = Vec::new();
+        let environment = Environment::read(&root, variables, &mut warnings);
         let mut project = if root.join(foundry_toml::FILE).is_file() {
-            foundry::load(&root, profile)?
+            foundry::load(&root, &environment)?
         } else if let Some(file) = root::hardhat_config(&root) {
             hardhat::load(&root, &file)
         } else {
             Self::plain(&root)
         };
+        // Other tools read `.env` by laxer rules, so what is a mistake for forge need not be one there.
+        if project.layout == Layout::Foundry {
+            project.warnings.append(&mut warnings);
+        }
+        project.environment = environment;
         // A configuration says where its tool writes; a folder without one may hold any tool's output.
         let outputs =
             if project.layout == Layout::Plain { &root::BUILD_FOLDERS[..] } else { &root::BUILD_FOLDERS[..3] };

@@ -1,11 +1,23 @@
 //! The data of a [`Project`]. It is found and read elsewhere: in the file of its layout, and in the parent module.
 
 use super::{
-    boundary::Boundary, config::Config, solc::SolcChoice, stated::PropertyConfigs, test_config::TestConfig,
-    test_filter::TestFilter, warning::ProjectWarning,
+    boundary::Boundary,
+    chain::{ChainConfig, HostAccess},
+    config::Config,
+    environment::Environment,
+    profiles::CompilerProfiles,
+    solc::SolcChoice,
+    stated::PropertyConfigs,
+    test_config::TestConfig,
+    test_filter::{Pattern, TestFilter},
+    warning::ProjectWarning,
 };
+use alloy_primitives::Address;
 use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
 /// The file of our own settings, at a project's root.
 pub const CONFIG_FILE: &str = "bellwether.toml";
@@ -55,6 +67,12 @@ pub struct CompilerConfig {
 /// The settings of other tools that decide how a build's tests run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ToolSettings {
+    /// The chain of Solidity tests.
+    pub(crate) chain: ChainConfig,
+    /// The Foundry profile, unless it is `default`.
+    pub(crate) profile: Option<String>,
+    /// The fixed addresses of libraries, by source name and library name.
+    pub(crate) libraries: BTreeMap<(String, String), Address>,
     pub(crate) filter: TestFilter,
 }
 
@@ -97,6 +115,15 @@ pub struct Project {
     /// The folders to which the project's own files may have tests written.
     pub(super) boundary: Boundary,
     pub(crate) tools: ToolSettings,
+    /// What tests may read, still without variables; `None` once the project is distrusted.
+    pub(super) host: Option<HostAccess>,
+    pub(super) environment: Environment,
+    pub(super) profiles: CompilerProfiles,
+    /// Files that are compiled only where they are imported.
+    pub(super) skip: Vec<Pattern>,
+    /// Whether compilers must not be downloaded.
+    pub(crate) offline: bool,
+    pub(crate) is_hardhat_2: bool,
 }
 
 impl Project {
@@ -120,6 +147,12 @@ impl Project {
             warnings: Vec::new(),
             boundary: Boundary::default(),
             tools: ToolSettings::default(),
+            host: Some(HostAccess { root: root.to_owned(), out: root.join("out"), ..HostAccess::default() }),
+            environment: Environment::default(),
+            profiles: CompilerProfiles::default(),
+            skip: Vec::new(),
+            offline: false,
+            is_hardhat_2: false,
         }
     }
 }

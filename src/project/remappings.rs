@@ -139,7 +139,7 @@ impl Remappings {
         for package in packages.iter().filter(|package| package.join(foundry_toml::FILE).is_file()) {
             let is_new = fs::canonicalize(package).is_ok_and(|real| seen.insert(real));
             // A library's mistakes are not the user's: what cannot be read is passed over.
-            let (true, Ok(mut toml)) = (is_new, FoundryToml::read(package, None)) else {
+            let (true, Ok(mut toml)) = (is_new, FoundryToml::read(package, &BTreeMap::new(), None)) else {
                 continue;
             };
             let mut own = Self::new(package);

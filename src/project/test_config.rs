@@ -1,7 +1,7 @@
 //! A [`TestConfig`] says how forge runs tests, as far as it changes what they find: `[invariant]` of a `foundry.toml`, one key of its
 //! profiles, and comments `forge-config:` in the tests. The number and the length of runs do not: fuzzing goes on.
 
-use super::document::{DocumentNode, Value};
+use super::{document::DocumentNode, inline::InlineConfig};
 
 /// How tests are run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -17,54 +17,27 @@ pub struct TestConfig {
 }
 
 impl TestConfig {
-    /// The same with the keys of a table.
-    pub(super) fn with_table(mut self, table: &DocumentNode) -> Self {
-        for (key, node) in table.entries() {
-            let value = match &node.value {
-                Value::Text(text) => text.clone(),
-                _ => node
-                    .boolean()
-                    .map(|it| it.to_string())
-                    .or(node.integer().map(|it| it.to_string()))
-                    .unwrap_or_default(),
-            };
-            self.set(key, &value);
+    /// The same with the values that `get` gives for dotted keys of `foundry.toml`.
+    pub(super) fn with_values<'a>(self, get: impl Fn(&str) -> Option<&'a DocumentNode>) -> Self {
+        let (flag, number) = (|key| get(key)?.boolean(), |key| get(key)?.u64());
+        Self {
+            fail_on_revert: flag("invariant.fail_on_revert").unwrap_or(self.fail_on_revert),
+            max_time_delay: number("invariant.max_time_delay").unwrap_or(self.max_time_delay),
+            max_block_delay: number("invariant.max_block_delay").unwrap_or(self.max_block_delay),
+            allow_internal_expect_revert: flag("allow_internal_expect_revert")
+                .unwrap_or(self.allow_internal_expect_revert),
         }
-        self
     }
 
-    /// The same with what the comments in front of a function say: lines such as
+    /// The same with what the comments in front of a function say for the default profile: lines such as
     /// `forge-config: default.invariant.fail-on-revert = true`.
     #[must_use]
-    pub fn with_comments(mut self, comments: &str) -> Self {
-        for line in comments.lines() {
-            let said = line.split_once("forge-config:").and_then(|(_, said)| said.split_once('='));
-            if let Some((key, value)) = said {
-                match key.split_once(".invariant.") {
-                    Some((_, key)) => self.set(key, value),
-                    None => self.set_of_profile(key, value),
-                }
-            }
-        }
-        self
+    pub fn with_comments(self, comments: &str) -> Self {
+        self.with_inline(&InlineConfig::read(comments, None))
     }
 
-    /// A key of a profile itself: `default.allow_internal_expect_revert`.
-    fn set_of_profile(&mut self, key: &str, value: &str) {
-        let key = key.trim().rsplit('.').next().unwrap_or_default().replace('-', "_");
-        if key == "allow_internal_expect_revert" {
-            self.allow_internal_expect_revert = value.trim() == "true";
-        }
-    }
-
-    fn set(&mut self, key: &str, value: &str) {
-        let value = value.trim();
-        match key.trim().replace('-', "_").as_str() {
-            "fail_on_revert" => self.fail_on_revert = value == "true",
-            "max_time_delay" => self.max_time_delay = value.parse().unwrap_or(self.max_time_delay),
-            "max_block_delay" => self.max_block_delay = value.parse().unwrap_or(self.max_block_delay),
-            _ => {}
-        }
+    pub(crate) fn with_inline(self, inline: &InlineConfig) -> Self {
+        self.with_values(|key| inline.get(key))
     }
 }
 
@@ -74,8 +47,9 @@ mod tests {
 
     #[test]
     fn comments_are_read_over_the_table() {
-        let toml = "fail_on_revert = true\nmax_time_delay = 5\ndepth = 7\n";
-        let configured = TestConfig::default().with_table(&DocumentNode::from_toml(toml).unwrap());
+        let toml = "[invariant]\nfail_on_revert = true\nmax_time_delay = 5\ndepth = 7\n";
+        let table = DocumentNode::from_toml(toml).unwrap();
+        let configured = TestConfig::default().with_values(|key| table.at(key));
         assert_eq!(configured, TestConfig { fail_on_revert: true, max_time_delay: 5, ..TestConfig::default() });
         let comments = "/// forge-config: default.invariant.fail-on-revert = false\n/// forge-config: default.invariant.max-block-delay=9\n/// forge-config: default.allow_internal_expect_revert = true";
         let expected = TestConfig {

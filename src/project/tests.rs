@@ -124,7 +124,7 @@ fn files_that_are_not_text() {
     assert!(warnings.iter().all(|warning| warning.contains(": cannot be read: ")), "{warnings:?}");
 
     std::fs::write(tree.path("foundry.toml"), b"\xff\xfe\x00").unwrap();
-    let error = Project::load_with_profile(&tree.path(""), None, None, &SETTINGS).unwrap_err();
+    let error = Project::load_with_variables(&tree.path(""), None, [].into(), &SETTINGS).unwrap_err();
     assert!(error.to_string().ends_with("; make it a readable UTF-8 file, or remove it"), "{error}");
 }
 

@@ -14,6 +14,7 @@ impl Project {
     /// Removes what only a trusted workspace may name. Each removal is a warning, with `remedy`, which says how to allow it.
     /// Call it before [`Project::configure`].
     pub fn distrust(&mut self, remedy: &str) {
+        self.host = None;
         if let Some(SolcChoice::Path(path)) = &self.compiler.solc {
             let path = path.display();
             let message = format!(

@@ -10,7 +10,7 @@ use crate::{
     compile::{Build, ContractId},
     evm::{Artifacts, BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, Executor, START, Snapshot, Status, TEST_GAS},
     input::{CallTable, InstanceId, Setup, Transaction},
-    project::TestConfig,
+    project::{ChainConfig, TestConfig},
 };
 use alloy_primitives::{Address, Bytes, U256, address};
 use foundry_compilers::artifacts::EvmVersion;
@@ -128,7 +128,19 @@ impl World {
         blueprints: &[Blueprint],
         config: TestConfig,
     ) -> Result<Self, WorldError> {
-        let (mut world, libraries) = Self::from_genesis(Snapshot::for_tests(), build, programs, blueprints)?;
+        Self::of_tests_on(&build.tools().chain, build, programs, blueprints, config)
+    }
+
+    /// The same on another chain than the project's.
+    pub(super) fn of_tests_on(
+        chain: &ChainConfig,
+        build: &Arc<Build>,
+        programs: &Arc<Programs>,
+        blueprints: &[Blueprint],
+        config: TestConfig,
+    ) -> Result<Self, WorldError> {
+        let genesis = Snapshot::for_tests_on(Arc::new(chain.clone()));
+        let (mut world, libraries) = Self::from_genesis(genesis, build, programs, blueprints)?;
         world.names.insert(DEFAULT_SENDER, "forge".to_owned());
         let artifacts = BuildArtifacts { build: build.clone(), libraries };
         let allows_internal_reverts = config.allow_internal_expect_revert;
@@ -285,7 +297,8 @@ impl Linker<'_> {
             self.link(library, state, open)?;
             let code = self.build.contract(library).creation.linked(&self.addresses);
             let mut executor = Executor::new(self.programs.clone(), compiled.evm_version);
-            let address = LIBRARY_DEPLOYER.create(self.addresses.len() as u64);
+            let configured = self.build.tools().libraries.get(&key).copied();
+            let address = configured.unwrap_or_else(|| LIBRARY_DEPLOYER.create(self.addresses.len() as u64));
             let call = Call {
                 sender: LIBRARY_DEPLOYER,
                 target: CallTarget::Create(address, code),

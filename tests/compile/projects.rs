@@ -34,7 +34,7 @@ fn a_bad_file_stops_only_what_needs_it() {
          //- Broken.sol\npragma solidity ^0.8.20;\ncontract Broken { uint x = \"text\"; }\n\
          //- Needs.sol\npragma solidity ^0.8.20;\nimport {Broken} from \"./Broken.sol\";\ncontract Needs is Broken {}\n\
          //- Lost.sol\npragma solidity ^0.8.20;\nimport \"./Nowhere.sol\";\ncontract Lost {}\n\
-         //- Never.sol\npragma solidity ^0.9.0;\ncontract Never {}\n",
+         //- Never.sol\npragma solidity ^0.3.0;\ncontract Never {}\n",
     );
     let build = sandbox.build();
     assert_eq!(names(&build), ["Good"]);

@@ -35,7 +35,7 @@ impl Tests {
     /// Of these files. They stand where contracts stand, since tests of a project are not compiled.
     pub fn of(sources: &[(String, String)]) -> Self {
         let mut tree = format!(
-            "//- foundry.toml\n[profile.default]\nsrc = \"src\"\ntest = \"test\"\nlibs = [\"lib\"]\nsolc = \"{SOLC}\"\noffline = true\nbytecode_hash = \"none\"\n"
+            "//- foundry.toml\n[profile.default]\nsrc = \"src\"\ntest = \"test\"\nlibs = [\"lib\"]\nsolc = \"{SOLC}\"\nbytecode_hash = \"none\"\n"
         );
         for (path, text) in sources {
             tree += &format!("//- {path}\n{text}\n");

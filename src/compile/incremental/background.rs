@@ -11,7 +11,7 @@ use crate::{
         solc::Solc,
         standard_json::CodeGeneration,
     },
-    project::Project,
+    project::{ProfileId, Project},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -33,6 +33,7 @@ pub(super) struct Job {
     pub(super) graph: Arc<Graph>,
     pub(super) inlining: Arc<Inlining>,
     pub(super) solc: Arc<Solc>,
+    pub(super) profile: ProfileId,
     pub(super) how: CodeGeneration,
     /// Each file with its cache key.
     pub(super) files: BTreeMap<FileId, String>,
@@ -105,7 +106,7 @@ fn work(orders: &Receiver<Order>, notify: &dyn Fn()) {
         let (mut failures, is_cancelled) = (Failures::default(), || cancelled.load(Ordering::SeqCst));
         let compile = || {
             let _span = tracing::debug_span!("background").entered();
-            let batch = Batch::new(&job.project, &job.graph, solc, job.how, &mut job.cache, &mut failures);
+            let batch = Batch::new(&job.project, &job.graph, solc, job.profile, job.how, &mut job.cache, &mut failures);
             let outcome = batch.incremental(&job.inlining, &is_cancelled).run(job.files.keys().copied().collect());
             outcome.unanswered.map(|error| error.to_string())
         };

@@ -34,7 +34,9 @@ impl Backlog {
             chosen.truncate(if first.is_via_ir { 1 } else { TESTS_AT_ONCE });
         }
         let imported = graph.closures.union(chosen.iter().map(|file| file.id));
-        let fits = |file: &&Uncached| Arc::ptr_eq(&file.solc, &first.solc) && file.how == first.how;
+        let fits = |file: &&Uncached| {
+            Arc::ptr_eq(&file.solc, &first.solc) && (file.profile, file.how) == (first.profile, first.how)
+        };
         self.urgent().iter().filter(|file| imported.contains(file.id)).filter(fits).collect()
     }
 

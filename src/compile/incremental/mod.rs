@@ -168,7 +168,8 @@ impl IncrementalCompiler {
         let (mut compilation, mut units) = self.compiler.begin(project, graph);
         let mut inlining = Inlining::of(graph, names);
         let tests = tests(project, graph, &inlining, &units);
-        let versions: BTreeMap<_, _> = units.iter().map(|unit| (unit.id, unit.candidates.front())).collect();
+        let versions: BTreeMap<_, _> =
+            units.iter().map(|unit| (unit.id, (unit.candidates.front(), unit.profile))).collect();
         for test in tests.iter().filter(|test| !self.unlinkable.contains(graph.closures.name(**test))) {
             inlining.link(graph, *test, |file| versions.get(&file) == versions.get(test));
         }
@@ -215,11 +216,11 @@ impl IncrementalCompiler {
             !self.needs_via_ir.contains(name) && !self.unlinkable.contains(name) && !inlining.inputs(id).reads_bytecode
         };
         let mut uncached = Vec::new();
-        for (solc, files) in self.compiler.by_compiler(compilation, units) {
+        for (solc, profile, files) in self.compiler.by_compiler(compilation, units) {
             let Compiler { cache, failures, .. } = &mut self.compiler;
-            let batch = Batch::new(project, graph, &solc, CodeGeneration::Configured, cache, failures);
+            let batch = Batch::new(project, graph, &solc, profile, CodeGeneration::Configured, cache, failures);
             let missing = batch.incremental(inlining, &|| false).look_up(files).uncached;
-            uncached.extend(Uncached::all(project, &solc, CodeGeneration::Configured, missing));
+            uncached.extend(Uncached::all(project, &solc, profile, CodeGeneration::Configured, missing));
         }
         // A factory and the contracts that it creates need the same settings, or the created code is not recognised.
         let production = uncached.iter().map(|file| file.id).filter(|id| !tests.contains(id) && can_be_fast(*id));
@@ -271,6 +272,7 @@ impl IncrementalCompiler {
                 graph: graph.clone(),
                 inlining,
                 solc: first.solc.clone(),
+                profile: first.profile,
                 how: first.how,
                 files: next.iter().map(|file| (file.id, file.key.clone())).collect(),
                 cache: self.compiler.cache.clone(),

@@ -14,7 +14,7 @@ fn with(toml: &str) -> (Tree, Project) {
 
 fn error(toml: &str) -> String {
     let tree = Tree::new(&format!("//- src/A.sol\n//- foundry.toml\n{toml}"));
-    let error = Project::load_with_profile(&tree.path(""), None, None, &SETTINGS).unwrap_err().to_string();
+    let error = Project::load_with_variables(&tree.path(""), None, [].into(), &SETTINGS).unwrap_err().to_string();
     error.replace(&format!("{}/", tree.path("").display()), "")
 }
 
@@ -121,7 +121,7 @@ fn a_profile_lies_over_default() {
         "//- ci/A.sol\n//- foundry.toml\n[profile.default]\nsrc = 'src'\nvia_ir = true\nremappings = ['a/=x/']
 [profile.ci]\nsrc = 'ci'\nremappings = ['b/=y/']",
     );
-    let project = Project::load_with_profile(&tree.path(""), None, Some("ci"), &SETTINGS).unwrap();
+    let project = tree.load_with(&[("FOUNDRY_PROFILE", "ci")]);
     assert_eq!(tree.show(&project.sources), ["ci"]);
     assert!(project.compiler.via_ir);
     assert_eq!(tree.show_remappings(&project), ["b/=y/"], "lists are replaced as a whole");
@@ -131,13 +131,13 @@ fn a_profile_lies_over_default() {
 #[test]
 fn a_profile_that_is_not_there_is_told_and_default_serves() {
     let tree = Tree::new("//- src/A.sol\n//- foundry.toml\n[profile.default]\nvia_ir = true");
-    let project = Project::load_with_profile(&tree.path(""), None, Some("ci"), &SETTINGS).unwrap();
+    let project = tree.load_with(&[("FOUNDRY_PROFILE", "ci")]);
     assert!(project.compiler.via_ir);
     assert_eq!(
         tree.show_warnings(&project),
         ["foundry.toml: there is no `[profile.ci]`, which FOUNDRY_PROFILE names; `default` is used"]
     );
-    let project = Project::load_with_profile(&tree.path(""), None, Some("default"), &SETTINGS).unwrap();
+    let project = tree.load_with(&[("FOUNDRY_PROFILE", "default")]);
     assert_eq!(project.warnings, []);
 }
 
@@ -210,9 +210,9 @@ fn what_can_be_worked_around_is_a_warning() {
     assert_eq!(
         tree.show_warnings(&project),
         [
-            "foundry.toml:2: `extends` is not followed: repeat here the keys that matter for compiling",
+            "foundry.toml:2: `extends` is ignored: there is no file base.toml; correct the path",
             "foundry.toml:3: `evm_version` must be the name of an EVM version such as `cancun`, not \"shangai\"; did you mean \
-             `shanghai`?; the compiler's default is used",
+             `shanghai`?; the default is used",
             "foundry.toml:6: not a remapping: \"bad\"; write `prefix/=folder/` (it is ignored)",
         ]
     );

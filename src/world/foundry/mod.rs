@@ -7,9 +7,11 @@ mod inputs;
 mod made;
 mod plan;
 mod senders;
+mod settings;
 mod suite;
 mod targets;
 
 pub use made::SetUpWorld;
 pub(super) use plan::plan;
+pub(crate) use settings::is_deselected;
 pub use suite::is_suite;

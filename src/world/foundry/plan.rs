@@ -56,8 +56,11 @@ pub(in crate::world) fn plan(
     let mut blueprints = vec![Blueprint::Contract(main)];
     let mut properties = properties(&test.interface);
     properties.retain(|it| !is_helper(build, main, &test.interface.function(it.call.function).name));
-    let config = test_config(build, main, &properties, &test.interface);
-    let world = World::of_tests(build, programs, &blueprints, config)?;
+    let tools = build.tools();
+    properties.retain(|it| tools.filter.runs_test(&test.interface.function(it.call.function).signature));
+    let tests: Vec<_> = properties.iter().filter_map(|it| test.interface.function(it.call.function).selector).collect();
+    let (config, chain) = super::settings::of_suite(build, main, &tests);
+    let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?;
     let table = CallTable::new(vec![test.clone()], Fitting::new(), BlockReads::default());
     let setup = setup(&test.interface);
     let mut executor = world.executor(programs);
@@ -154,8 +157,9 @@ pub(in crate::world) fn plan(
     let calls = CallTable::new(instances, fitting, BlockReads::default())
         .with_rules(rules)
         .with_test_rules(TestRules { sender_tiers, ..inputs });
-    let world =
-        World::of_tests(build, programs, &blueprints, config)?.with_people(people.into_iter()).with_names(crowd());
+    let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
+        .with_people(people.into_iter())
+        .with_names(crowd());
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
 }
 
@@ -302,29 +306,6 @@ fn created_later(blueprints: &[Blueprint], build: &Build, programs: &Programs) -
     let held = there.flat_map(|contract| programs.embedded(programs.id(contract, Stage::Runtime)));
     let held: BTreeSet<ContractId> = held.map(|id| programs.get(*id).contract).collect();
     held.into_iter().filter(|held| build.contract(*held).is_deployable()).take(MAX_CREATED_KINDS).collect()
-}
-
-/// How a test contract is run: as the configuration says, and the comments in front of it and of its tests.
-fn test_config(build: &Build, main: ContractId, properties: &[Property], interface: &Interface) -> TestConfig {
-    let contract = build.contract(main);
-    let source = build.source(contract.source);
-    let is_test = |selector: Option<[u8; 4]>| {
-        properties.iter().any(|property| interface.function(property.call.function).selector == selector)
-    };
-    let nodes = source.ast.nodes.iter().filter(|node| contract.span.contains(node.span));
-    let tests = nodes.filter(|node| node.selector.is_some() && is_test(node.selector));
-    let comments = std::iter::once(contract.span).chain(tests.map(|node| node.span));
-    comments.fold(build.test_config, |config, span| config.with_comments(comments_before(&source.text, span.start)))
-}
-
-/// The lines of comments that stand right before a place.
-fn comments_before(text: &str, at: u32) -> &str {
-    let before = &text[..at as usize];
-    let is_comment = |line: &&str| ["//", "/*", "*"].iter().any(|start| line.trim_start().starts_with(start));
-    let lines = before.trim_end_matches([' ', '\t']).split_inclusive('\n').rev().take_while(is_comment);
-    let length: usize = lines.map(str::len).sum();
-    let end = before.trim_end_matches([' ', '\t']).len();
-    &before[end - length..end]
 }
 
 /// What the functions of a test contract state.

@@ -1,0 +1,145 @@
+//! The [`Header`] of a source: what has to be known before it is compiled. It is read from tokens without recursion, so it
+//! works for every Solidity version, for broken code and for any nesting.
+
+use super::pragma::Pragma;
+use crate::syntax::Span;
+use solar_parse::Cursor;
+use std::collections::BTreeSet;
+
+/// The deepest nesting of brackets.
+const MAX_NESTING: usize = 256;
+/// The most operator characters in one expression. Parsers recurse once for each operator.
+const MAX_OPERATORS: usize = 2000;
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Header {
+    /// Import statements, each with its path as written.
+    pub(super) imports: Vec<(Span, String)>,
+    pub(super) pragmas: Vec<Pragma>,
+    /// The contracts that it defines and that are not abstract.
+    pub(super) contracts: Vec<String>,
+    /// Names of contracts that it may deploy: by `new`, `type(C).creationCode` or an artifact's name in a string.
+    pub(super) deploys: BTreeSet<String>,
+    /// Comments with inline configuration, each with whether it is inside a contract.
+    pub(super) inline_configs: Vec<(String, bool)>,
+    /// Hexadecimal literals of at least 32 bytes, in lower case.
+    pub(super) long_hex: Vec<String>,
+}
+
+impl Header {
+    /// # Errors
+    /// The place where the source exceeds a limit, and a message.
+    pub(super) fn read(text: &str) -> Result<Self, (Span, String)> {
+        let (mut header, mut nesting) = (Self::default(), Nesting::default());
+        // The last tokens, and the `import` or `pragma solidity` that is open, with its start.
+        let (mut last, mut directive, mut path) = ([""; 3], None, None);
+        for (at, raw) in Cursor::new(text).with_position() {
+            let end = at + raw.len as usize;
+            let Some(token) = text.get(at..end) else { continue };
+            if raw.kind.is_trivial() {
+                if token.contains("-config:") {
+                    header.inline_configs.push((token.to_owned(), !nesting.outer.is_empty()));
+                }
+                continue;
+            }
+            nesting.add(token).map_err(|message| (Span::new(at as u32, end as u32), message))?;
+            let string = token.strip_prefix(['"', '\'']).and_then(|rest| rest.strip_suffix(['"', '\'']));
+            match (directive, last, token) {
+                (_, _, "import") => (directive, path) = (Some((token, at)), None),
+                (_, [.., "pragma"], "solidity") => directive = Some((token, end)),
+                (Some((keyword, start)), _, ";") => {
+                    match keyword {
+                        "import" => {
+                            header.imports.extend(path.take().map(|it| (Span::new(start as u32, end as u32), it)))
+                        }
+                        _ => header.pragmas.extend(Pragma::parse(&text[start..at])),
+                    }
+                    directive = None;
+                }
+                (Some(_), ..) => path = path.or(string.map(str::to_owned)),
+                (_, [_, before, "contract"], name) if before != "abstract" => header.contracts.push(name.to_owned()),
+                (_, [.., "new"] | ["new", _, "."], name) | (_, [name, ")", "."], "creationCode" | "runtimeCode") => {
+                    header.deploys.insert(name.to_owned());
+                }
+                (_, [_, callee, _], _) => {
+                    let is_artifact = |text: &&str| text.contains(".sol") || callee.contains("Code");
+                    header.deploys.extend(string.filter(is_artifact).and_then(artifact_name));
+                    let hex = token.strip_prefix("0x").or(token.strip_prefix("hex")).filter(|hex| hex.len() >= 64);
+                    header.long_hex.extend(hex.map(|hex| hex.replace(['"', '\'', '_'], "").to_ascii_lowercase()));
+                }
+            }
+            last = [last[1], last[2], token];
+        }
+        Ok(header)
+    }
+}
+
+/// `C` of `C`, `C.sol`, `File.sol:C`, `C:0.8.30` or `out/File.sol/C.json`.
+fn artifact_name(artifact: &str) -> Option<String> {
+    let part = artifact.rsplit([':', '/']).find(|part| !part.starts_with(|c: char| c.is_ascii_digit()))?;
+    part.split('.').next().map(str::to_owned)
+}
+
+/// Counts open brackets, and the operators of the expression that is being read.
+#[derive(Default)]
+struct Nesting {
+    operators: usize,
+    /// The count at each open bracket.
+    outer: Vec<usize>,
+}
+
+impl Nesting {
+    fn add(&mut self, token: &str) -> Result<(), String> {
+        match token {
+            "{" => self.outer.push(std::mem::take(&mut self.operators)),
+            "(" | "[" => self.outer.push(self.operators),
+            ")" | "]" => self.operators = self.outer.pop().unwrap_or(0),
+            "}" => self.operators = self.outer.pop().map_or(0, |_| 0),
+            "," | ";" | ":=" => self.operators = 0,
+            _ => self.operators += usize::from(token.starts_with(|c| "+-*/%&|^~!<>?".contains(c))),
+        }
+        if self.outer.len() > MAX_NESTING {
+            Err(format!("is nested more than {MAX_NESTING} brackets deep; simplify it, or add the file to `exclude`"))
+        } else if self.operators > MAX_OPERATORS {
+            Err(format!(
+                "has an expression with more than {MAX_OPERATORS} operators; split it, or add the file to `exclude`"
+            ))
+        } else {
+            Ok(())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn directives_are_read_outside_of_comments_and_strings() {
+        let header = Header::read(
+            r#"pragma solidity >= 0.8.0; pragma abicoder v2; // import "no.sol";
+            import {A as B} from 'a.sol'; import "b.sol" as M;
+            abstract contract Base {}
+            contract T { function f() { g("import 'no.sol';"); new B(); type(C).creationCode; deployCode("F.sol:D"); "#,
+        )
+        .unwrap();
+        assert_eq!(Vec::from_iter(header.imports.iter().map(|(_, path)| path)), ["a.sol", "b.sol"]);
+        assert_eq!(header.pragmas, [Pragma::parse(">=0.8.0").unwrap()]);
+        assert_eq!(header.contracts, ["T"]);
+        assert!(["B", "C", "D"].iter().all(|name| header.deploys.contains(*name)));
+    }
+
+    #[test]
+    fn depth_is_limited_and_length_is_not() {
+        for (piece, is_read) in [
+            ("(", false),
+            ("a + ", false),
+            ("!", false),
+            ("a + 1;", true),
+            ("-1, ", true),
+            ("function f() -> x {}", true),
+        ] {
+            assert_eq!(Header::read(&piece.repeat(5000)).is_ok(), is_read, "{piece}");
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! Resolves imports to files, and gives solc the remappings by which it arrives at the same files.
+
+use crate::project::{Layout, Project};
+use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
+
+/// Adds remappings for imports that were found without one. Each of `imports` is an importer, a path as written, and the
+/// source that it leads to.
+pub(super) fn add_remappings(remappings: &mut Vec<Remapping>, imports: &[(&str, &str, &str)]) {
+    let sources: BTreeSet<&str> = imports.iter().map(|(.., found)| *found).collect();
+    let mut imports: Vec<_> = imports.iter().copied().filter(|(_, import, _)| !import.starts_with('.')).collect();
+    imports.sort_by_key(|import| (import.2.matches('/').count(), *import));
+    // One remapping for a whole package stays the same as imports come and go, which keeps the cache valid.
+    for &(importer, import, found) in &imports {
+        let package = import.match_indices('/').nth(usize::from(import.starts_with('@')));
+        let (name, rest) = import.split_at(package.map_or(import.len(), |(slash, _)| slash + 1));
+        // solc also remaps what a relative import resolves to.
+        let captures_sources = sources.range(name..).next().is_some_and(|source| source.starts_with(name));
+        if let Some(path) = found.strip_suffix(rest)
+            && !captures_sources
+            && apply_remappings(remappings, importer, import) == import
+        {
+            remappings.push(Remapping { context: None, name: name.to_owned(), path: path.to_owned() });
+        }
+    }
+    for (importer, import, found) in imports {
+        if apply_remappings(remappings, importer, import) != found {
+            // A context cannot hold the colon of a Windows drive.
+            let context = (!importer.contains(':')).then(|| importer.to_owned());
+            remappings.push(Remapping { context, name: import.to_owned(), path: found.to_owned() });
+        }
+    }
+}
+
+/// Resolves an import that is not relative as solc does: the longest context wins, then the longest prefix.
+pub(super) fn apply_remappings(remappings: &[Remapping], importer: &str, import: &str) -> String {
+    remappings
+        .iter()
+        .filter(|remapping| import.starts_with(&remapping.name))
+        .filter(|remapping| remapping.context.as_deref().is_none_or(|context| importer.starts_with(context)))
+        .max_by_key(|remapping| (remapping.context.as_ref().map_or(0, String::len), remapping.name.len()))
+        .map_or_else(|| import.to_owned(), |remapping| format!("{}{}", remapping.path, &import[remapping.name.len()..]))
+}
+
+/// The file of an import. `remappings` are the project's, relative to its root.
+pub(super) fn resolve(
+    paths: &ProjectPathsConfig,
+    remappings: &[Remapping],
+    project: &Project,
+    importer: &Path,
+    import: &Path,
+) -> Option<PathBuf> {
+    let folder = importer.parent()?;
+    let relative = import.starts_with(".") || import.starts_with("..");
+    let beside = || folder.join(import);
+    let in_root = || project.root.join(import);
+    let by_rules = || paths.resolve_import(folder, import).ok().map(|found| project.root.join(found));
+    // A pipe or a device counts as well: reading it reports that it is none to be read.
+    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir());
+    let in_library = || project.libraries.iter().map(|library| library.join(import)).find(is_there);
+    let found = if relative {
+        Some(beside()).filter(is_there).or_else(by_rules)
+    } else {
+        let written = import.to_string_lossy();
+        let remapped = apply_remappings(remappings, &source_name(&project.root, importer), &written);
+        let in_package = remapped.strip_prefix("node_modules/").or((remapped == written).then_some(&remapped));
+        let by_node = || project.resolve_in_packages(importer, in_package?);
+        // forge and Hardhat 2 look in the root's packages, whichever file imports.
+        let nearest = (project.layout == Layout::Hardhat && !project.is_hardhat_2).then(by_node).flatten();
+        nearest
+            .or_else(|| by_rules().filter(is_there))
+            .or_else(|| Some(in_root()).filter(is_there))
+            .or_else(in_library)
+            .or_else(by_node)
+    }?;
+    is_there(&found).then(|| std::path::absolute(normalize(&found)).unwrap_or(found))
+}
+
+/// Removes `.` and `..` without following links, as the compiler does with names.
+fn normalize(path: &Path) -> PathBuf {
+    let mut parts = PathBuf::new();
+    for part in path.components() {
+        match part {
+            std::path::Component::CurDir => {}
+            std::path::Component::ParentDir => {
+                parts.pop();
+            }
+            other => parts.push(other),
+        }
+    }
+    parts
+}
+
+pub(super) fn paths_config(project: &Project) -> ProjectPathsConfig {
+    let sources = project.sources.first().cloned().unwrap_or_else(|| project.root.clone());
+    let sources = if sources.is_file() { project.root.clone() } else { sources };
+    ProjectPathsConfig::builder()
+        .sources(sources)
+        .tests(&project.tests)
+        .libs(project.libraries.iter())
+        .remappings(project.remappings.iter().cloned())
+        .include_paths(project.include_paths.iter())
+        .build_with_root(&project.root)
+}
+
+/// A source's name in the compiler's input: the same on every machine for files below the root.
+pub(super) fn source_name(root: &Path, path: &Path) -> String {
+    path.strip_prefix(root).unwrap_or(path).to_string_lossy().replace('\\', "/")
+}
+
+pub(super) fn relative_remappings(project: &Project) -> Vec<Remapping> {
+    let relative = |text: &str| {
+        let relative = source_name(&project.root, Path::new(text));
+        if text.ends_with('/') && !relative.is_empty() && !relative.ends_with('/') { relative + "/" } else { relative }
+    };
+    project
+        .remappings
+        .iter()
+        .map(|remapping| Remapping {
+            context: remapping.context.as_deref().filter(|context| !context.is_empty()).map(relative),
+            name: remapping.name.clone(),
+            path: relative(&remapping.path),
+        })
+        .collect()
+}

@@ -1,0 +1,91 @@
+//! The settings in effect for a file and for a build, after the user's own have been applied to the [`Project`].
+
+use super::{
+    chain::HostAccess,
+    model::{Layout, Project, ToolSettings},
+    profiles::{CodeOptions, ProfileId},
+    solc::SolcChoice,
+};
+use foundry_compilers::artifacts::EvmVersion;
+use semver::{Version, VersionReq};
+use std::sync::Arc;
+
+impl Project {
+    /// The profile of a source and the releases that it is restricted to. `closure` names it and all that it imports. `None`
+    /// if no profile meets their restrictions.
+    pub(crate) fn profile_of(&self, file: &str, closure: &[&str]) -> Option<(ProfileId, Vec<VersionReq>)> {
+        if let Some((profile, version)) = self.profiles.overrides.get(file) {
+            return Some((*profile, version.iter().filter(|_| self.config.solc.is_none()).cloned().collect()));
+        }
+        let restrictions = self.profiles.restrictions.iter();
+        let restrictions: Vec<_> =
+            restrictions.filter(|it| closure.iter().any(|name| it.paths.matches(name))).collect();
+        let mut profiles = std::iter::once(None).chain((0..self.profiles.additional.len()).map(Some)).map(ProfileId);
+        let profile = profiles.find(|id| restrictions.iter().all(|it| it.allows(&self.options_of(*id))))?;
+        Some((profile, restrictions.iter().filter_map(|it| it.version.clone()).collect()))
+    }
+
+    /// The settings of a profile for a release of solc.
+    pub(crate) fn code_options(&self, profile: ProfileId, solc: &Version) -> CodeOptions {
+        let release = Version::new(solc.major, solc.minor, solc.patch);
+        let of_release = self.profiles.by_release.get(&release).filter(|_| profile == ProfileId::default());
+        let mut options = self.options_of(profile).over(of_release.cloned().unwrap_or_default());
+        if self.is_hardhat_2 && release >= Version::new(0, 8, 20) {
+            options.evm_version.get_or_insert(EvmVersion::Paris);
+        }
+        if self.layout == Layout::Plain {
+            options.metadata.insert("bytecodeHash".to_owned(), "none".into());
+        }
+        options
+    }
+
+    fn options_of(&self, profile: ProfileId) -> CodeOptions {
+        let main = CodeOptions {
+            evm_version: self
+                .compiler
+                .evm_version
+                .or((self.layout == Layout::Foundry).then(|| self.forge_evm_version())),
+            optimizer: self.compiler.optimizer,
+            optimizer_runs: self.compiler.optimizer_runs,
+            via_ir: self.compiler.via_ir.then_some(true),
+            ..self.profiles.defaults.clone()
+        };
+        match profile.0.map(|at| self.profiles.additional[at].clone()) {
+            Some(own) if self.layout == Layout::Hardhat => own,
+            Some(own) => own.over(main),
+            None => main,
+        }
+    }
+
+    /// forge's default: Osaka, or the newest version that a pinned solc knows.
+    fn forge_evm_version(&self) -> EvmVersion {
+        match &self.compiler.solc {
+            Some(SolcChoice::Version(solc)) => {
+                EvmVersion::Osaka.normalize_version_solc(solc).unwrap_or(EvmVersion::Osaka)
+            }
+            _ => EvmVersion::Osaka,
+        }
+    }
+
+    /// How tests run. Only those of a `trusted` workspace can read files and environment variables.
+    pub(crate) fn tool_settings(&self, trusted: bool) -> ToolSettings {
+        let mut tools = self.tools.clone();
+        tools.chain.evm_version = match self.layout {
+            Layout::Foundry => self.options_of(ProfileId::default()).evm_version,
+            Layout::Hardhat => Some(EvmVersion::Osaka),
+            Layout::Plain => None,
+        };
+        let host = self.host.clone().filter(|_| trusted);
+        tools.chain.host = host.map(|host| Arc::new(HostAccess { variables: self.environment.expanded(), ..host }));
+        tools
+    }
+
+    /// A text that changes when [`Self::tool_settings`] does, and is the same on every machine. It holds `.env`: hash it.
+    pub(crate) fn tool_fingerprint(&self, trusted: bool) -> String {
+        let host = self.host.as_ref().filter(|_| trusted).map(|host| {
+            let permissions = host.permissions.iter().map(|(path, read)| (self.relative(path), read));
+            (permissions.collect::<Vec<_>>(), &self.environment.dotenv)
+        });
+        format!("{:?} {host:?}", self.tool_settings(false))
+    }
+}

@@ -1,0 +1,42 @@
+//! Reads which Foundry tests run, on which chain, and which files they may read.
+
+use crate::project::{
+    foundry_keys::{library, permission},
+    foundry_toml::FoundryToml,
+    model::Project,
+    paths::resolve,
+    test_chain,
+    test_config::TestConfig,
+    test_filter::{Pattern, Selection, TestFilter},
+};
+
+/// Fills in the test settings of a project whose folders and remappings are known.
+pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
+    project.test_config = TestConfig::default().with_values(|key| toml.get(key));
+    project.tools.chain = test_chain::read(|key| toml.get(key));
+    project.tools.profile.clone_from(&toml.profile);
+
+    let selection = |subject: &str, pattern: fn(&str) -> Option<Pattern>| {
+        let read = |prefix: &str| pattern(toml.get(&format!("{prefix}_{subject}"))?.text()?);
+        Selection { only: read("match"), except: read("no_match") }
+    };
+    project.tools.filter = TestFilter {
+        test: selection("test", Pattern::regex),
+        contract: selection("contract", Pattern::regex),
+        path: selection("path", Pattern::glob),
+    };
+
+    for (file, name, address) in toml.items("libraries").iter().filter_map(library) {
+        let remapped =
+            project.remappings.iter().find_map(|it| Some(format!("{}{}", it.path, file.strip_prefix(&it.name)?)));
+        let file = project.relative(&resolve(&project.root, remapped.as_deref().unwrap_or(file)));
+        project.tools.libraries.insert((file, name.to_owned()), address);
+    }
+
+    if let Some(host) = &mut project.host {
+        host.out.clone_from(&project.outputs[0]);
+        let configured = toml.get("fs_permissions").map(|list| list.items().iter().filter_map(permission).collect());
+        let permissions: Vec<_> = configured.unwrap_or(vec![("out", true)]);
+        host.permissions = permissions.into_iter().map(|(path, read)| (resolve(&project.root, path), read)).collect();
+    }
+}

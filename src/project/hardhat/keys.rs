@@ -1,0 +1,66 @@
+//! The keys of `hardhat.config.*` that concern Solidity, as of Hardhat 3.18. `solidity.*` stands for each compiler and override.
+
+use crate::project::{
+    evm::parse_evm_version,
+    foundry_keys::{BYTECODE_HASHES, REVERT_STRINGS},
+    keys::{KeyTable, Keys, Kind},
+};
+
+pub(in crate::project) const KEYS: KeyTable = KeyTable {
+    tool: "Hardhat",
+    rows: &[
+        Keys::honoured(
+            "paths.sources paths.tests paths.artifacts paths.cache solidity.version solidity.compilers solidity.overrides
+            solidity.profiles solidity.settings.optimizer.details test.solidity.profiles",
+            Kind::Any,
+        ),
+        Keys::honoured(
+            "solidity.settings.evmVersion",
+            Kind::Checked("the name of an EVM version", |node| node.text().is_some_and(|name| parse_evm_version(name).is_ok())),
+        ),
+        Keys::honoured("solidity.settings.metadata.bytecodeHash", Kind::OneOf(BYTECODE_HASHES)),
+        Keys::honoured("solidity.settings.debug.revertStrings", Kind::OneOf(REVERT_STRINGS)),
+        Keys::honoured(
+            "solidity.settings.optimizer.enabled solidity.settings.viaIR solidity.settings.metadata.appendCBOR
+            solidity.settings.metadata.useLiteralContent test.solidity.isolate test.solidity.allowInternalExpectRevert
+            test.solidity.invariant.failOnRevert",
+            Kind::Boolean,
+        ),
+        Keys::honoured(
+            "solidity.settings.optimizer.runs test.solidity.blockTimestamp test.solidity.blockBaseFeePerGas test.solidity.gasLimit",
+            Kind::U64,
+        ),
+        Keys::honoured(
+            "test.solidity.blockGasLimit",
+            Kind::Checked("a whole number or `false`", |node| node.u64().is_some() || node.boolean() == Some(false)),
+        ),
+        Keys::honoured("test.solidity.initialBalance test.solidity.prevRandao test.solidity.fuzz.seed", Kind::Uint),
+        Keys::honoured("test.solidity.from test.solidity.txOrigin test.solidity.coinbase", Kind::Address),
+        Keys::honoured(
+            "test.solidity.fsPermissions.readFile test.solidity.fsPermissions.readWriteFile
+            test.solidity.fsPermissions.readDirectory test.solidity.fsPermissions.dangerouslyReadWriteDirectory",
+            Kind::ListOf(&Kind::Text),
+        ),
+        Keys::unsupported("paths.root", ".", "the root is the folder of the configuration"),
+        Keys::unsupported("solidity.path solidity.type", "solc", "the solc release that `version` names is used"),
+        Keys::unsupported("solidity.npmFilesToBuild", "", "files of packages are compiled only where they are imported"),
+        Keys::unsupported("solidity.settings.libraries", "", "libraries are deployed at other addresses"),
+        Keys::unsupported("solidity.settings.remappings", "", "only `remappings.txt` is read"),
+        Keys::unsupported("test.solidity.ffi", "false", "tests that call `vm.ffi` are not run"),
+        Keys::unsupported("test.solidity.forking.url test.solidity.forking.blockNumber", "", "tests run on an empty chain, not on a fork"),
+        Keys::unsupported("test.solidity.memoryLimit test.solidity.transactionGasCap", "false", "only `gasLimit` limits a test"),
+        Keys::unsupported("test.solidity.invariant.callOverride", "false", "handlers' external calls are not overridden"),
+        Keys::unsupported("test.solidity.eip712Types", "", "EIP-712 types are not collected from the sources"),
+        Keys::irrelevant(
+            "solidity.isolated solidity.preferWasm solidity.splitTestsCompilation solidity.toolVersionsInBuildInfo solidity.settings.outputSelection
+            solidity.settings.modelChecker solidity.settings.debug.debugInfo test.solidity.forking.rpcEndpoints
+            test.solidity.fsPermissions.writeFile test.solidity.fsPermissions.dangerouslyWriteDirectory test.solidity.fuzz.runs
+            test.solidity.fuzz.timeout test.solidity.fuzz.maxTestRejects test.solidity.fuzz.dictionaryWeight
+            test.solidity.fuzz.includeStorage test.solidity.fuzz.includePushBytes test.solidity.fuzz.showLogs
+            test.solidity.fuzz.failurePersistDir test.solidity.fuzz.failurePersistFile test.solidity.invariant.runs
+            test.solidity.invariant.depth test.solidity.invariant.timeout test.solidity.invariant.shrinkRunLimit
+            test.solidity.invariant.dictionaryWeight test.solidity.invariant.includeStorage
+            test.solidity.invariant.includePushBytes test.solidity.invariant.failurePersistDir",
+        ),
+    ],
+};
