@@ -12,13 +12,14 @@ jobs:
   build:
     name: ${{ matrix.target }}
     runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container }}
     strategy:
       fail-fast: false
       matrix:
         include:
-          # The oldest that is kept, so that the executable starts with older C libraries as well.
-          - { os: ubuntu-22.04, target: x86_64-unknown-linux-gnu, editor: linux-x64 }
-          - { os: ubuntu-22.04, target: aarch64-unknown-linux-gnu, editor: linux-arm64 }
+          # The container's C library is older than the runner's, so the executable starts on older systems too.
+          - { os: ubuntu-latest, container: "rust:1.93-bookworm", target: x86_64-unknown-linux-gnu, editor: linux-x64 }
+          - { os: ubuntu-latest, container: "rust:1.93-bookworm", target: aarch64-unknown-linux-gnu, editor: linux-arm64 }
           - { os: macos-latest, target: x86_64-apple-darwin, editor: darwin-x64 }
           - { os: macos-latest, target: aarch64-apple-darwin, editor: darwin-arm64 }
           - { os: windows-2022, target: x86_64-pc-windows-msvc, editor: win32-x64 }
@@ -42,7 +43,7 @@ jobs:
           fi
       - name: A compiler and linker for 64-bit ARM
         if: matrix.target == 'aarch64-unknown-linux-gnu'
-        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+        run: apt-get update && apt-get install -y --no-install-recommends gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - name: Rust
         run: |
           rustup toolchain install 1.93 --profile minimal --target "$TARGET"

@@ -48,10 +48,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     editors::checks(&programs, &mut checks);
     let is_well = checks.iter().all(|check| check.state != State::Problem);
     match arguments.format {
-        Format::Text => output::line(&text(&checks)),
+        Format::Text => output::verbatim(&text(&checks)),
         Format::Json => {
             let checks: Vec<_> = checks.iter().map(Check::to_json).collect();
-            output::line(&serde_json::to_string_pretty(&json!({ "ok": is_well, "checks": checks }))?);
+            output::verbatim(&serde_json::to_string_pretty(&json!({ "ok": is_well, "checks": checks }))?);
         }
     }
     Ok(if is_well { ExitCode::SUCCESS } else { ExitCode::from(1) })

@@ -56,7 +56,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         return watch(address);
     }
     let fleet = Visitor::new(address).look()?;
-    output::line(&match format {
+    output::verbatim(&match format {
         Format::Text => text(address, &fleet),
         Format::Json => serde_json::to_string_pretty(&json(&fleet))?,
     });

@@ -159,7 +159,7 @@ fn write(arguments: &Arguments, report: &Report) -> Result<()> {
     match &arguments.out {
         Some(file) => write_file(file, &(text + "\n")),
         None => {
-            output::line(text.trim_matches('\n'));
+            output::verbatim(text.trim_matches('\n'));
             Ok(())
         }
     }

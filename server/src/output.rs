@@ -2,6 +2,7 @@
 //! A closed pipe is not an error: whoever read it has seen enough. A live line stands at the bottom of the terminal until the next
 //! thing is written.
 
+use bellwether::finding::escape_terminal;
 use clap::ValueEnum;
 use console::Term;
 use std::{
@@ -21,8 +22,13 @@ pub(crate) enum Format {
 /// What stands on the live line; empty where there is none.
 static LIVE: Mutex<String> = Mutex::new(String::new());
 
-/// A line for standard output.
+/// A line for standard output, with its control characters escaped.
 pub(crate) fn line(text: &str) {
+    verbatim(&escape_terminal(text));
+}
+
+/// Output that does its own escaping: JSON, or text with colours.
+pub(crate) fn verbatim(text: &str) {
     rewrite("");
     let _ = writeln!(std::io::stdout().lock(), "{text}");
 }
@@ -31,7 +37,7 @@ pub(crate) fn line(text: &str) {
 pub(crate) fn note(text: &str) {
     let live = LIVE.lock().unwrap_or_else(PoisonError::into_inner).clone();
     rewrite("");
-    let _ = writeln!(std::io::stderr().lock(), "{text}");
+    let _ = writeln!(std::io::stderr().lock(), "{}", escape_terminal(text));
     rewrite(&live);
 }
 
@@ -42,7 +48,7 @@ pub(crate) fn rewrite(text: &str) {
         return;
     }
     let mut stderr = std::io::stderr().lock();
-    let _ = write!(stderr, "\r\x1b[2K{}", fitted(text, width()));
+    let _ = write!(stderr, "\r\x1b[2K{}", fitted(&escape_terminal(text), width()));
     let _ = stderr.flush();
     text.clone_into(&mut live);
 }

@@ -1,6 +1,7 @@
 //! A [`Story`] is a sequence in readable form: the sender, call, time and ether of each step, the changes, and the failure
 //! of the last call.
 
+use super::escape::{code_span, escape_markdown};
 use super::{
     signatures::decoded_error,
     slots::{Slots, number},
@@ -102,10 +103,11 @@ impl Story {
         for (number, step) in self.steps.iter().enumerate() {
             let wait = if step.wait.is_empty() { String::new() } else { format!("*{} later*, ", step.wait) };
             let verb = if step.call.starts_with("new ") { "deploys" } else { "calls" };
-            let _ =
-                writeln!(text, "{}. {wait}**{}** {verb} `{}` → {}", number + 1, step.sender, step.call, step.ending);
+            let [sender, ending] = [&step.sender, &step.ending].map(|text| escape_markdown(text));
+            let _ = writeln!(text, "{}. {wait}**{sender}** {verb} {} → {ending}", number + 1, code_span(&step.call));
             for Change { name, before, after } in &step.changes {
-                let _ = writeln!(text, "   - {}`{name}`: {before} → {after}", step.until());
+                let values = escape_markdown(&format!("{before} → {after}"));
+                let _ = writeln!(text, "   - {}{}: {values}", step.until(), code_span(name));
             }
         }
         text

@@ -30,7 +30,13 @@ impl Paint {
 impl Report {
     /// The text form, with colours or without: the findings, a line for each contract, the problems, and the totals.
     pub fn to_text(&self, color: bool) -> String {
-        let paint = Paint(color);
+        let plain = self.painted(Paint(false));
+        let escaped = crate::finding::escape_terminal(&plain);
+        // With colours, the project's escape sequences could not be told from ours.
+        if color && escaped == plain { self.painted(Paint(true)) } else { escaped }
+    }
+
+    fn painted(&self, paint: Paint) -> String {
         let mut text = String::new();
         for found in self.findings.iter().filter(|found| found.known.is_none()) {
             finding(&mut text, paint, found);

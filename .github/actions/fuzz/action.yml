@@ -23,6 +23,9 @@ inputs:
   version:
     description: The release of Bellwether, such as `v0.1.0`. By default the one that this action is taken from. Not used where `bellwether` is on PATH.
     default: ""
+  name:
+    description: The name of the cache, the code scanning category and the artifact. By default each `path` has its own.
+    default: ""
   upload:
     description: Whether to send results to GitHub's code scanning, and the page to the run's artifacts.
     default: "true"
@@ -42,15 +45,27 @@ runs:
         BELLWETHER_REPOSITORY: ${{ github.action_repository }}
         BELLWETHER_VERSION: ${{ inputs.version || github.action_ref }}
       run: '"$GITHUB_ACTION_PATH/install.sh"'
+    - name: Name the results
+      id: name
+      shell: bash
+      env:
+        BELLWETHER_NAME: ${{ inputs.name }}
+        BELLWETHER_PATH: ${{ inputs.path }}
+      run: |
+        name=bellwether
+        if [ "$BELLWETHER_PATH" != . ]; then
+          name="bellwether_${BELLWETHER_PATH//[^A-Za-z0-9]/_}_$(cksum <<< "$BELLWETHER_PATH" | cut -d ' ' -f 1)"
+        fi
+        echo "name=${BELLWETHER_NAME:-$name}" >> "$GITHUB_OUTPUT"
     - name: Fetch the corpus
       uses: actions/cache/restore@v4
       with:
         path: .bellwether/corpus
-        key: bellwether-${{ github.ref_name }}-${{ github.run_id }}
+        key: ${{ steps.name.outputs.name }}-${{ github.ref_name }}-${{ github.run_id }}-${{ github.run_attempt }}-${{ inputs.mode }}
         # That of this branch, or else of another one.
         restore-keys: |
-          bellwether-${{ github.ref_name }}-
-          bellwether-
+          ${{ steps.name.outputs.name }}-${{ github.ref_name }}-
+          ${{ steps.name.outputs.name }}-
     - name: Fuzz
       id: fuzz
       shell: bash
@@ -66,18 +81,20 @@ runs:
       uses: actions/cache/save@v4
       with:
         path: .bellwether/corpus
-        key: bellwether-${{ github.ref_name }}-${{ github.run_id }}
+        key: ${{ steps.name.outputs.name }}-${{ github.ref_name }}-${{ github.run_id }}-${{ github.run_attempt }}-${{ inputs.mode }}
     - name: Send the findings to code scanning
       if: always() && inputs.upload == 'true' && hashFiles('.bellwether/bellwether.sarif') != ''
-      uses: github/codeql-action/upload-sarif@v3
+      uses: github/codeql-action/upload-sarif@v4
       with:
         sarif_file: .bellwether/bellwether.sarif
-        category: bellwether
+        category: ${{ steps.name.outputs.name }}
     - name: Keep the page
       if: always() && inputs.upload == 'true' && hashFiles('.bellwether/report.html') != ''
       uses: actions/upload-artifact@v4
       with:
-        name: bellwether
+        name: ${{ steps.name.outputs.name }}
+        overwrite: true
+        include-hidden-files: true
         path: |
           .bellwether/report.html
           .bellwether/lcov.info

@@ -30,6 +30,14 @@ if [ "${BELLWETHER_TRUST:-false}" = true ]; then options+=(--trust); fi
 bellwether fuzz "$BELLWETHER_PATH" "${options[@]}" --progress plain
 code=$?
 echo "exit-code=$code" >> "$GITHUB_OUTPUT"
+# Code scanning opens alerts for suppressed results too.
+if grep -qs '"suppressions"' "$out/bellwether.sarif"; then
+  if kept=$(jq 'del(.runs[].results[] | select(.suppressions))' "$out/bellwether.sarif"); then
+    echo "$kept" > "$out/bellwether.sarif"
+  else
+    echo "::warning::Suppressed findings will show as alerts: install jq on the runner"
+  fi
+fi
 case $code in
   0) echo "Nothing was found that counts." ;;
   1) echo "::error::Bellwether found something: see .bellwether/report.html, or the alerts of code scanning" ;;

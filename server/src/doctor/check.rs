@@ -1,5 +1,6 @@
 //! A [`Check`] is one thing that was looked at: how it is, and if it is not well, what to do.
 
+use bellwether::finding::escape_terminal;
 use serde_json::{Value, json};
 
 /// How something is.
@@ -54,7 +55,7 @@ impl Check {
         };
         let mark = if colored { format!("\x1b[{color}m{mark}\x1b[0m") } else { mark.to_owned() };
         let remedy = if self.remedy.is_empty() { String::new() } else { format!("  → {}\n", self.remedy) };
-        format!("{mark} {}: {}\n{remedy}", self.about, self.said)
+        mark + &escape_terminal(&format!(" {}: {}\n{remedy}", self.about, self.said))
     }
 
     pub(super) fn to_json(&self) -> Value {

@@ -5,7 +5,7 @@ use object_store::{
     ClientOptions, Error, ObjectStore, RetryConfig, aws::AmazonS3Builder, azure::MicrosoftAzureBuilder,
     gcp::GoogleCloudStorageBuilder, path::Path, prefix::PrefixStore,
 };
-use std::{env, fmt, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, env, fmt, sync::Arc, time::Duration};
 
 /// How long one request may take, and be tried again.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -47,10 +47,28 @@ impl Provider {
         }
     }
 
+    /// Our timeouts, under the client options of the environment, such as `AWS_ALLOW_HTTP` and `AWS_PROXY_URL`.
+    fn client_options(self, variables: &BTreeMap<String, String>) -> ClientOptions {
+        let endpoint = self.endpoints().iter().find_map(|name| variables.get(*name));
+        let ours = ClientOptions::new()
+            .with_timeout(PATIENCE)
+            .with_connect_timeout(PATIENCE / 2)
+            .with_allow_http(endpoint.is_some_and(|url| url.starts_with("http://")));
+        let prefix = match self {
+            Self::Amazon => "AWS_",
+            Self::Google => "GOOGLE_",
+            Self::Azure => "AZURE_",
+        };
+        let set = variables
+            .iter()
+            .filter_map(|(name, value)| Some((name.strip_prefix(prefix)?.to_lowercase().parse().ok()?, value)));
+        set.fold(ours, |options, (key, value)| options.with_config(key, value))
+    }
+
     /// The variables of the environment that name an endpoint of one's own.
     fn endpoints(self) -> &'static [&'static str] {
         match self {
-            Self::Amazon => &["AWS_ENDPOINT_URL", "AWS_ENDPOINT"],
+            Self::Amazon => &["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINT"],
             Self::Google => &["GOOGLE_BASE_URL"],
             Self::Azure => &["AZURE_STORAGE_ENDPOINT", "AZURE_ENDPOINT", "AZURITE_BLOB_STORAGE_URL"],
         }
@@ -74,10 +92,9 @@ impl Bucket {
 
     /// The folder in the bucket. Nothing is asked of the store yet.
     pub(super) fn open(&self) -> Result<Arc<dyn ObjectStore>, Error> {
-        let client = ClientOptions::new().with_timeout(PATIENCE).with_connect_timeout(PATIENCE / 2);
-        let endpoint = self.provider.endpoints().iter().find_map(|name| env::var(name).ok()).unwrap_or_default();
-        // Who names a server by `http://` wants to speak to it so.
-        let client = client.with_allow_http(endpoint.starts_with("http://"));
+        let variables =
+            env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+        let client = self.provider.client_options(&variables.collect());
         let retry = RetryConfig { max_retries: 2, retry_timeout: PATIENCE, ..RetryConfig::default() };
         let (name, folder) = self.path.split_once('/').unwrap_or((&self.path, ""));
         let bucket: Arc<dyn ObjectStore> = match self.provider {
@@ -101,5 +118,23 @@ impl Bucket {
 impl fmt::Display for Bucket {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}://{}", self.provider.scheme(), self.path)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use object_store::ClientConfigKey;
+
+    #[test]
+    fn the_environment_decides_whether_http_is_allowed() {
+        for (name, value, allowed) in [
+            ("AWS_ALLOW_HTTP", "true", "true"),
+            ("AWS_ENDPOINT_URL_S3", "http://store.invalid", "true"),
+            ("AZURE_ALLOW_HTTP", "true", "false"),
+        ] {
+            let options = Provider::Amazon.client_options(&[(name.to_owned(), value.to_owned())].into());
+            assert_eq!(options.get_config_value(&ClientConfigKey::AllowHttp).as_deref(), Some(allowed), "{name}");
+        }
     }
 }

@@ -395,9 +395,10 @@ async fn options(server: &str) -> Result<ConnectOptions, Unusable> {
         // From a tenth of a second to two seconds.
         Duration::from_millis(100 * (attempts as u64).clamp(1, 20))
     });
+    let decoded = |text: &str| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
     options = match (address.username(), address.password()) {
-        (Some(user), Some(password)) => options.user_and_password(user.to_owned(), password.to_owned()),
-        (Some(token), None) => options.token(token.to_owned()),
+        (Some(user), Some(password)) => options.user_and_password(decoded(user), decoded(password)),
+        (Some(token), None) => options.token(decoded(token)),
         (None, _) => options,
     };
     if let Some(file) = std::env::var_os("NATS_CREDS") {

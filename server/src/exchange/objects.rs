@@ -31,8 +31,9 @@ const BUCKET_INTERVAL: Duration = Duration::from_secs(5);
 /// How often machines say in a folder, and in a bucket, that they live.
 const FOLDER_NEWS: Duration = Duration::from_secs(5);
 const BUCKET_NEWS: Duration = Duration::from_secs(15);
-/// Objects that are looked at, and fetched of one contract; chosen by hand, as many as a corpus folder keeps. The latest count.
+/// Findings that are listed.
 const MAX_LISTED: usize = 200_000;
+/// Objects that are fetched of one contract; chosen by hand, as many as a corpus folder keeps. The latest count.
 const MAX_FETCHED: usize = 1024;
 /// How often it is looked for records in other forms, which is a request more; chosen by hand.
 const FORMS_INTERVAL: Duration = Duration::from_secs(60);
@@ -58,6 +59,10 @@ impl Objects {
         CorpusStore::check_folder(folder).map_err(|error| Unusable {
             what: error.to_string(),
             remedy: "give a folder that can be written or created",
+        })?;
+        try_hard_link(folder).map_err(|error| Unusable {
+            what: format!("it does not support hard links: {error}"),
+            remedy: "give a folder on another file system, a bucket or a NATS server",
         })?;
         let store = LocalFileSystem::new_with_prefix(folder).map_err(|error| Unusable {
             what: error.to_string(),
@@ -242,11 +247,13 @@ impl Objects {
     /// The sequences and findings that there are.
     pub(super) async fn stored(&mut self) -> Result<Stored, String> {
         self.look_for_other_forms().await.map_err(|error| words(&error))?;
-        let mut listed = self.store.list(Some(&Path::from(FORM))).take(MAX_LISTED);
+        let mut listed = self.store.list(Some(&Path::from(FORM)));
         let mut stored = Stored::default();
         while let Some(meta) = listed.try_next().await.map_err(|error| words(&error))? {
             match named(&meta.location) {
-                Some(name) if name.kind == Kind::Finding => stored.findings.push(name),
+                Some(name) if name.kind == Kind::Finding => {
+                    stored.findings.extend((stored.findings.len() < MAX_LISTED).then_some(name));
+                }
                 Some(_) => stored.entries += 1,
                 None => {}
             }
@@ -256,20 +263,33 @@ impl Objects {
 
     /// The objects to be fetched, of each contract the oldest first: what was found first is the easiest to build on.
     async fn wanted(&self, mailbox: &Mailbox) -> Result<Vec<Wanted>, Error> {
-        let mut listed = self.store.list(Some(&Path::from(FORM))).take(MAX_LISTED);
+        let mut listed = self.store.list(Some(&Path::from(FORM)));
         let mut wanted: BTreeMap<Topic, Vec<Wanted>> = BTreeMap::new();
         while let Some(meta) = listed.try_next().await? {
             if let Some(name) = named(&meta.location).filter(|name| mailbox.wants(&name.topic, &name.id)) {
-                wanted.entry(name.topic.clone()).or_default().push((name, meta));
+                // Stores do not list by time, so the whole listing is read.
+                let of_topic = wanted.entry(name.topic.clone()).or_default();
+                of_topic.push((name, meta));
+                if of_topic.len() >= 2 * MAX_FETCHED {
+                    keep_latest(of_topic);
+                }
             }
         }
-        let latest = |mut of_one: Vec<Wanted>| {
-            of_one.sort_by_key(|(_, meta)| meta.last_modified);
-            let surplus = of_one.len().saturating_sub(MAX_FETCHED);
-            of_one.split_off(surplus)
-        };
-        Ok(wanted.into_values().flat_map(latest).collect())
+        wanted.values_mut().for_each(keep_latest);
+        Ok(wanted.into_values().flatten().collect())
     }
+}
+
+/// Records are created by a hard link, which some network and FUSE file systems lack.
+fn try_hard_link(folder: &std::path::Path) -> std::io::Result<()> {
+    let file = tempfile::NamedTempFile::new_in(folder)?;
+    tempfile::Builder::new().make_in(folder, |link| std::fs::hard_link(file.path(), link)).map(drop)
+}
+
+/// Keeps the latest objects, the oldest of them first.
+fn keep_latest(objects: &mut Vec<Wanted>) {
+    objects.sort_by_key(|(_, meta)| meta.last_modified);
+    objects.drain(..objects.len().saturating_sub(MAX_FETCHED));
 }
 
 /// An object that was asked for.

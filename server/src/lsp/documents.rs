@@ -197,7 +197,7 @@ impl Documents {
 
     /// The address of a file, as the client writes it if the file is open.
     pub(super) fn uri(&self, path: &Path) -> Option<Uri> {
-        self.get(path).map(|document| document.uri.clone()).or_else(|| Uri::from_file_path(path))
+        self.get(path).map(|document| document.uri.clone()).or_else(|| super::uri::uri_of(path))
     }
 
     /// The paths of all that are open.

@@ -131,7 +131,7 @@ fn message(frame: Frame) -> Option<(Vec<u8>, String)> {
             let replacement = match method.as_str() {
                 "shutdown" => without_params(&body),
                 name if name.starts_with("$/") => stand_in_for_request(&body),
-                _ => None,
+                _ => super::uri::with_valid_uris(&body),
             };
             Some((replacement.unwrap_or(body), method))
         }

@@ -152,7 +152,7 @@ pub(super) fn watchers() -> Registration {
     let watcher = |glob, kind| FileSystemWatcher { glob_pattern: GlobPattern::String(glob), kind };
     let watchers = vec![
         watcher("**/*.sol".to_owned(), None),
-        watcher(format!("**/{{{},hardhat.config.*}}", CONFIGURATION.join(",")), None),
+        watcher(format!("**/{{{},hardhat.config.*,*.toml,.env}}", CONFIGURATION.join(",")), None),
         // A folder that is deleted is told as one event, whatever is in it.
         watcher("**".to_owned(), Some(WatchKind::Delete)),
     ];
@@ -164,7 +164,9 @@ pub(super) fn watchers() -> Registration {
 
 /// Whether a change of this file can affect a build.
 pub(super) fn is_input(path: &Path) -> bool {
-    is_solidity(path) || is_configuration(path)
+    // `foundry.toml` can extend any TOML file.
+    let may_configure = path.ends_with(".env") || path.extension().is_some_and(|extension| extension == "toml");
+    is_solidity(path) || is_configuration(path) || may_configure
 }
 
 fn is_solidity(path: &Path) -> bool {

@@ -167,6 +167,17 @@ fn the_action_fails_on_what_a_change_brings_and_writes_what_is_sent() {
     assert!(said.starts_with("::error::Bellwether could not run"), "{said}");
 }
 
+#[test]
+fn the_action_uploads_no_suppressed_finding() {
+    let folder = tempfile::tempdir().unwrap();
+    let source = "pragma solidity ^0.8.20;\ncontract A {\n// bellwether-ignore assertion: intended\nfunction f(uint x) external { assert(x != 1); }\n\
+                  function g(uint x) external { assert(x != 2); }\n}";
+    std::fs::write(folder.path().join("A.sol"), source).unwrap();
+    assert_eq!(act(folder.path(), &[]).0, Some(1));
+    let sarif = std::fs::read_to_string(folder.path().join(".bellwether/bellwether.sarif")).unwrap();
+    assert_eq!((sarif.matches("\"ruleId\"").count(), sarif.contains("\"suppressions\"")), (1, false));
+}
+
 /// The mode `batch` uses all of its time and fails on everything; `coverage` starts from what it left, and tells what was reached.
 #[test]
 fn the_action_fuzzes_all_and_then_tells_what_was_reached() {

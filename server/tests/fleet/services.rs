@@ -393,10 +393,10 @@ fn a_nats_server_may_ask_for_a_token_or_for_a_certificate_of_each_machine() {
         store.path(),
         &format!(
             "tls {{ cert_file: {certificate:?}, key_file: {key:?}, ca_file: {certificate:?}, verify: true }}\n\
-             authorization {{ users: [{{ user: fuzzer, password: secret }}] }}\n"
+             authorization {{ users: [{{ user: fuzzer, password: \"s@c/r=t\" }}] }}\n"
         ),
     );
-    let place = format!("tls://fuzzer:secret@127.0.0.1:{}/night", server.port());
+    let place = format!("tls://fuzzer:s%40c%2Fr%3Dt@127.0.0.1:{}/night", server.port());
     let [certificate, key] = [&certificate, &key].map(|file| file.to_str().unwrap());
     let environment = [("NATS_CA", certificate), ("NATS_CERT", certificate), ("NATS_KEY", key)];
     share(&place, &environment);

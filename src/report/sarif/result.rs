@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     compile::SourceRange,
-    finding::{Finding, IgnoredBy, Step},
+    finding::{Finding, IgnoredBy, Step, escape_markdown},
     oracle::OracleMeta,
     project::CONFIG_FILE,
 };
@@ -58,8 +58,13 @@ fn message(finding: &Finding) -> String {
 
 /// The same with each call and what it changed.
 fn markdown(finding: &Finding) -> String {
-    let compared = finding.comparison.told().map(|told| format!("{told}.\n\n")).unwrap_or_default();
-    format!("{}\n\n{compared}{}\n{}", finding.what, finding.story.to_markdown(), finding.because)
+    let compared = finding.comparison.told().map(|told| format!("{}.\n\n", escape_markdown(&told))).unwrap_or_default();
+    format!(
+        "{}\n\n{compared}{}\n{}",
+        escape_markdown(&finding.what),
+        finding.story.to_markdown(),
+        escape_markdown(&finding.because)
+    )
 }
 
 /// The calls in their order, each at the function that it calls, and the place that fails.

@@ -7,7 +7,7 @@ use crate::lsp::{
     view::View,
 };
 use bellwether::{
-    finding::{Finding, told_setup_calls},
+    finding::{Finding, escape_markdown, told_setup_calls},
     harness::{Harness, Member},
     input::print,
 };
@@ -76,7 +76,7 @@ fn tell_world(harness: &Harness, start: &str, markdown: bool, text: &mut String)
 fn unreached(view: &View, path: &Path, position: Position, markdown: bool) -> Option<Hover> {
     let UnreachedLine { results, line, range } = unreached_at(&view.projects, &view.documents, path, position.line)?;
     let why = results.survey().why_not_reached(path, line)?;
-    Some(shown(markdown, if markdown { why } else { why.replace('`', "") }, range))
+    Some(shown(markdown, if markdown { escape_markdown(&why) } else { why.replace('`', "") }, range))
 }
 
 /// The shown findings of a file, with their current places.
@@ -107,14 +107,14 @@ fn tell(finding: &Finding, told: Told, markdown: bool) -> String {
     if told != Told::Beside {
         let oracle = finding.violation.oracle;
         parts.push(match markdown {
-            true => format!("**{what}** · `{contract}` · {oracle}"),
+            true => format!("**{}** · `{contract}` · {oracle}", escape_markdown(what)),
             false => format!("{what} ({contract}, {oracle})"),
         });
     }
     let compared = finding.comparison.told().filter(|_| told != Told::Beside).map(|compared| format!("{compared}. "));
     let inside = finding.dependency_line().map(|(file, line)| format!("Fails in `{file}:{line}`. "));
     let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because;
-    parts.push(if markdown { why } else { why.replace('`', "") });
+    parts.push(if markdown { escape_markdown(&why) } else { why.replace('`', "") });
     if told != Told::Beside {
         parts.push(if markdown { story.to_markdown() } else { story.to_text() }.trim_end().to_owned());
     }
