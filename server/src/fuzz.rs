@@ -26,6 +26,7 @@ use bellwether::{
     compile::{Timeouts, Toolchain},
     corpus::store::CorpusStore,
     finding::Finding,
+    fuzz::Options,
     report::{Report, ReportedFinding},
 };
 use budget::Budget;
@@ -91,6 +92,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         };
         bail!("{places}: no contract to fuzz: {why}");
     }
+    check_contracts(arguments, &prepared)?;
     let mut news = news::News::new(seed);
     let mut budget = Budget { executions: arguments.executions, time: arguments.time(start.elapsed()) };
     for (prepared, changes) in prepared.iter_mut().zip(&changes).filter(|(prepared, _)| prepared.contracts > 0) {
@@ -119,6 +121,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     write(arguments, &report)?;
     Ok(exit_code(&report))
+}
+
+/// Checks that each `--contract` matches something. Where files do not compile, the report says that instead.
+fn check_contracts(arguments: &Arguments, projects: &[Prepared]) -> Result<()> {
+    for name in &arguments.contract {
+        let options = Options { contracts: vec![name.clone()], ..Options::default() };
+        if projects.iter().all(|it| it.build.failed.is_empty() && options.contracts_of(&it.build).is_empty()) {
+            bail!("--contract {name}: no deployable contract has this name; check the spelling and `exclude`");
+        }
+    }
+    Ok(())
 }
 
 /// Joins the machines that share what they find, if that was asked for.

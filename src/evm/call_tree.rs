@@ -90,6 +90,8 @@ pub struct CallTree {
     /// What happens in which call, in order; empty where that is not kept.
     events: Vec<(usize, CallEvent)>,
     keeps_events: bool,
+    /// The revert data of the last `vm.assert*` that failed. It is kept without any instrument.
+    pub(crate) failed_assertion: Option<Bytes>,
     accesses: usize,
     logs: usize,
     bytes: usize,
@@ -130,6 +132,7 @@ impl CallTree {
     pub(super) fn clear(&mut self) {
         self.nodes.clear();
         self.events.clear();
+        self.failed_assertion = None;
         (self.accesses, self.logs, self.bytes) = (0, 0, 0);
     }
 

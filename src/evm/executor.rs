@@ -244,6 +244,7 @@ impl Executor {
         let ctx = &mut self.evm.inner.ctx;
         (ctx.cfg.chain_id, ctx.block.gas_limit) =
             chain.map_or((1, u64::MAX), |chain| (chain.chain_id, chain.block_gas_limit));
+        ctx.chain.recorder.keeps_reverted_events = chain.is_some_and(|chain| chain.keeps_reverted_events);
         let scripted = call.scripted.as_deref();
         ctx.journaled_state.database = scripted.map_or_else(|| state.clone(), |scripted| state.with_scripted(scripted));
         // Drops what the last call left uncommitted.

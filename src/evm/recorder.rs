@@ -168,6 +168,8 @@ pub struct Recorder {
     pub(super) observation: Observation,
     /// Whether this is a detailed run, which keeps hashes, the trace, and what any instrument keeps.
     pub(super) detailed: bool,
+    /// Whether an `AssertionFailed` event outlasts a revert.
+    pub(super) keeps_reverted_events: bool,
     /// The instruments that were asked for.
     instruments: Instruments,
     pub(super) programs: Arc<Programs>,
@@ -206,6 +208,7 @@ impl Recorder {
         Self {
             observation: Observation::default(),
             detailed: false,
+            keeps_reverted_events: false,
             instruments: Instruments::default(),
             programs,
             seen_programs: Vec::new(),
@@ -333,7 +336,9 @@ impl Recorder {
             let mut index = 0;
             self.observation.failures.retain(|failure| {
                 index += 1;
-                index <= frame.failures || !failure.kind.has_to_last()
+                index <= frame.failures
+                    || !failure.kind.has_to_last()
+                    || self.keeps_reverted_events && failure.kind == FailureKind::Event
             });
         }
         if let Some(call) = frame.call {

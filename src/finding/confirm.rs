@@ -47,7 +47,7 @@ pub fn shows_while(
     (sequence, violation): (&Sequence, &Violation),
     mut goes_on: impl FnMut(u64) -> ControlFlow<()>,
 ) -> Option<bool> {
-    if !harness.calls.allows_all(&sequence.transactions) {
+    if !harness.calls.allows_all(sequence) {
         return Some(false);
     }
     let violations = judge_last(harness, executor, oracles, checkpoints, sequence, &mut goes_on)?;
@@ -135,7 +135,7 @@ fn describe_as_it_is(
     level: Level,
     discovery: Discovery,
 ) -> Result<(Finding, Option<Vec<Transaction>>), Unproven> {
-    if !harness.calls.allows_all(&sequence.transactions) {
+    if !harness.calls.allows_all(&sequence) {
         return Err(Unproven::NotClaimed);
     }
     let (mut executor, mut is_shown) = (harness.executor(), false);

@@ -196,7 +196,7 @@ impl Saved {
     ///
     /// Names the call and the field that do not fit.
     pub fn sequence(&self, calls: &CallTable) -> Result<Sequence, FindingError> {
-        Ok(Sequence::from_json(&self.sequence, calls)?)
+        Ok(calls.conform(Sequence::from_json(&self.sequence, calls)?))
     }
 
     /// The violations that may be the saved one, the likeliest first: of the same oracle in the same file, by the distance of their

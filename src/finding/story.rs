@@ -413,7 +413,7 @@ fn time(call: &Transaction) -> String {
 pub(super) fn name(harness: &Harness, address: Address) -> Option<String> {
     match World::account(address, &harness.calls) {
         Account::Actor(actor) => Some(actor.name.to_owned()),
-        Account::Instance(InstanceId::MAIN) if !harness.has_fixed_setup() => {
+        Account::Instance(InstanceId::MAIN) if !harness.has_fixed_setup() || harness.crytic().is_some() => {
             Some(harness.compiled().name.to_lowercase())
         }
         Account::Instance(id) => Some(harness.calls.instance(id).name.clone()),

@@ -84,7 +84,7 @@ impl Options {
     }
 
     /// The contracts of a build that are fuzzed: the project's own ones that can be deployed and that these options name, and of those in its
-    /// tests the ones that state something.
+    /// tests the ones that state something or are named.
     pub fn contracts_of(&self, build: &Build) -> Vec<ContractId> {
         build.contract_ids().filter(|id| self.wants(build, *id)).collect()
     }
@@ -92,9 +92,9 @@ impl Options {
     fn wants(&self, build: &Build, id: ContractId) -> bool {
         let contract = build.contract(id);
         let source = build.source(contract.source);
-        let states_something = || HarnessKind::of(build, id) != HarnessKind::Contract;
+        let states_something = || !self.contracts.is_empty() || HarnessKind::of(build, id) != HarnessKind::Contract;
         if !contract.is_deployable()
-            || crate::world::foundry::is_deselected(build, id)
+            || (crate::world::foundry::is_deselected(build, id) && HarnessKind::of(build, id) == HarnessKind::Test)
             || (source.foreign && !(source.is_test && states_something()))
         {
             return false;

@@ -15,13 +15,11 @@ use crate::{
     code::{ProgramId, Programs, Stage},
     compile::{Build, Contract, ContractId, NodeKind, Span},
     evm::{Call, Executor, Moment, Outcome, Snapshot, Status},
-    input::{
-        BlockReads, CallId, CallRules, CallTable, FunctionKind, InstanceId, Interface, Origin, Property, PropertyKind,
-        Sequence, Setup, TestRules,
-    },
-    project::{Config, PropertyConfig, TestMode, WorldConfig},
+    input::{BlockReads, CallId, CallTable, FunctionKind, InstanceId, Interface, Origin, Sequence, Setup},
+    project::{Config, WorldConfig, crytic::CryticConfig},
     world::{
-        Blueprint, INITIAL_BALANCE, Plan, Plans, World, WorldError,
+        Blueprint, Plan, Plans, World, WorldError,
+        crytic::config_of,
         foundry::{SetUpWorld, is_suite},
         inherited_definition, minimal_proxy_of,
     },
@@ -53,6 +51,7 @@ pub struct Harness {
     /// Whether some of the code asks who sent the transaction.
     reads_origin: bool,
     kind: HarnessKind,
+    crytic: Option<Arc<CryticConfig>>,
     /// The test contract whose `setUp()` makes the world, where the contract itself is none.
     suite: Option<ContractId>,
 }
@@ -71,11 +70,10 @@ pub enum HarnessKind {
 impl HarnessKind {
     /// What a session of a contract is about.
     pub fn of(build: &Build, contract: ContractId) -> Self {
-        let functions = &build.contract(contract).abi.functions;
-        if is_suite(build, contract) {
-            Self::Test
-        } else if functions.keys().any(|name| is_name_of_property(build, name)) {
+        if config_of(build, contract).is_some() {
             Self::Properties
+        } else if is_suite(build, contract) {
+            Self::Test
         } else {
             Self::Contract
         }
@@ -148,15 +146,7 @@ impl Harness {
         let contracts: Vec<ContractId> = used.flat_map(|(_, blueprint)| blueprint.code()).collect();
         let code = code_of(&build, &programs, &contracts);
         let kind = HarnessKind::of(&build, contract);
-        let config = build.properties.of_contract(build.contract(contract).abi.functions.keys());
-        let (world, setup, calls) = match config.filter(|_| kind == HarnessKind::Properties) {
-            Some(config) => (funded(world, config), deployed_by(setup, config), with_properties(calls, config)),
-            None if world.has_cheatcodes() => (world, setup, calls),
-            None => {
-                let all_contracts = kind != HarnessKind::Properties;
-                (world, setup, with_properties(calls, &PropertyConfig { all_contracts, ..PropertyConfig::default() }))
-            }
-        };
+        let crytic = config_of(&build, contract);
         let calls = Arc::new(calls.with_block_reads(block_reads(&programs, &code)));
         let reads_origin = reads(&programs, &code, opcode::ORIGIN);
         Ok(Self {
@@ -172,6 +162,7 @@ impl Harness {
             reads_origin,
             kind,
             suite: None,
+            crytic,
         })
     }
 
@@ -200,6 +191,7 @@ impl Harness {
             code,
             reads_origin,
             kind: HarnessKind::Contract,
+            crytic: None,
             suite: Some(suite.contract),
         })
     }
@@ -243,8 +235,12 @@ impl Harness {
 
     /// Whether each function is a test that fails if an assertion does.
     pub(crate) fn is_in_assertion_mode(&self) -> bool {
-        let config = self.build.properties.of_contract(self.compiled().abi.functions.keys());
-        self.kind == HarnessKind::Properties && config.is_some_and(|config| config.mode == TestMode::Assertions)
+        self.crytic().is_some_and(CryticConfig::tests_assertions)
+    }
+
+    /// The configuration of an Echidna or Medusa harness.
+    pub(crate) fn crytic(&self) -> Option<&CryticConfig> {
+        self.crytic.as_deref()
     }
 
     /// Its identity over builds.
@@ -352,6 +348,7 @@ impl Harness {
             && self.world.creations == other.world.creations
             && self.world.genesis == other.world.genesis
             && self.setup == other.setup
+            && self.crytic == other.crytic
             && self.suite.is_some() == other.suite.is_some()
             && self.calls.takes_the_same(&other.calls)
             && self.runs_code_of(other.contract, &other.programs)
@@ -503,67 +500,6 @@ impl Harness {
         };
         inherited_definition(&self.build, self.contract_of(call.target)?, elsewhere)
     }
-}
-
-/// Whether a function of this name is meant to be a property of a contract.
-fn is_name_of_property(build: &Build, name: &str) -> bool {
-    let configs = [&build.properties.echidna, &build.properties.medusa];
-    let mut prefixes = configs.into_iter().flatten().flat_map(|config| &config.prefixes);
-    PropertyKind::is_name_of_property(name) || prefixes.any(|prefix| !prefix.is_empty() && name.starts_with(prefix))
-}
-
-/// The world, in which those who call have ether.
-fn funded(mut world: World, config: &PropertyConfig) -> World {
-    for sender in config.senders.iter().chain(&config.deployer) {
-        world.genesis = world.genesis.with_balance(*sender, INITIAL_BALANCE);
-    }
-    world
-}
-
-/// The setup, in which the main instance is deployed by whom the configuration names.
-fn deployed_by(mut setup: Setup, config: &PropertyConfig) -> Setup {
-    if let Some(deployer) = config.deployer {
-        let main = setup.deployments_mut().find(|deployment| deployment.instance == InstanceId::MAIN);
-        main.into_iter().for_each(|main| main.sender = deployer);
-    }
-    setup
-}
-
-/// The calls of a world, in which some functions of the main instance state something. What it creates it calls itself, within the limits
-/// that it sets, unless the configuration says that everybody does.
-fn with_properties(calls: CallTable, config: &PropertyConfig) -> CallTable {
-    let functions = calls.main().interface.functions.iter();
-    let property = |function: &crate::input::Function| {
-        Some(Property { call: CallId::main(function.id), kind: PropertyKind::of_contract(function, &config.prefixes)? })
-    };
-    let is_tested = |property: &Property| match config.mode {
-        TestMode::Properties => true,
-        TestMode::Optimization => property.kind == PropertyKind::Maximised,
-        TestMode::Assertions => false,
-    };
-    let properties: Vec<Property> = functions.filter_map(property).filter(is_tested).collect();
-    let is_allowed = |call: &CallId| {
-        let (instance, function) = (calls.instance(call.target), calls.function(*call));
-        config.functions.calls(&instance.contract, &function.signature)
-            && (config.all_contracts || !calls.is_created(call.target))
-    };
-    let is_filtered = calls.calls().iter().any(|call| !is_allowed(call));
-    if properties.is_empty() && !is_filtered {
-        return calls;
-    }
-    let allowed = is_filtered.then(|| calls.calls().iter().copied().filter(is_allowed).collect());
-    let rules = CallRules {
-        properties,
-        allowed,
-        caller: config.property_sender,
-        senders: config.senders.clone(),
-        max_delay: config.max_delay,
-        max_value: config.max_value,
-        max_calls: config.max_calls,
-        ..CallRules::default()
-    };
-    let max_value = config.max_value.map(alloy_primitives::U256::from);
-    calls.with_rules(rules).with_test_rules(TestRules { max_value, ..TestRules::default() })
 }
 
 /// The programs that sequences in a world of these contracts may run; see [`Harness::code`].

@@ -6,6 +6,8 @@ use super::{
     calls::{CallId, CallTable},
     env::EnvStep,
     interface::{FunctionKind, Interface},
+    leaves::addresses_mut,
+    sequence::Sequence,
     transaction::{Deed, Transaction},
     value::Value,
 };
@@ -60,8 +62,28 @@ impl CallTable {
         }
     }
 
-    /// Whether the harness allows these transactions in this order.
-    pub(crate) fn allows_all(&self, transactions: &[Transaction]) -> bool {
+    /// Converts a sequence that was stored under another configuration of Echidna or Medusa, or by an earlier release.
+    pub(crate) fn conform(&self, mut sequence: Sequence) -> Sequence {
+        let Some((tests, setup)) = self.test_rules().and_then(|tests| Some((tests, tests.setup.clone()?))) else {
+            return sequence;
+        };
+        if !self.allows_all(&sequence) {
+            sequence.setup = setup;
+            sequence.transactions.retain_mut(|call| {
+                for account in call.arguments.iter_mut().flat_map(addresses_mut).chain([&mut call.sender]) {
+                    *account = *tests.moved.get(account).unwrap_or(account);
+                }
+                self.restrict(call)
+            });
+        }
+        sequence
+    }
+
+    /// Whether the harness allows a sequence as it is.
+    pub(crate) fn allows_all(&self, Sequence { setup, transactions }: &Sequence) -> bool {
+        if self.test_rules().and_then(|tests| tests.setup.as_ref()).is_some_and(|fixed| fixed != setup) {
+            return false;
+        }
         let Some((last, before)) = transactions.split_last() else { return true };
         let kind = self.property(last.call);
         if kind.is_some_and(|kind| !kind.holds_in_all_states()) {

@@ -1,7 +1,7 @@
 //! [`TestRules`] are what a test harness prescribes beyond its [`CallRules`](super::CallRules): fixed inputs, and tests that do not run.
 
-use super::{interface::FunctionId, value::Value};
-use alloy_primitives::U256;
+use super::{interface::FunctionId, setup::Setup, value::Value};
+use alloy_primitives::{Address, U256};
 use std::collections::BTreeMap;
 
 /// Further rules of a harness. Functions are those of the main instance.
@@ -19,6 +19,10 @@ pub(crate) struct TestRules {
     pub(crate) max_value: Option<U256>,
     /// Whether the functions are handlers, which clamp their arguments, and not production code.
     pub(crate) has_handlers: bool,
+    /// The setup, where a configuration of Echidna or Medusa fixes it.
+    pub(crate) setup: Option<Setup>,
+    /// The counterparts of the accounts in sequences that were stored for an inferred world.
+    pub(crate) moved: BTreeMap<Address, Address>,
 }
 
 /// Why a test is not called.

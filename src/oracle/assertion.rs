@@ -2,7 +2,7 @@
 //! or an `AssertionFailed` event that was not reverted.
 
 use super::{
-    check,
+    assertion_mode, check,
     evidence::{Evidence, Expected, Replay},
     execution::Execution,
     interface::{Needs, Oracle},
@@ -41,6 +41,11 @@ impl Oracle for Assertion {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        if let Some(harness) = execution.harness
+            && let Some(config) = harness.crytic().filter(|config| config.tests_assertions())
+        {
+            return assertion_mode::report(harness, config, execution, violations);
+        }
         if let Some(harness) = execution.harness.filter(|harness| harness.kind() == HarnessKind::Test) {
             let property = called_property(harness, execution.call).map(|(.., kind)| kind);
             if property.is_some() || !is_assertion(execution.outcome) {
@@ -59,7 +64,8 @@ impl Oracle for Assertion {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        if violation.cause == Cause::Guard {
+        let is_strict = trial.harness.is_in_assertion_mode();
+        if violation.cause == Cause::Guard && !is_strict {
             // It is a check of what was passed, as the compiler makes it from 0.8 on.
             let weight = check::weigh(violation, trial);
             return Some(Weight { most: weight.most.max(Level::Warning), ..weight });
@@ -68,7 +74,7 @@ impl Oracle for Assertion {
             let because = "An assertion states what always holds, and this sequence breaks it.";
             return Some(Weight::always(because).that_takes_call_back(trial.takes_call_back(violation)));
         };
-        let weight = match trial.accepted_sender(violation) {
+        let weight = match trial.accepted_sender(violation).filter(|_| !is_strict) {
             Some(accepted) => Weight::at_most(Level::Information, Grounds::RefusesSender { sides, accepted }),
             None => Weight::at_most(Level::Error, Grounds::Compared(sides[0], sides[1])),
         };

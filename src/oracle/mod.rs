@@ -5,6 +5,7 @@
 mod arbitrary_jump;
 pub(crate) mod arbitrary_write;
 mod assertion;
+mod assertion_mode;
 mod attack;
 mod block_number;
 mod block_payment;

@@ -12,7 +12,7 @@ use super::{
     weight::{Grounds, Weight},
 };
 use crate::{
-    compile::{SourceId, Span},
+    compile::Span,
     evm::{Call, CallTarget, Outcome, Status},
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, PropertyKind},
@@ -44,7 +44,7 @@ impl Oracle for PropertyHolds {
     }
 
     fn judges_all(&self, calls: &CallTable) -> bool {
-        !calls.rules().properties.is_empty()
+        !calls.rules().properties.is_empty() || calls.test_rules().is_some()
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
@@ -52,13 +52,13 @@ impl Oracle for PropertyHolds {
         let broken = match called_property(harness, execution.call) {
             Some((_, call, kind)) => fails(execution, kind).then_some((call, told(kind))),
             None if harness.kind() == HarnessKind::Test => breaks_all(harness, execution),
+            None if harness.is_in_assertion_mode() && fails_library_assertion(execution) => {
+                called(harness, execution).map(|call| (call, "call can fail an assertion"))
+            }
             None => None,
         };
-        if let Some((call, what)) = broken
-            && let Some((source, span)) = harness.definition(call)
-        {
-            let span = name_in(harness, source, span, &harness.calls.function(call).name);
-            violations.add(Place { source, span, kind: PlaceKind::Span }, Cause::Other(what));
+        if let Some((call, what)) = broken {
+            violations.add(name_of(harness, call), Cause::Other(what));
         }
     }
 
@@ -90,7 +90,9 @@ pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(
     let CallTarget::Account(to, data) = &call.target else { return None };
     let selector = data.first_chunk::<4>().filter(|_| !properties.is_empty())?;
     let is_called = |call: CallId| {
-        harness.calls.instance(call.target).address == *to && harness.calls.function(call).selector == Some(*selector)
+        let is_created = || harness.calls.is_created(call.target) && harness.calls.at(*to).is_none();
+        harness.calls.function(call).selector == Some(*selector)
+            && (harness.calls.instance(call.target).address == *to || is_created())
     };
     let property = properties.iter().find(|property| is_called(property.call))?;
     Some((harness, property.call, property.kind))
@@ -99,24 +101,40 @@ pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(
 /// The call of a handler that breaks every property of a test contract by the way in which it ends, with how that is told: an assertion
 /// that fails, whose text forge goes by, or any revert where these count. What the compiler asserts is told by another oracle.
 fn breaks_all(harness: &Harness, execution: &Execution<'_>) -> Option<(CallId, &'static str)> {
-    let CallTarget::Account(to, data) = &execution.call.target else { return None };
     let status = &execution.outcome.status;
     let rules = harness.calls.rules();
     let has_invariants = rules.properties.iter().any(|property| property.kind.holds_in_all_states());
     let what = match status {
-        Status::Success if execution.after().has_failed() => "call can fail an assertion, which breaks every invariant",
+        _ if execution.observation().lacks_cheatcode() => return None,
+        _ if fails_library_assertion(execution) => "call can fail an assertion, which breaks every invariant",
         Status::Success | Status::Refused => return None,
         _ if is_assertion(execution.outcome) || execution.outcome.is_given_up() => return None,
-        _ if execution.outcome.told(|_| None).contains("assertion failed") => {
-            "call can fail an assertion, which breaks every invariant"
-        }
+
         _ if rules.fail_on_revert => "call can revert, which breaks every invariant by `fail_on_revert`",
         _ => return None,
     };
-    let target = harness.calls.at(*to)?;
-    let selector = *data.first_chunk::<4>()?;
-    let function = harness.calls.instance(target).interface.by_selector(selector)?.id;
-    has_invariants.then_some((CallId { target, function }, what))
+    called(harness, execution).filter(|_| has_invariants).map(|call| (call, what))
+}
+
+/// Whether a call fails an assertion of forge-std or ds-test, whatever its message.
+fn fails_library_assertion(execution: &Execution<'_>) -> bool {
+    match execution.outcome.status {
+        Status::Success => execution.after().has_failed() && !execution.before().has_failed(),
+        Status::Revert => {
+            let output = &execution.outcome.output;
+            execution.observation().calls.failed_assertion.as_ref() == Some(output)
+                || memchr::memmem::find(output, b"assertion failed").is_some()
+        }
+        Status::Halt(_) | Status::Refused => false,
+    }
+}
+
+/// The function that a transaction calls.
+pub(super) fn called(harness: &Harness, execution: &Execution<'_>) -> Option<CallId> {
+    let CallTarget::Account(to, data) = &execution.call.target else { return None };
+    let target = harness.calls.at(*to).or_else(|| harness.created_kind(&execution.after().code(*to)))?;
+    let function = harness.calls.instance(target).interface.by_selector(*data.first_chunk()?)?.id;
+    Some(CallId { target, function })
 }
 
 /// Whether a call ends as an `assert` of Solidity that fails.
@@ -158,9 +176,12 @@ fn told(kind: PropertyKind) -> &'static str {
     }
 }
 
-/// The name of a function within its definition; the whole of it, where the name is not found.
-fn name_in(harness: &Harness, source: SourceId, definition: Span, name: &str) -> Span {
-    let text = definition.text(&harness.build.source(source).text);
-    let start = text.find(name).map(|at| definition.start + at as u32);
-    start.map_or(definition, |start| Span::new(start, start + name.len() as u32))
+/// The name of a function in its definition; without a syntax tree, that of the harness.
+pub(super) fn name_of(harness: &Harness, call: CallId) -> Place {
+    let whole = || (harness.compiled().source, harness.build.name_span(harness.contract));
+    let ((source, definition), name) =
+        (harness.definition(call).unwrap_or_else(whole), &harness.calls.function(call).name);
+    let start = definition.text(&harness.build.source(source).text).find(name).map(|at| definition.start + at as u32);
+    let span = start.map_or(definition, |start| Span::new(start, start + name.len() as u32));
+    Place { source, span, kind: PlaceKind::Span }
 }

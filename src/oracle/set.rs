@@ -75,7 +75,7 @@ impl OracleSet {
     /// A set of these oracles for a contract with its world. Where contracts can use cheatcodes, states may be reached that no chain can
     /// reach: only what people state themselves is judged there.
     pub fn of(harness: &Arc<Harness>, oracles: impl Iterator<Item = &'static dyn Oracle>) -> Self {
-        let is_test = harness.kind() == HarnessKind::Test;
+        let is_test = harness.calls.has_handlers();
         let is_judge = |id: &str| !is_test || is_stated(id);
         let oracles = oracles.filter(|oracle| is_judge(oracle.meta().id) && oracle.applies_to(&harness.calls));
         let mut set = Self::new(harness.build.clone(), harness.programs.clone(), oracles);

@@ -38,6 +38,8 @@ pub(crate) struct ChainConfig {
     pub(crate) assertions_revert: bool,
     /// Implies that assertions do not revert.
     pub(crate) legacy_assertions: bool,
+    /// Whether an `AssertionFailed` event counts even if its call reverts, as in Echidna's assertion mode.
+    pub(crate) keeps_reverted_events: bool,
     /// The hard fork that all code runs under. Without one, the executor's own applies.
     pub(crate) evm_version: Option<EvmVersion>,
     /// What cheatcodes may read outside the EVM. `None` in an untrusted workspace.
@@ -63,6 +65,7 @@ impl ChainConfig {
         isolate_overrides: BTreeMap::new(),
         assertions_revert: true,
         legacy_assertions: false,
+        keeps_reverted_events: false,
         evm_version: None,
         host: None,
     };

@@ -7,6 +7,7 @@ mod boundary;
 mod chain;
 mod choices;
 mod config;
+pub(crate) mod crytic;
 mod document;
 mod effective;
 mod environment;
@@ -19,6 +20,7 @@ mod foundry_keys;
 mod foundry_layers;
 mod foundry_toml;
 mod hardhat;
+mod harness_configs;
 mod hints;
 mod inline;
 mod javascript;
@@ -221,11 +223,9 @@ impl Project {
         }
         project.boundary = Boundary::around(&root, workspace);
         project.confine_tests();
-        let (properties, mut said) = PropertyConfigs::read(&root);
-        project.properties = properties;
-        project.warnings.append(&mut said);
         project.warnings.extend(openzeppelin::warnings(&project.root));
         project.read_config(settings);
+        project.read_harness_configs();
         project.tell_missing_sources();
         Ok(project)
     }

@@ -73,6 +73,8 @@ pub(crate) struct ToolSettings {
     pub(crate) profile: Option<String>,
     /// The fixed addresses of libraries, by source name and library name.
     pub(crate) libraries: BTreeMap<(String, String), Address>,
+    /// The configurations of Echidna and Medusa.
+    pub(crate) crytic: Vec<std::sync::Arc<super::crytic::CryticConfig>>,
     pub(crate) filter: TestFilter,
 }
 

@@ -38,9 +38,11 @@ pub const STRANGERS_CONTRACT: Address = address!("0x5712a49e72c0d8be41f6093bd52e
 /// Its code: `STOP`.
 pub(super) const CODE_OF_STRANGERS_CONTRACT: [u8; 1] = [0];
 
-/// Whether this is an account that deploys: the actor, or a test contract.
+/// Whether this is an account that deploys: the actor, a test contract, or the deployer of Echidna and Medusa.
 pub fn is_deployer(account: Address) -> bool {
-    account == TEST_ADDRESS || ACTORS.iter().any(|actor| actor.role == ActorRole::Deployer && actor.address == account)
+    account == TEST_ADDRESS
+        || account == crate::project::crytic::DEPLOYER
+        || ACTORS.iter().any(|actor| actor.role == ActorRole::Deployer && actor.address == account)
 }
 
 /// The accounts of people without a role.

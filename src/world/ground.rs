@@ -147,6 +147,18 @@ impl World {
         Ok(Self { artifacts: Some(Arc::new(artifacts)), allows_internal_reverts, ..world })
     }
 
+    /// The world of an Echidna or Medusa harness, at the first block of its tool's chain.
+    pub(super) fn of_harness(
+        build: &Arc<Build>,
+        programs: &Arc<Programs>,
+        blueprints: &[Blueprint],
+        chain: crate::project::ChainConfig,
+    ) -> Result<Self, WorldError> {
+        let genesis = Snapshot::empty(START).with_cheatcodes().with_chain(Arc::new(chain));
+        let (world, libraries) = Self::from_genesis(genesis, build, programs, blueprints)?;
+        Ok(Self { artifacts: Some(Arc::new(BuildArtifacts { build: build.clone(), libraries })), ..world })
+    }
+
     /// The same world, with people whom a test contract knows under these names.
     pub(super) fn with_people(mut self, people: impl Iterator<Item = (Address, String)>) -> Self {
         for (address, name) in people {

@@ -10,6 +10,7 @@ mod collections;
 mod companions;
 mod configured;
 mod configured_calls;
+pub(crate) mod crytic;
 mod draft;
 mod factories;
 pub mod foundry;
@@ -39,6 +40,7 @@ pub use actors::{ACTORS, Actor, ActorRole, INITIAL_BALANCE, STRANGERS_CONTRACT, 
 pub use blueprint::{Blueprint, minimal_proxy_of};
 pub(crate) use codeless::replace_codeless;
 pub use configured::unknown_contracts;
+pub use crytic::unknown_harness_names;
 pub use ground::{Account, World, WorldError};
 pub(crate) use implementations::are_namesakes;
 pub(crate) use inherited::inherited_definition;

@@ -6,7 +6,7 @@
 use super::{
     blueprint::Blueprint,
     companions::{Choice, Companions},
-    configured,
+    configured, crytic,
     factories::factories,
     foundry::{self, is_suite},
     ground::{World, WorldError},
@@ -36,14 +36,18 @@ pub(super) fn find_plan(
     tried: &mut TriedWorlds,
     winner: &mut Option<Winner>,
 ) -> Result<Plan, WorldError> {
-    if is_suite(build, main) {
-        return foundry::plan(build, programs, main);
+    let mut inferred = || {
+        configured::check(build, main, config)?;
+        let mut planner = Planner { build, programs, main, config, refused: BTreeSet::new(), tried };
+        let declared = declared_world(&mut planner)?;
+        let choice = Choice { build, programs, refused: &planner.refused, asked: None, configured: (main, config) };
+        best_world(declared, choice, programs, planner.tried, winner)
+    };
+    match crytic::config_of(build, main) {
+        Some(tool) => crytic::plan(build, programs, (main, config), &tool, inferred),
+        None if is_suite(build, main) => foundry::plan(build, programs, main),
+        None => inferred(),
     }
-    configured::check(build, main, config)?;
-    let mut planner = Planner { build, programs, main, config, refused: BTreeSet::new(), tried };
-    let declared = declared_world(&mut planner)?;
-    let choice = Choice { build, programs, refused: &planner.refused, asked: None, configured: (main, config) };
-    best_world(declared, choice, programs, planner.tried, winner)
 }
 
 /// The world in which each declared type gets the project's best match. Stored sequences rely on the order of its instances.

@@ -14,4 +14,5 @@ mod refusals;
 mod setups;
 mod snapshots;
 mod stand_in;
+mod verdicts;
 mod worlds;

@@ -11,6 +11,7 @@ pub mod forge;
 pub mod npm;
 pub mod poll;
 pub mod redact;
+pub mod report;
 pub mod running;
 pub mod sandbox;
 pub mod slow;

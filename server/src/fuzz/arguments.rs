@@ -86,6 +86,9 @@ pub(crate) struct Arguments {
     /// Leave out the contracts of matching files and folders
     #[arg(long, value_name = "GLOB", help_heading = WHAT)]
     exclude: Vec<String>,
+    /// Run Echidna and Medusa harnesses with this YAML or JSON file [default: the one nearest to each harness]
+    #[arg(long, value_name = "FILE", help_heading = WHAT)]
+    harness_config: Option<PathBuf>,
 
     /// Stop after this many seconds of fuzzing, shared by the contracts; 0 is no limit [default: 60, or no limit with
     /// --executions, --until-quiet or --max-cost]
@@ -225,6 +228,7 @@ impl Arguments {
     /// shared with other machines needs one build from start to end.
     pub(super) fn starts_early(&self) -> Result<bool> {
         Ok(self.executions.is_none()
+            && self.contract.len() <= 1
             && self.until_quiet.is_none()
             && self.join.is_none()
             && self.max_cost.is_none()
@@ -298,6 +302,9 @@ impl Arguments {
         let include = joined(&project.config.include, &self.include);
         let exclude = joined(&project.config.exclude, &self.exclude);
         project.configure(Config { include, exclude, ..self.config()? });
+        if let Some(file) = &self.harness_config {
+            project.use_harness_config(file).map_err(|error| anyhow!("--harness-config {error}"))?;
+        }
         if let Some(version) = self.evm_version()? {
             project.compiler.evm_version = Some(version);
         }

@@ -17,7 +17,7 @@ use bellwether::{
     fuzz::{Campaign, Event, Lines},
     project::Project,
     report::{Known, Report},
-    world::unknown_contracts,
+    world::{unknown_contracts, unknown_harness_names},
 };
 use std::{
     path::Path,
@@ -131,6 +131,7 @@ impl Prepared {
     fn report_build(&self, report: &mut Report) {
         let Self { name, project, build, .. } = self;
         unknown_contracts(build, &project.config).iter().for_each(trust::tell_warning);
+        unknown_harness_names(build).iter().for_each(trust::tell_warning);
         report.add_left_out(name, project, build);
         build.notes.iter().for_each(|note| output::note(&format!("note: {name}/{note}")));
         for file in &build.later {

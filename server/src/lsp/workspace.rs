@@ -153,6 +153,8 @@ pub(super) fn watchers() -> Registration {
     let watchers = vec![
         watcher("**/*.sol".to_owned(), None),
         watcher(format!("**/{{{},hardhat.config.*,*.toml,.env}}", CONFIGURATION.join(",")), None),
+        watcher("**/*{echidna,Echidna,medusa,Medusa}*.{yaml,yml,json}".to_owned(), None),
+        watcher("**/*{echidna,Echidna}*/*.{yaml,yml}".to_owned(), None),
         // A folder that is deleted is told as one event, whatever is in it.
         watcher("**".to_owned(), Some(WatchKind::Delete)),
     ];
@@ -176,7 +178,9 @@ fn is_solidity(path: &Path) -> bool {
 /// Whether a file configures a project.
 pub(super) fn is_configuration(path: &Path) -> bool {
     let name = path.file_name().map(|name| name.to_string_lossy()).unwrap_or_default();
-    CONFIGURATION.contains(&name.as_ref()) || name.starts_with("hardhat.config.")
+    CONFIGURATION.contains(&name.as_ref())
+        || name.starts_with("hardhat.config.")
+        || bellwether::project::Project::is_harness_config(path)
 }
 
 #[cfg(test)]
@@ -239,6 +243,8 @@ mod tests {
             ("remappings.txt", true),
             ("bellwether.toml", true),
             ("hardhat.config.ts", true),
+            ("test/VaultEchidna.yaml", true),
+            ("medusa.json", true),
             ("README.md", false),
             ("Cargo.toml", false),
         ] {

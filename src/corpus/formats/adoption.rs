@@ -5,13 +5,11 @@ use super::foreign_call::ForeignCall;
 use crate::{
     harness::Harness,
     input::{EnvStep, InstanceId, Sequence, Transaction, addresses_mut, generate::MAX_SECONDS},
+    project::crytic::DEPLOYER,
     world::users,
 };
-use alloy_primitives::{Address, address};
+use alloy_primitives::Address;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Who deploys in the worlds of Echidna and Medusa, where their configuration does not say.
-pub(super) const DEPLOYER: Address = address!("0x0000000000000000000000000000000000030000");
 
 /// How calls of another fuzzer's world become transactions of the world of one contract. Senders that are not in this world become
 /// people who are, always the same ones.

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::input::{FunctionKind, Parameter, Type, Value, encode::encode};
 use alloy_dyn_abi::DynSolType;
-use alloy_primitives::{B256, I256, hex, keccak256};
+use alloy_primitives::{B256, I256, keccak256};
 use serde_json::{Value as Json, json};
 
 /// The gas of a call, as Echidna sets it where its configuration does not say.
@@ -221,7 +221,3 @@ fn typing(ty: &Type) -> Option<Json> {
         Type::Function => return None,
     })
 }
-
-/// The address at which Echidna deploys the contract.
-pub(super) const TARGET: alloy_primitives::Address =
-    alloy_primitives::Address::new(hex!("00a329c0648769a73afac7f9381e08fb43dbea72"));

@@ -1,7 +1,6 @@
 //! Sequences as other fuzzers keep them, in their worlds: there the people and the contract have other addresses.
 
 use super::{
-    adoption::DEPLOYER,
     argument::Argument,
     echidna,
     foreign_call::{ForeignCall, Format},
@@ -10,19 +9,13 @@ use super::{
 use crate::{
     harness::{Harness, HarnessKind},
     input::{FunctionKind, InstanceId, PropertyKind, Sequence, Transaction, Value, addresses_mut},
+    project::crytic::{DEPLOYER, HARNESS_ADDRESS, SENDERS, Tool},
     world::{is_actor, is_deployer},
 };
-use alloy_primitives::{Address, U64, address, hex, keccak256};
+use alloy_primitives::{Address, U64, hex, keccak256};
 use serde_json::Value as Json;
 use std::{collections::BTreeMap, path::PathBuf};
 use thiserror::Error;
-
-/// The people who send in the worlds of Echidna and Medusa, where their configuration does not say.
-const SENDERS: [Address; 3] = [
-    address!("0x0000000000000000000000000000000000010000"),
-    address!("0x0000000000000000000000000000000000020000"),
-    DEPLOYER,
-];
 
 /// Why a fuzzer cannot keep a sequence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Error)]
@@ -151,16 +144,22 @@ fn call(
     if transaction.env.block != Default::default() {
         return Err(Inexpressible::Block);
     }
+    let tool = harness.crytic().filter(|_| harness.has_fixed_setup()).map(|config| config.tool);
+    let is_its_world = matches!(
+        (format, tool),
+        (Format::Forge, _) | (Format::Echidna, Some(Tool::Echidna)) | (Format::Medusa, Some(Tool::Medusa))
+    );
     let target = match format {
         Format::Forge if !transaction.value.is_zero() => return Err(Inexpressible::Ether),
         Format::Forge => transaction.at.unwrap_or(instance.address),
+        _ if is_its_world => transaction.at.unwrap_or(instance.address),
         _ if transaction.call.target != InstanceId::MAIN => return Err(Inexpressible::Elsewhere),
-        Format::Echidna => echidna::TARGET,
+        Format::Echidna => HARNESS_ADDRESS,
         // The first contract that the deployer makes.
         Format::Medusa => DEPLOYER.create(0),
     };
     let mut renamed = transaction.clone();
-    if format != Format::Forge {
+    if !is_its_world {
         for argument in &mut renamed.arguments {
             people.rename(argument, (calls.main().address, target))?;
         }

@@ -6,11 +6,9 @@ use super::{
     foreign_call::ForeignCall,
     json::{address, bytes, count, each, field, optional, word},
 };
+use crate::{input::Type, project::crytic::CALL_GAS};
 use alloy_primitives::hex;
 use serde_json::{Value, json};
-
-/// The gas of a call, as Medusa sets it where its configuration does not say.
-const GAS: u64 = 12_500_000;
 
 pub(super) fn read(calls: &[Value]) -> Result<Vec<ForeignCall>, String> {
     each(calls, |element| {
@@ -29,21 +27,26 @@ pub(super) fn read(calls: &[Value]) -> Result<Vec<ForeignCall>, String> {
 /// The element of a call of a function with this signature, if that is one that is named.
 pub(super) fn write(call: &ForeignCall, signature: &str, arguments: &[Argument<'_>]) -> Value {
     let ForeignCall { sender, target, calldata, value, seconds, blocks } = call;
-    let inputs: Vec<Value> = arguments.iter().map(|argument| readable(argument.value)).collect();
+    let inputs: Vec<Value> = arguments.iter().map(|argument| readable(argument.value, argument.ty)).collect();
+    // Medusa looks the signature up, so `fallback` and `receive` have only calldata.
+    let values = (!signature.is_empty()).then(|| json!({ "methodSignature": signature, "inputValues": inputs }));
     json!({
         "call": {
             "from": format!("{sender:#x}"),
             "to": format!("{target:#x}"),
             "nonce": 0,
             "value": format!("{value:#x}"),
-            "gasLimit": GAS,
+            "gasLimit": CALL_GAS,
             "gasPrice": "0x1",
             "gasFeeCap": "0x0",
             "gasTipCap": "0x0",
             "data": hex::encode_prefixed(calldata),
-            "dataAbiValues": { "methodSignature": signature, "inputValues": inputs },
+            "dataAbiValues": values,
             "AccessList": null,
-            "SkipAccountChecks": false,
+            // Medusa replays the stored nonce. Earlier releases have the first key, later ones the other two.
+            "SkipAccountChecks": true,
+            "SkipNonceChecks": true,
+            "SkipFromEOACheck": true,
         },
         "blockNumberDelay": blocks,
         "blockTimestampDelay": seconds,
@@ -51,7 +54,7 @@ pub(super) fn write(call: &ForeignCall, signature: &str, arguments: &[Argument<'
 }
 
 /// A value as Medusa writes it.
-fn readable(value: &crate::input::Value) -> Value {
+fn readable(value: &crate::input::Value, ty: &Type) -> Value {
     use crate::input::Value as Abi;
     match value {
         Abi::Bool(value) => json!(value),
@@ -62,7 +65,13 @@ fn readable(value: &crate::input::Value) -> Value {
         Abi::Function(pointer) => json!(hex::encode(pointer)),
         Abi::Bytes(bytes) => json!(hex::encode(bytes)),
         Abi::String(text) => json!(text),
-        Abi::Array(items) | Abi::FixedArray(items) | Abi::Tuple(items) => items.iter().map(readable).collect(),
+        Abi::Array(items) | Abi::FixedArray(items) | Abi::Tuple(items) => match ty {
+            Type::Tuple { fields, .. } => {
+                fields.iter().zip(items).map(|(field, item)| (field.name.clone(), readable(item, &field.ty))).collect()
+            }
+            Type::Array(inner) | Type::FixedArray(inner, _) => items.iter().map(|item| readable(item, inner)).collect(),
+            _ => Value::Null,
+        },
         #[expect(unreachable_patterns, reason = "alloy may be built with custom structures")]
         _ => Value::Null,
     }

@@ -64,7 +64,7 @@ fn a_file_of_echidna_is_read() {
     ];
     assert_eq!(set.arguments, expected);
     // Nothing is called while time passes; the next call comes later.
-    assert_eq!(calls[1], call(echidna::TARGET, &hex!("e393d86b"), (11, 4)));
+    assert_eq!(calls[1], call(crate::project::crytic::HARNESS_ADDRESS, &hex!("e393d86b"), (11, 4)));
     assert_eq!(calls.len(), 2);
 }
 
@@ -107,7 +107,7 @@ proptest::proptest! {
         let values: Vec<Value> = function.inputs.iter().map(|input| input.ty.generate(&mut rng, &source)).collect();
         let mut calldata = function.selector.unwrap().to_vec();
         crate::input::encode::encode(&values, &mut calldata);
-        let made = call(echidna::TARGET, &calldata, (9, 1));
+        let made = call(crate::project::crytic::HARNESS_ADDRESS, &calldata, (9, 1));
         let types: Vec<&Type> = function.inputs.iter().map(|input| &input.ty).collect();
         let arguments: Vec<Argument<'_>> =
             values.iter().zip(types).map(|(value, ty)| Argument { value, ty }).collect();

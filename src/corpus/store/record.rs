@@ -115,11 +115,13 @@ fn decode(json: &Value, table: &CallTable) -> Result<Decoded, String> {
     let named = |error: InputError| error.within("sequence").to_string();
     let called = Called::of(sequence, table)?;
     if called.is_in(table) {
-        return Sequence::from_json(sequence, table).map(Decoded::Whole).map_err(named);
+        let stored = Sequence::from_json(sequence, table).map_err(named)?;
+        let conformed = table.conform(stored.clone());
+        return Ok(if conformed == stored { Decoded::Whole(stored) } else { Decoded::Adapted(conformed) });
     }
     let was = called.table(table).ok_or("a `function` that is not a signature")?;
     let before = Sequence::from_json(sequence, &was).map_err(named)?;
-    let adapted = Adaptation::between(&was, table).sequence(&before);
+    let adapted = table.conform(Adaptation::between(&was, table).sequence(&before));
     let nothing_is_left = adapted.transactions.is_empty() && !before.transactions.is_empty();
     Ok(if nothing_is_left { Decoded::Foreign } else { Decoded::Adapted(adapted) })
 }

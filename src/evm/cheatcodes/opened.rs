@@ -186,6 +186,9 @@ fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: 
         Err(CheatError::OutOfGas) => (InstructionResult::OutOfGas, Bytes::new()),
         Err(error) => (InstructionResult::Revert, error.encode(name)),
     };
+    if result.is_revert() && name.starts_with("assert") {
+        asked.machine.chain.recorder.observation.calls.failed_assertion = Some(output.clone());
+    }
     match asked.creation {
         Some(creation) if result.is_ok() => Called::Creates(Box::new(creation)),
         _ => ended_with(call, result, output, asked.gas).into(),

@@ -57,8 +57,9 @@ pub(super) fn verify(
     let harness = &*finding.harness;
     // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
     let deployed = finding.sequence.setup.deployments().filter_map(|it| harness.deployed_contract(it.instance));
-    let is_linked =
-        |id: &ContractId| !harness.has_fixed_setup() && !harness.build.contract(*id).creation.links.is_empty();
+    let is_linked = |id: &ContractId| {
+        super::inheriting::parent(harness).is_none() && !harness.build.contract(*id).creation.links.is_empty()
+    };
     let linked: Vec<ContractId> = deployed.filter(is_linked).collect();
     let sources = linked.iter().map(|id| harness.build.source(harness.build.contract(*id).source));
     let mut texts: BTreeMap<_, _> = sources.map(|source| (source.path.clone(), source.text.clone())).collect();
@@ -90,7 +91,7 @@ fn settings(finding: &Finding, project: &Project) -> Project {
         // Via-IR takes minutes. The compiler falls back to it if the stack is too deep.
         (project.compiler.via_ir, project.compiler.optimizer) = (false, Some(false));
     }
-    if finding.harness.compiled().solc < OLDEST && !finding.harness.has_fixed_setup() {
+    if finding.harness.compiled().solc < OLDEST && super::inheriting::parent(&finding.harness).is_none() {
         (project.compiler.solc, project.compiler.listed) = (None, Vec::new());
     }
     project

@@ -15,11 +15,7 @@ impl Fuzzer {
         if !self.session.harness.calls.is_created(transaction.call.target) {
             return;
         }
-        let there: Vec<Address> = state
-            .snapshot
-            .created()
-            .filter(|at| self.kind_of(&state.snapshot, *at) == Some(transaction.call.target))
-            .collect();
+        let there = self.instances_of(state, transaction.call.target);
         if transaction.at.is_some_and(|at| there.contains(&at)) {
             return;
         }
@@ -29,6 +25,11 @@ impl Fuzzer {
         {
             *transaction = other;
         }
+    }
+
+    /// The created contracts of one kind in a state.
+    pub(super) fn instances_of(&mut self, state: &State, kind: InstanceId) -> Vec<Address> {
+        state.snapshot.created().filter(|at| self.kind_of(&state.snapshot, *at) == Some(kind)).collect()
     }
 
     fn call_of_main(&mut self) -> Option<Transaction> {

@@ -9,7 +9,7 @@ use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Status, spread},
     fuzz::session::{Session, seeds::as_forge_calls},
-    harness::{Action, HarnessKind},
+    harness::Action,
     input::{CallId, CallTable, Field, Parameter, Transaction, Type},
     oracle::{WriteGoal, is_stated},
     search::KeepState,
@@ -103,7 +103,7 @@ impl Fuzzer {
         if outcome.status == Status::Success {
             session.shared.count_success();
         }
-        if session.harness.kind() == HarnessKind::Test {
+        if session.harness.calls.has_handlers() {
             self.test_gas = self.test_gas.saturating_add(outcome.gas);
         }
         let path = executor.observation().path;

@@ -116,11 +116,11 @@ impl Fuzzer {
     /// The fuzzer `index` of a session.
     pub fn new(session: Arc<Session>, index: usize) -> Self {
         let harness = &session.harness;
-        let mut generator = Generator::new(harness.calls.clone(), harness.senders(), World::senders());
+        let mut generator = Generator::new(harness.calls.clone(), harness.senders(), accounts(harness));
         if session.techniques.dictionary {
             generator.dictionary = dictionary(&session);
         }
-        let is_test = harness.kind() == HarnessKind::Test;
+        let is_test = harness.calls.has_handlers();
         let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         let properties = harness.calls.rules().properties.iter().rev();
@@ -233,6 +233,14 @@ impl Fuzzer {
     }
 }
 
+/// The accounts without code that arguments name.
+fn accounts(harness: &Harness) -> Vec<Address> {
+    match harness.crytic().filter(|_| harness.has_fixed_setup()) {
+        Some(config) => [config.senders(), &[config.deployer()], &harness.world.people].concat(),
+        None => World::senders(),
+    }
+}
+
 /// The selectors of all functions, as words.
 fn selectors(harness: &Harness) -> HashSet<U256> {
     let functions = harness.calls.instances().iter().flat_map(|instance| &instance.interface.functions);
@@ -281,7 +289,7 @@ fn dictionary(session: &Session) -> Dictionary {
 /// The contracts that a session is about: its contract, and where that is a test contract, those that its tests call.
 fn subjects(harness: &Harness) -> BTreeSet<ContractId> {
     let called = harness.calls.calls().iter().filter_map(|call| harness.contract_of(call.target));
-    let called = called.filter(|_| harness.kind() == HarnessKind::Test);
+    let called = called.filter(|_| harness.kind() != HarnessKind::Contract);
     called.chain([harness.contract]).collect()
 }
 

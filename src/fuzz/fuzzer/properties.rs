@@ -99,6 +99,21 @@ impl Fuzzer {
         if let Some(rows) = self.session.harness.calls.rows(property) {
             transaction.arguments.clone_from(&rows[row]);
         }
+        if self.session.harness.calls.is_created(property.target) {
+            // Each instance has its own slots, so its reads are not remembered.
+            for at in self.instances_of(state, property.target) {
+                if !budget.is_spent() {
+                    self.execute(
+                        executor,
+                        state,
+                        Transaction { at: Some(at), ..transaction.clone() },
+                        KeepState::IfNewPath,
+                        budget,
+                    );
+                }
+            }
+            return;
+        }
         self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
         self.property_reads.entry(property).or_default().learn(executor.observation(), &self.session.harness.programs);
     }

@@ -51,7 +51,7 @@ impl Session {
 
     fn replay_one(&self, oracles: &mut OracleSet, old: &Finding) -> Option<Finding> {
         let adaptation = Adaptation::between(&old.harness.calls, &self.harness.calls);
-        let sequence = adaptation.sequence(&old.sequence);
+        let sequence = self.harness.calls.conform(adaptation.sequence(&old.sequence));
         let mut executor = self.harness.executor();
         let violations = finding::last_violations(&self.harness, &mut executor, oracles, &sequence);
         let text = |harness: &Harness, violation: &Violation| {
@@ -130,6 +130,7 @@ impl Session {
         let build = &self.harness.build;
         let place = finding.violation.place;
         let is_of_mock = finding.violation.oracle == "assertion"
+            && !self.harness.is_in_assertion_mode()
             && (place.is_all_of_its_function(build) || place.is_in_function_of_interface(build));
         let is_stated = oracle::is_stated(finding.violation.oracle) && !is_of_mock;
         if is_stated || finding.level >= Level::Information {

@@ -38,7 +38,9 @@ impl Session {
             }
         };
         for function in &harness.calls.main().interface.functions {
-            if let Some(mistake) = PropertyKind::mistake(function) {
+            if let Some(mistake) = PropertyKind::mistake(function).filter(|_| {
+                !harness.is_in_assertion_mode() && harness.calls.property(CallId::main(function.id)).is_none()
+            }) {
                 say(CallId::main(function.id), format!("`{}` is never called: {mistake}", function.name));
             }
         }

@@ -8,8 +8,9 @@ use crate::{
     compile::{Build, ContractId, NodeKind},
     finding::Finding,
     harness::HarnessKind,
-    input::{CallId, Omission, PropertyKind},
+    input::{CallId, Function, Interface, Omission, PropertyKind},
     oracle::is_stated,
+    world::crytic::{config_of, property_kind},
 };
 use std::{
     collections::BTreeSet,
@@ -50,15 +51,16 @@ impl TestVerdict {
 
     /// The tests of a contract that has no session.
     pub(crate) fn not_run(build: &Build, contract: ContractId, why: &str) -> Vec<Self> {
-        let kind = HarnessKind::of(build, contract);
-        let is_test = |name: &str| match kind {
-            HarnessKind::Contract => false,
-            HarnessKind::Test => PropertyKind::is_name_of_test(name),
-            HarnessKind::Properties => PropertyKind::is_name_of_property(name),
+        let (is_suite, config) = (HarnessKind::of(build, contract) == HarnessKind::Test, config_of(build, contract));
+        let is_test = |function: &Function| match &config {
+            Some(config) => config.tests_assertions() || property_kind(function, config).is_some(),
+            None => {
+                is_suite && PropertyKind::of_test(function).is_some_and(|kind| kind != PropertyKind::AfterInvariant)
+            }
         };
-        let tests = build.contract(contract).abi.functions().filter(|function| is_test(&function.name));
+        let tests = Interface::new(&build.contract(contract).abi, &|_| None).functions.into_iter().filter(is_test);
         tests
-            .map(|test| Self { signature: test.signature(), status: TestStatus::NotRun(why.to_owned()), runs: 0 })
+            .map(|test| Self { signature: test.signature, status: TestStatus::NotRun(why.to_owned()), runs: 0 })
             .collect()
     }
 }

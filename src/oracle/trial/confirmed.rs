@@ -13,7 +13,7 @@ pub(crate) type Judge<'a> = dyn FnMut(&Executor, &Outcome) -> Vec<(usize, Violat
 
 /// A confirmed sequence, ready to be run otherwise.
 pub struct Trial<'a> {
-    pub(super) harness: &'a Harness,
+    pub(in crate::oracle) harness: &'a Harness,
     pub(super) executor: Executor,
     pub(super) judge: &'a mut Judge<'a>,
     pub(super) sequence: Cow<'a, Sequence>,

@@ -62,17 +62,21 @@ impl Trial<'_> {
         };
         places.into_iter().find_map(|place| match &values {
             Some(values) => {
-                let range = self.asserted((source, place), text)?;
+                let range = self.asserted((source, place), text, ended.status == Status::Success)?;
                 Some(StatedComparison { range, sides: StatedSides::Told(values.clone()), holds: false })
             }
             None => self.compared((source, place), text),
         })
     }
 
-    /// The last call of an assertion that was made in this place.
-    fn asserted(&self, (source, place): SourceRange, text: &str) -> Option<SourceRange> {
+    /// The last call of an assertion that was made in this place. A soft assertion logs its failure, and others follow it.
+    fn asserted(&self, (source, place): SourceRange, text: &str, is_soft: bool) -> Option<SourceRange> {
         let programs = &self.harness.programs;
-        let entered = self.executor.observation().entered().into_iter().rev();
+        let entered = self.executor.observation().entered().into_iter().rev().skip_while(|(program, block)| {
+            let program = programs.get(*program);
+            let logs = || program.instructions_of(program.block(*block)).iter().any(|it| it.opcode == opcode::LOG1);
+            is_soft && !(program.contract == self.harness.contract && logs())
+        });
         let mut ranges = entered.filter_map(|(program, block)| {
             let program = programs.get(program);
             program.range(program.block(block).last)

@@ -1,7 +1,7 @@
 //! The world of a test contract, as one of the contracts sees it that its `setUp()` makes: that one is the main instance, and whatever the
 //! setup made beside it is called as well. Of the test contract nothing is called but what makes the world.
 
-use super::{foreign_code::may_cheat, plan::fitting};
+use super::{foreign_code::may_cheat, instances::fitting};
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},

@@ -4,14 +4,19 @@
 mod failed_setup;
 mod foreign_code;
 mod inputs;
+mod instances;
 mod made;
 mod plan;
+mod run_setup;
 mod senders;
 mod settings;
 mod suite;
 mod targets;
 
+pub(super) use foreign_code::may_cheat;
+pub(super) use instances::{Instances, artifact};
 pub use made::SetUpWorld;
 pub(super) use plan::plan;
+pub(super) use run_setup::set_up;
 pub(crate) use settings::is_deselected;
 pub use suite::is_suite;

@@ -17,7 +17,7 @@ use bellwether::{
     finding::ignore_mistakes,
     fuzz::{Campaign, Options, Pool},
     project::{Config, FileRole, Project, ProjectWarning, Run},
-    world::unknown_contracts,
+    world::{unknown_contracts, unknown_harness_names},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -189,6 +189,7 @@ impl BuildLoop {
             return Err(BuildFailure::Superseded);
         }
         project.warnings.extend(unknown_contracts(&build, &project.config));
+        project.warnings.extend(unknown_harness_names(&build));
         let mistakes = mistaken_ignores(&project, &build);
         project.warnings.extend(mistakes);
         let texts = texts_outside(&build);

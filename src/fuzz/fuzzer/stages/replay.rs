@@ -13,6 +13,7 @@ impl Fuzzer {
     /// Runs a sequence of an earlier build, starting after the longest prefix that was replayed before.
     pub(super) fn replay(&mut self, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
         let session = self.session.clone();
+        let sequence = session.harness.calls.conform(sequence);
         let rerun = &session.shared.replays;
         let mut way = PrefixHash::of(&sequence.setup);
         let Some(mut state) = rerun.state(way).or_else(|| self.deploy_again(executor, &sequence.setup, budget)) else {

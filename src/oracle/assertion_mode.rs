@@ -1,0 +1,69 @@
+//! The assertion mode of Echidna and Medusa: every failed `assert` and every configured panic fails the function that was called.
+
+use super::{
+    check,
+    execution::Execution,
+    property::{called, name_of},
+    violation::{Cause, Place, PlaceKind},
+    violations::Violations,
+};
+use crate::{
+    code::BlockId,
+    compile::{Jump, NodeKind},
+    evm::{Failure, Status},
+    harness::Harness,
+    project::crytic::{CryticConfig, Tool},
+};
+use revm::context::result::HaltReason;
+
+pub(super) fn report(
+    harness: &Harness,
+    config: &CryticConfig,
+    execution: &Execution<'_>,
+    violations: &mut Violations<'_>,
+) {
+    // Medusa looks only at how the transaction ends, Echidna at its whole trace.
+    let counts_caught = config.tool == Tool::Echidna;
+    let is_invalid = execution.outcome.status == Status::Halt(HaltReason::InvalidFEOpcode);
+    let counts_asserts = config.failing_panics.contains(&0x01);
+    for (index, failure) in execution.observation().failures.iter().enumerate() {
+        let Some((place, cause)) = violations.check(execution, index) else { continue };
+        let fails = match cause {
+            Cause::Panic(code) => {
+                config.failing_panics.contains(&code) && (counts_caught || check::is_panic(execution.outcome, code))
+            }
+            Cause::Event => counts_asserts,
+            Cause::Invalid(Some(NodeKind::Assert)) => counts_asserts && check::is_passed_on(cause, execution.outcome),
+            // Before 0.8 the tools cannot tell an `assert` from the compiler's checks.
+            Cause::Invalid(_) | Cause::Guard => counts_asserts && is_invalid,
+            Cause::Collision(..) | Cause::Other(_) => false,
+        };
+        if fails {
+            violations.add_failure(index, helper_call(harness, execution, failure, place).unwrap_or(place), cause);
+        }
+    }
+}
+
+/// The call of the helper that `place` is in, such as Chimera's `t(…)` or `eq(…)`. All properties share the helper's `assert(false)`,
+/// and would be one finding there.
+fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, place: Place) -> Option<Place> {
+    let (source, program) = (harness.build.source(place.source), harness.programs.get(failure.program));
+    let helper =
+        source.ast.function_at(place.span).filter(|it| it.kind == NodeKind::Function && it.selector.is_none())?;
+    let text = place.span.text(&source.text);
+    let is_shared = text == "assert(false)" || text.contains("AssertionFailed") || source.foreign && !source.is_test;
+    if !is_shared || program.contract != harness.contract {
+        return None;
+    }
+    let visited =
+        || execution.observation().blocks.iter().filter(|it| it.program == failure.program).map(|it| it.block);
+    let call = visited().rev().find_map(|block| {
+        let jump = program.element(program.block(block).last).filter(|element| element.jump == Jump::In)?;
+        let node = harness.build.source(jump.source?).ast.smallest(jump.span, |node| node.kind == NodeKind::Call)?;
+        let place = Place { source: jump.source?, span: node.span, kind: PlaceKind::Span };
+        (node.span == jump.span && node.name == helper.name).then_some((block, place))
+    });
+    // Blocks are in the order of their first visit. If that call has returned, a loop hides which one failed.
+    let pending = call.filter(|(block, _)| visited().all(|other| other != BlockId(block.0 + 1)));
+    pending.map(|(_, place)| place).or_else(|| Some(name_of(harness, called(harness, execution)?)))
+}

@@ -1,0 +1,46 @@
+//! The Echidna and Medusa configurations of a [`Project`].
+
+use super::{
+    crytic::{self, CryticConfig, Tool},
+    model::Project,
+    warning::ProjectWarning,
+};
+use std::{path::Path, sync::Arc};
+
+impl Project {
+    /// Whether a file is named like a configuration of Echidna or Medusa.
+    pub fn is_harness_config(file: &Path) -> bool {
+        crytic::tool_of(file).is_some()
+    }
+
+    /// Applies `file` to all harnesses, in place of the configurations that were found. A `.json` file is Medusa's, any other Echidna's.
+    ///
+    /// # Errors
+    ///
+    /// If the file cannot be read or parsed.
+    pub fn use_harness_config(&mut self, file: &Path) -> Result<(), ProjectWarning> {
+        let tool =
+            if file.extension().is_some_and(|extension| extension == "json") { Tool::Medusa } else { Tool::Echidna };
+        let (config, warnings) = crytic::read(file, self.relative(file), tool)?;
+        self.warnings.retain(|warning| !warning.file.as_deref().is_some_and(Self::is_harness_config));
+        self.warnings.extend(warnings);
+        self.tools.crytic = vec![Arc::new(CryticConfig { scope: String::new(), ..config })];
+        self.properties = crytic::at_root(&self.tools.crytic);
+        Ok(())
+    }
+
+    pub(super) fn read_harness_configs(&mut self) {
+        for (file, tool) in crytic::find(&self.root, &self.files_and_tests()) {
+            match crytic::read(&file, self.relative(&file), tool) {
+                Ok((config, warnings)) => {
+                    self.tools.crytic.push(Arc::new(config));
+                    self.warnings.extend(warnings);
+                }
+                Err(error) => {
+                    self.warnings.push(ProjectWarning { message: error.message + "; it is ignored", ..error })
+                }
+            }
+        }
+        self.properties = crytic::at_root(&self.tools.crytic);
+    }
+}

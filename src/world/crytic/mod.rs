@@ -1,0 +1,11 @@
+//! The world of an Echidna or Medusa harness: it is deployed as its tool deploys it, with cheatcodes, and nothing in its setup varies.
+
+mod arguments;
+mod plan;
+mod rules;
+mod select;
+
+pub(super) use plan::plan;
+pub(crate) use rules::property_kind;
+pub(crate) use select::config_of;
+pub use select::unknown_harness_names;

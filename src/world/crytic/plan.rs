@@ -1,0 +1,219 @@
+//! Deploys a harness as Echidna or Medusa does: predeploys first, then the targets in order.
+
+use super::{arguments, rules};
+use crate::{
+    code::Programs,
+    compile::{Build, ContractId},
+    evm::{Call, CallTarget, Status},
+    input::{
+        BlockReads, CallId, CallTable, Deployment, EnvStep, Fitting, InstanceId, Origin, Setup, SetupStep, TestRules,
+        Transaction,
+    },
+    project::{
+        ChainConfig, WorldConfig,
+        crytic::{CryticConfig, DEPLOYER, SENDERS, Tool},
+    },
+    world::{
+        actors::{INITIAL_BALANCE, users},
+        blueprint::Blueprint,
+        companions::Choice,
+        foundry::{Instances, artifact, may_cheat, set_up},
+        ground::{World, WorldError},
+        plan::Plan,
+    },
+};
+use alloy_primitives::{Address, U256};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// Echidna's default `balanceAddr`.
+const ECHIDNA_BALANCE: u32 = 0xffff_ffff;
+/// The most contracts that a configuration may deploy.
+const MAX_DEPLOYMENTS: usize = 1_000;
+
+/// A contract that the configuration deploys.
+struct Listed {
+    contract: ContractId,
+    address: Address,
+    value: U256,
+}
+
+/// Plans the world of a harness. One whose constructor arguments are not configured, or that has a `[world]` in bellwether.toml, gets
+/// the `inferred` world of a production contract.
+pub(crate) fn plan(
+    build: &Arc<Build>,
+    programs: &Arc<Programs>,
+    (main, wanted): (ContractId, &WorldConfig),
+    config: &CryticConfig,
+    inferred: impl FnOnce() -> Result<Plan, WorldError>,
+) -> Result<Plan, WorldError> {
+    let contract = build.contract(main);
+    let takes_arguments = contract.abi.constructor.as_ref().is_some_and(|constructor| !constructor.inputs.is_empty());
+    let is_configured = config.arguments.contains_key(&contract.name) || config.has_target(&contract.name);
+    if takes_arguments && !is_configured || *wanted != WorldConfig::default() {
+        return adopt(inferred()?, config);
+    }
+    let listed = listed(build, main, config)?;
+    let refused = BTreeSet::new();
+    let mut all =
+        Instances::new(Choice { build, programs, refused: &refused, asked: None, configured: (main, wanted) });
+    let (own, others): (Vec<_>, Vec<_>) = listed.iter().partition(|it| it.contract == main);
+    own.into_iter().chain(others).for_each(|it| all.add(Blueprint::Contract(it.contract), it.address, None));
+    let table = CallTable::new(all.instances.clone(), Fitting::new(), BlockReads::default());
+    let setup = setup(&listed, &table, config)?;
+    let mut world = world(build, programs, &all.blueprints, &listed, &table, config)?;
+    let state =
+        set_up(&mut world.executor(programs), &world, &table, &setup, build, programs).map_err(|(error, _)| error)?;
+    let people = all.add_made(&state);
+    if config.calls.all_contracts {
+        all.add_created_later(0);
+    }
+    world.creations.resize(all.blueprints.len(), Default::default());
+    // Anything else may be a production contract that carries its own properties, to which all oracles apply.
+    let has_handlers = build.source(contract.source).is_test
+        || config.deployer() != DEPLOYER
+        || config.failing_panics.iter().any(|code| *code != 0x01)
+        || listed.iter().any(|it| !it.value.is_zero() || may_cheat(&build.contract(it.contract).creation.code));
+    let is_target = |calls: &CallTable, id| {
+        id == InstanceId::MAIN || config.tool == Tool::Medusa && calls.instance(id).origin == Origin::Deployed
+    };
+    let tests = TestRules {
+        has_handlers,
+        setup: Some(setup.clone()),
+        moved: moved(config, table.main().address),
+        ..TestRules::default()
+    };
+    let calls = rules::apply(all.calls(), config, is_target, tests)?;
+    let people = people.into_iter().filter(|(address, _)| !config.senders().contains(address));
+    Ok(Plan { world: world.with_people(people), calls, setup, configured_calls: 0, blueprints: all.blueprints })
+}
+
+/// Applies a configuration to an inferred world. That world is set up for Bellwether's own accounts, so they are the default.
+fn adopt(mut plan: Plan, config: &CryticConfig) -> Result<Plan, WorldError> {
+    let mut config = config.clone();
+    if config.calls.senders.is_empty() {
+        config.calls.senders = World::senders();
+    }
+    for account in config.senders().iter().chain(&config.calls.deployer) {
+        plan.world.genesis = plan.world.genesis.with_balance(*account, INITIAL_BALANCE);
+    }
+    for main in plan.setup.deployments_mut().filter(|deployment| deployment.instance == InstanceId::MAIN) {
+        main.sender = config.calls.deployer.unwrap_or(main.sender);
+    }
+    let calls = rules::apply(plan.calls, &config, |calls, id| !calls.is_created(id), TestRules::default())?;
+    Ok(Plan { calls, ..plan })
+}
+
+/// Where the accounts of an inferred world are in this one.
+fn moved(config: &CryticConfig, main: Address) -> BTreeMap<Address, Address> {
+    let users = users().zip(config.senders().iter().copied().cycle());
+    users.chain([(World::owner(), config.deployer()), (World::address(InstanceId::MAIN), main)]).collect()
+}
+
+fn mistake(config: &CryticConfig, problem: String) -> WorldError {
+    WorldError::Configured { place: config.file.clone(), problem }
+}
+
+/// The contracts in the order of their deployment.
+fn listed(build: &Build, main: ContractId, config: &CryticConfig) -> Result<Vec<Listed>, WorldError> {
+    let own = &build.contract(main).name;
+    let alone = [(own.clone(), config.balance)];
+    let targets = if config.has_target(own) { &config.targets[..] } else { &alone };
+    if targets.len() + config.predeploys.len() + config.bytecodes.len() > MAX_DEPLOYMENTS {
+        return Err(mistake(config, format!("it deploys more than {MAX_DEPLOYMENTS} contracts; list fewer")));
+    }
+    let predeploys = config.predeploys.iter().filter(|(name, _)| targets.iter().all(|(target, _)| target != name));
+    let fixed = |name| config.predeploys.iter().find(|(other, _)| other == name).map(|(_, at)| *at).or(config.address);
+    let all = predeploys
+        .map(|(name, at)| (name, Some(*at), U256::ZERO))
+        .chain(targets.iter().map(|(name, value)| (name, fixed(name), *value)));
+    let mut listed: Vec<Listed> = Vec::new();
+    for (nonce, (name, address, value)) in (0..).zip(all) {
+        let contract = if name == own { Some(main) } else { artifact(build, name) };
+        let contract = contract.filter(|id| !build.contract(*id).creation.code.is_empty()).ok_or_else(|| {
+            mistake(
+                config,
+                format!("`{name}` is not a deployable contract of the project; correct the name or import its file"),
+            )
+        })?;
+        let address = address.unwrap_or_else(|| config.deployer().create(nonce));
+        if listed.iter().any(|other| other.address == address) {
+            return Err(mistake(
+                config,
+                format!("two contracts are deployed at {address}; give `{name}` another address"),
+            ));
+        }
+        listed.push(Listed { contract, address, value });
+    }
+    Ok(listed)
+}
+
+fn setup(listed: &[Listed], table: &CallTable, config: &CryticConfig) -> Result<Setup, WorldError> {
+    let sender = config.deployer();
+    let mut steps = Vec::new();
+    for Listed { address, value, .. } in listed {
+        let instance = table.at(*address).expect("each listed contract is an instance");
+        let (name, constructor) = (&table.instance(instance).contract, &table.instance(instance).interface.constructor);
+        let given = config.arguments.get(name).unwrap_or(&serde_json::Value::Null);
+        let arguments = arguments::read(given, &constructor.inputs, table.instances())
+            .map_err(|problem| mistake(config, format!("in the constructor arguments of {name}, {problem}")))?;
+        // A file that serves several harnesses funds those that take ether.
+        let value = if constructor.is_payable() { *value } else { U256::ZERO };
+        steps.push(SetupStep::Deploy(Deployment { instance, arguments, sender, value }));
+    }
+    let function = |signature| table.main().interface.by_signature(signature);
+    if let Some(set_up) = function("IS_TEST()").and(function("setUp()")).filter(|_| config.tool == Tool::Echidna) {
+        let (call, env) = (CallId::main(set_up.id), EnvStep::default());
+        steps.push(SetupStep::Call(Transaction {
+            call,
+            arguments: Vec::new(),
+            sender,
+            value: U256::ZERO,
+            env,
+            at: None,
+            reaction: None,
+        }));
+    }
+    Ok(Setup::new(steps).expect("the harness is deployed once"))
+}
+
+/// The chain before the setup.
+fn world(
+    build: &Arc<Build>,
+    programs: &Arc<Programs>,
+    blueprints: &[Blueprint],
+    listed: &[Listed],
+    table: &CallTable,
+    config: &CryticConfig,
+) -> Result<World, WorldError> {
+    let chain = ChainConfig { keeps_reverted_events: config.tests_assertions(), ..config.chain.clone() };
+    let names = SENDERS.into_iter().map(|sender| (sender, format!("{:#x}", U256::from_be_slice(sender.as_slice()))));
+    let mut world = World::of_harness(build, programs, blueprints, chain)?.with_names(names);
+    // Echidna sends ether without charging the sender. Here a sender needs the ether that it sends.
+    let sends_ether = config.calls.all_contracts || table.calls().iter().any(|call| table.function(*call).is_payable());
+    let balance =
+        config.sender_balance.unwrap_or(if sends_ether { INITIAL_BALANCE } else { U256::from(ECHIDNA_BALANCE) });
+    for sender in config.senders() {
+        world.genesis = world.genesis.with_balance(*sender, balance);
+    }
+    let funds = listed.iter().fold(balance, |sum, it| sum.saturating_add(it.value));
+    world.genesis = world.genesis.with_balance(config.deployer(), funds);
+    for (code, address) in &config.bytecodes {
+        let (target, moment) = (CallTarget::Create(*address, code.clone()), world.genesis.moment());
+        let mut executor = world.executor(programs);
+        let outcome = executor.run(
+            &world.genesis,
+            &Call { sender: config.deployer(), target, value: U256::ZERO, moment, scripted: None },
+        );
+        if outcome.status != Status::Success {
+            return Err(mistake(
+                config,
+                format!("the creation code for {address} in `deployBytecodes` fails: {}", outcome.told(|_| None)),
+            ));
+        }
+        world.genesis = executor.commit();
+    }
+    Ok(world)
+}

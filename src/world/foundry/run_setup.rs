@@ -1,0 +1,81 @@
+//! Runs the setup of a harness, and says where it fails.
+
+use crate::{
+    code::Programs,
+    compile::Build,
+    evm::{Executor, Outcome, Snapshot, Status, TraceStep},
+    input::{CallTable, InstanceId, Setup},
+    world::{
+        action::Action,
+        ground::{World, WorldError},
+    },
+};
+use std::sync::Arc;
+
+/// Runs the setup. Returns the state after it, or the error and whether `vm.skip` caused it.
+pub(in crate::world) fn set_up(
+    executor: &mut Executor,
+    world: &World,
+    calls: &CallTable,
+    setup: &Setup,
+    build: &Build,
+    programs: &Arc<Programs>,
+) -> Result<Snapshot, (WorldError, bool)> {
+    let mut state = world.genesis.clone();
+    for step in setup.steps() {
+        let action = Action::of(step);
+        let (outcome, after) = world.act(executor, calls, action, &state);
+        if outcome.status != Status::Success {
+            let what = match action {
+                Action::Call(_) => "setUp()".to_owned(),
+                Action::Deploy(it) if it.instance == InstanceId::MAIN => "its constructor".to_owned(),
+                Action::Deploy(it) => format!("the constructor of {}", calls.instance(it.instance).contract),
+            };
+            executor.set_detailed(true);
+            executor.run(&state, &world.call(calls, action, state.moment()));
+            let told = told(&outcome, build);
+            let place = failing_place(executor, build, programs);
+            return Err((WorldError::SetUp { what, told, place }, outcome.is_skipped()));
+        }
+        state = after;
+    }
+    Ok(state)
+}
+
+/// How a setup that fails ends, for people.
+fn told(outcome: &Outcome, build: &Build) -> String {
+    match outcome.told(|selector| build.error_name(selector).map(str::to_owned)) {
+        told if told == "revert" && outcome.output.is_empty() => "revert without a reason".to_owned(),
+        told => told,
+    }
+}
+
+/// The last place in the project's own code before the last run failed: file and line.
+fn failing_place(executor: &Executor, build: &Build, programs: &Programs) -> Option<(String, u32)> {
+    let trace = &executor.observation().trace;
+    let end = trace.iter().position(|step| *step == TraceStep::Leave(false)).unwrap_or(trace.len());
+    let mut frames = Vec::new();
+    let mut visits = Vec::new();
+    for step in &trace[..end] {
+        match step {
+            TraceStep::Enter(program) => frames.push(*program),
+            TraceStep::Block(block) => {
+                visits.extend(frames.last().copied().flatten().map(|program| (program, *block)));
+            }
+            TraceStep::Leave(_) => drop(frames.pop()),
+            TraceStep::CallWithoutFrame(_) => {}
+        }
+    }
+    visits.into_iter().rev().find_map(|(program, block)| {
+        let program = programs.get(program);
+        let (source, span) = program.range(program.block(block).last)?;
+        let source = build.source(source);
+        let is_whole = source.ast.nodes.iter().any(|node| node.span == span && is_definition(node.kind));
+        (!source.foreign && !is_whole).then(|| (source.name.clone(), source.lines.position(&source.text, span.start).0))
+    })
+}
+
+fn is_definition(kind: crate::compile::NodeKind) -> bool {
+    use crate::compile::NodeKind;
+    matches!(kind, NodeKind::Contract | NodeKind::Function | NodeKind::Modifier)
+}
