@@ -15,6 +15,7 @@ use super::{
     solc::{Solc, Timeouts},
     standard_json::CodeGeneration,
     toolchain::{CompilerLookup, ProjectToolchain, Toolchain},
+    wrappers::is_wrapper,
 };
 use crate::project::{ProfileId, Project, SolcChoice};
 use semver::VersionReq;
@@ -119,7 +120,8 @@ impl Compiler {
     /// Begins a build. Returns the project's own files that can be compiled.
     pub(super) fn begin<'a>(&mut self, project: &'a Project, graph: &'a Graph) -> (Compilation<'a>, Vec<PendingFile>) {
         self.toolchain.begin(project.offline);
-        let own = graph.files.iter().filter(|(_, file)| !file.foreign).map(|(name, _)| name.as_str());
+        let own =
+            graph.files.iter().filter(|(name, file)| !file.foreign || is_wrapper(name)).map(|(name, _)| name.as_str());
         let (whole, broken): (Vec<_>, Vec<_>) = own.partition(|name| graph.is_whole(name));
         let mut compilation = Compilation {
             project,
@@ -152,12 +154,14 @@ impl Compiler {
     }
 
     pub(super) fn finish(&mut self, compilation: Compilation<'_>) -> Build {
-        let Compilation { project, graph, reasons, failed, later, compiled, notes, pending, .. } = compilation;
+        let Compilation { project, graph, reasons, mut failed, later, compiled, notes, mut pending, .. } = compilation;
+        pending.values_mut().chain([&mut failed]).for_each(|files| files.retain(|name| !is_wrapper(name)));
         self.failures.retain_used();
         let used = self.cache.take_used();
         self.cache.retain(&used);
         let mut diagnostics = reasons.diagnostics();
-        diagnostics.extend(compiled.values().flat_map(|output| output.file.warnings.iter().cloned()));
+        let on_disk = compiled.iter().filter(|(id, _)| !is_wrapper(graph.closures.name(**id)));
+        diagnostics.extend(on_disk.flat_map(|(_, output)| output.file.warnings.iter().cloned()));
         let note = |(what, files): (&String, &BTreeSet<FileId>)| {
             let first = files.first().map_or("", |id| graph.closures.name(*id));
             format!("{}: {what}", and_others(first, files.len()))
@@ -168,7 +172,7 @@ impl Compiler {
             diagnostics,
             failed,
             left_out: reasons.lines(),
-            notes: notes.iter().map(note).collect(),
+            notes: notes.iter().map(note).chain(reasons.wrapper_notes()).collect(),
             pending,
             later,
             compiled,

@@ -7,6 +7,7 @@ use super::{
     closures::{Closures, FileId},
     header::Header,
     imports::{add_remappings, paths_config, relative_remappings, resolve, source_name},
+    wrappers,
 };
 use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
 use crate::syntax::Span;
@@ -58,13 +59,43 @@ pub(super) struct Graph {
     pub(super) remappings: Vec<Remapping>,
     /// The closure of each file.
     pub(super) closures: Closures,
+    /// The code that could not be given a wrapper.
+    pub(super) notes: Vec<String>,
 }
 
 impl Graph {
     /// Follows imports from the project's files, its tests included. In a workspace that is not `trusted` nothing outside of its own folders is read.
     pub(super) fn read(project: &Project, trusted: bool) -> Self {
         let files = project.files_and_tests();
-        Self::follow(project, trusted, files, &BTreeMap::new())
+        Self::follow(project, trusted, files, &BTreeMap::new()).with_wrappers(project)
+    }
+
+    /// Adds wrappers for the production files that nothing imports.
+    fn with_wrappers(mut self, project: &Project) -> Self {
+        let imported: BTreeSet<&String> = self.files.values().flat_map(|file| &file.imports).collect();
+        let (products, mut added) = (project.config.products(), Vec::new());
+        for (name, file) in self.files.iter().filter(|(name, _)| !imported.contains(name)) {
+            let is_product = products.support(name, "").is_none() && project.role(&file.path) == FileRole::Contract;
+            let Some(closure) = self.closures.of_file(name).filter(|_| is_product && self.is_whole(name)) else {
+                continue;
+            };
+            let names = std::iter::once(name.as_str()).chain(self.closures.names(closure).filter(|it| it != name));
+            let texts: Vec<_> = names.filter_map(|name| Some((name, &*self.files.get(name)?.text))).collect();
+            for (wrapper, text) in wrappers::generate(&texts, &mut self.notes) {
+                let Ok(header) = Header::read(&text) else { continue };
+                let (path, digest) = (project.root.join(&wrapper), hash([&wrapper, &text].map(String::as_str)));
+                added.push((
+                    wrapper,
+                    File { path, text: text.into(), digest, header, imports: [name.clone()].into(), foreign: true },
+                ));
+            }
+        }
+        if !added.is_empty() {
+            self.files.extend(added);
+            self.closures =
+                Closures::of(&self.files.iter().map(|(name, file)| (name.as_str(), &file.imports)).collect());
+        }
+        self
     }
 
     /// The same from these files alone, with these texts in place of what is on disk.

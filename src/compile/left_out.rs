@@ -8,6 +8,7 @@ use super::{
     imports::apply_remappings,
     message::Message,
     solc::NO_ANSWER,
+    wrappers::{is_wrapper, not_fuzzed},
 };
 use crate::project::{Project, read_text};
 use crate::syntax::Span;
@@ -26,16 +27,27 @@ pub(super) struct Reasons<'a> {
     errors: BTreeMap<FileId, Arc<[Message]>>,
     /// Messages about compilers that gave no answer.
     silent: BTreeSet<String>,
+    /// Notes on wrappers that do not compile.
+    wrappers: Vec<String>,
 }
 
 impl<'a> Reasons<'a> {
     pub(super) fn new(project: &'a Project, graph: &'a Graph) -> Self {
-        Self { project, graph, compilers: BTreeMap::new(), errors: BTreeMap::new(), silent: BTreeSet::new() }
+        Self {
+            project,
+            graph,
+            compilers: BTreeMap::new(),
+            errors: BTreeMap::new(),
+            silent: BTreeSet::new(),
+            wrappers: Vec::new(),
+        }
     }
 
     /// Adds a file that has no compiler.
     pub(super) fn no_compiler(&mut self, id: FileId, why: String) {
-        self.compilers.entry(why).or_default().insert(id);
+        if !is_wrapper(self.graph.closures.name(id)) {
+            self.compilers.entry(why).or_default().insert(id);
+        }
     }
 
     /// Adds a compiler that gave no answer.
@@ -45,7 +57,19 @@ impl<'a> Reasons<'a> {
 
     /// Adds a file that does not compile.
     pub(super) fn does_not_compile(&mut self, id: FileId, errors: Arc<[Message]>) {
-        self.errors.insert(id, errors);
+        let name = self.graph.closures.name(id);
+        if !is_wrapper(name) {
+            self.errors.insert(id, errors);
+        } else if let Some(first) = errors.first() {
+            let error = first.diagnostic.message.lines().next().unwrap_or_default();
+            self.wrappers.push(not_fuzzed(name, &format!("its generated wrapper does not compile ({error})")));
+        }
+    }
+
+    /// Notes on code without a wrapper, unless its own file has errors.
+    pub(super) fn wrapper_notes(&self) -> impl Iterator<Item = String> {
+        let has_errors = |note: &str| self.errors.keys().any(|id| note.starts_with(self.graph.closures.name(*id)));
+        self.graph.notes.iter().chain(&self.wrappers).filter(move |note| !has_errors(note)).cloned()
     }
 
     /// The diagnostics, at their places.

@@ -37,6 +37,7 @@ mod toolchain;
 mod tools;
 mod unescape;
 mod versions;
+mod wrappers;
 
 pub use crate::syntax::{
     AddressFlow, Ast, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, Enum, Holder,
@@ -63,6 +64,7 @@ pub use standard_json::read_source_map;
 pub(crate) use stub::Stub;
 pub use toolchain::{NoCompiler, Toolchain};
 pub(crate) use toolchain::{sweep, write_atomically};
+pub(crate) use wrappers::wrapped_file;
 
 use crate::project::{Project, SolcChoice};
 use compilation::{PendingFile, plain, units};

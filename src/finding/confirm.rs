@@ -12,6 +12,7 @@ use super::{
     story::tell_each,
     summary::Summary,
     turning_point::turning_point,
+    wrapper::is_caused_by_wrapper,
 };
 use crate::{
     code::{Line, Lines},
@@ -110,6 +111,9 @@ pub fn describe(
     level: Level,
     discovery: Discovery,
 ) -> Result<Finding, Unproven> {
+    if is_caused_by_wrapper(harness, &violation) {
+        return Err(Unproven::NotClaimed);
+    }
     let (mut finding, mut attack) = describe_as_it_is(harness, oracles, sequence, violation, level, discovery)?;
     let is_attack = attack.is_some();
     for _ in 0..MAX_ATTACKS {
@@ -123,7 +127,11 @@ pub fn describe(
     let merged = is_attack.then(|| merged_repeats(harness, &finding.sequence)).flatten();
     let merged =
         merged.and_then(|merged| describe_as_it_is(harness, oracles, merged, violation, level, discovery).ok());
-    Ok(merged.map(|(merged, _)| merged).filter(|merged| merged.most <= finding.most).unwrap_or(finding))
+    Ok(merged
+        .map(|(merged, _)| merged)
+        .filter(|merged| merged.most <= finding.most)
+        .unwrap_or(finding)
+        .capped_for_wrapper())
 }
 
 /// The finding that a sequence shows, with the transactions that show it best, if not its own.

@@ -28,6 +28,7 @@ mod trace;
 mod turning_point;
 mod upgrade;
 mod wrapped;
+mod wrapper;
 
 pub use crate::deprecated::finding::*;
 pub(crate) use compared::Compared;

@@ -130,6 +130,9 @@ pub fn regression_test_at(
     project: &Project,
     existing: Option<&str>,
 ) -> Result<RegressionTest, RegressionError> {
+    if finding.harness.build.is_wrapper(finding.harness.contract) {
+        return Err(RegressionError::NotVisible { why: "it was found through a wrapper that exists only in memory" });
+    }
     let Plan { suite, mut test } = Plan::new(path, finding, project)?;
     let change = match existing.filter(|text| !text.trim().is_empty()) {
         None => TestChange::Create(suite.file(&test)),

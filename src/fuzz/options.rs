@@ -91,8 +91,8 @@ impl Options {
 
     fn wants(&self, build: &Build, id: ContractId) -> bool {
         let contract = build.contract(id);
-        let source = build.source(contract.source);
         let states_something = || !self.contracts.is_empty() || HarnessKind::of(build, id) != HarnessKind::Contract;
+        let source = build.source(if build.is_wrapper(id) { build.shown_at(id).0 } else { contract.source });
         if !contract.is_deployable()
             || (crate::world::foundry::is_deselected(build, id) && HarnessKind::of(build, id) == HarnessKind::Test)
             || (source.foreign && !(source.is_test && states_something()))

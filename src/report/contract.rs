@@ -86,7 +86,7 @@ impl ContractResult {
     /// Whether a finding of its project was made through it.
     pub(super) fn has(&self, finding: &Finding) -> bool {
         let harness = &finding.harness;
-        harness.build.qualified_name(harness.contract) == (&self.file, &self.name)
+        harness.build.shown_name(harness.contract) == (&self.file, &self.name)
     }
 
     /// Its project, file and name.
@@ -101,12 +101,13 @@ impl ContractResult {
 
     /// A contract of which no transaction was run.
     pub(super) fn not_fuzzed(project: &str, build: &Build, id: ContractId, why: String) -> Self {
-        let (file, name) = build.qualified_name(id);
+        let (file, name) = build.shown_name(id);
+        let (source, span) = build.shown_at(id);
         let solc = &build.contract(id).solc;
         Self {
             project: project.to_owned(),
             file: file.to_owned(),
-            line: build.source(build.contract(id).source).lines.line(build.contract(id).span.start),
+            line: build.source(source).lines.line(span.start),
             name: name.to_owned(),
             kind: HarnessKind::of(build, id),
             solc: format!("{}.{}.{}", solc.major, solc.minor, solc.patch),

@@ -156,7 +156,7 @@ impl Report {
         self.replayed += progress.iter().map(|progress| progress.rerun).sum::<u64>();
         self.notes.extend(support::note(project, products, &progress));
         for survey in campaign.survey().contracts {
-            let (file, name) = survey.harness.build.qualified_name(survey.harness.contract);
+            let (file, name) = survey.harness.build.shown_name(survey.harness.contract);
             self.never_succeeded.insert([project, file, name].map(str::to_owned), survey.never_succeeded);
         }
         self.tests.extend(

@@ -92,6 +92,7 @@ impl Problem {
                 let said = format!("cannot be fuzzed: {why}");
                 Some(Self::of_contract(project, build, *contract, ProblemKind::NotFuzzed, &said))
             }
+            Event::Oversized { harness, .. } if harness.build.is_wrapper(harness.contract) => None,
             Event::Oversized { harness, what, .. } => {
                 let said = format!("is fuzzed, but cannot be deployed on a chain: {what}");
                 Some(Self::of_contract(project, &harness.build, harness.contract, ProblemKind::Note, &said))
@@ -109,13 +110,13 @@ impl Problem {
 
     /// A problem of a contract, placed at the contract's first line.
     fn of_contract(project: &str, build: &Build, contract: ContractId, kind: ProblemKind, said: &str) -> Self {
-        let contract = build.contract(contract);
-        let source = build.source(contract.source);
+        let (source, span) = build.shown_at(contract);
+        let (contract, source) = (build.contract(contract), build.source(source));
         Self {
             kind,
             project: project.to_owned(),
             file: source.name.clone(),
-            line: source.lines.line(contract.span.start),
+            line: source.lines.line(span.start),
             message: format!("{} {said}", contract.name),
         }
     }

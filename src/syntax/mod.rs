@@ -17,6 +17,7 @@ pub(crate) mod tokens;
 mod tree;
 mod uninitialized;
 mod upgrade_calls;
+mod wrapper;
 
 pub(crate) use address_flow::indirect::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
@@ -36,3 +37,4 @@ pub use span::{LineIndex, Span};
 pub use storage_layout::value_bytes;
 pub use tree::ContractKind;
 pub(crate) use upgrade_calls::upgrade_calls;
+pub(crate) use wrapper::{Wrapper, wrappers};

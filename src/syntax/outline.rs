@@ -36,8 +36,8 @@ pub(crate) fn outline(text: &str) -> Vec<ContractOutline> {
     parse(text, &tokens).unwrap_or_else(|| recover(&tokens))
 }
 
-fn parse(text: &str, tokens: &[Token<'_>]) -> Option<Vec<ContractOutline>> {
-    // Function bodies are blanked, so an error in one costs nothing. Offsets stay.
+/// Parses a text with its function bodies blanked, so an error in one costs nothing. Offsets stay.
+pub(super) fn declarations(text: &str, tokens: &[Token<'_>]) -> Option<pt::SourceUnit> {
     let (mut skeleton, mut run) = (String::with_capacity(text.len()), 0);
     let (mut parentheses, mut is_free_function) = (0_usize, false);
     for token in tokens {
@@ -58,7 +58,11 @@ fn parse(text: &str, tokens: &[Token<'_>]) -> Option<Vec<ContractOutline>> {
         skeleton.extend(std::iter::repeat_n(' ', token.start - skeleton.len()));
         skeleton.extend(token.text.bytes().map(|byte| if byte.is_ascii() { char::from(byte) } else { '?' }));
     }
-    let (unit, _) = solang_parser::parse(&skeleton, 0).ok()?;
+    solang_parser::parse(&skeleton, 0).ok().map(|(unit, _)| unit)
+}
+
+fn parse(text: &str, tokens: &[Token<'_>]) -> Option<Vec<ContractOutline>> {
+    let unit = declarations(text, tokens)?;
     let contracts = unit.0.iter().filter_map(|part| match part {
         SourceUnitPart::ContractDefinition(contract) => Some(contract),
         _ => None,

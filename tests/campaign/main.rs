@@ -19,3 +19,4 @@ mod targets;
 mod techniques;
 mod traces;
 mod unreached;
+mod wrappers;

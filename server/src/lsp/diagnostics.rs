@@ -227,7 +227,7 @@ impl DiagnosticsContext<'_> {
     /// The diagnostic on the name of a contract that is not fuzzed, with the reason; `None` while the name is being edited.
     fn of_left_out(self, results: &Results, left_out: &NotFuzzed) -> Option<Diagnostic> {
         let source = left_out.source();
-        let name = left_out.build.name_span(left_out.contract);
+        let name = left_out.build.shown_at(left_out.contract).1;
         let place = self.documents.locate(&source.path, &source.text, name, results.text_on_disk(&source.path))?;
         let remedy = "To have it fuzzed, add a test contract whose `setUp()` deploys it; to silence this note, add its file to \
                       `bellwether.exclude`.";

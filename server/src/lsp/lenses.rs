@@ -50,7 +50,7 @@ fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Len
     let here = results.not_fuzzed().filter(move |contract| contract.source().path == path);
     here.map(|contract| Lens {
         source: contract.source(),
-        span: contract.build.name_span(contract.contract),
+        span: contract.build.shown_at(contract.contract).1,
         title: words::not_fuzzed(&contract.why),
         finding: None,
     })
@@ -59,15 +59,16 @@ fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Len
 /// The lenses above a contract, if it is in this file.
 fn of_contract<'a>(contract: &'a ContractSurvey, path: &Path, findings: &[&'a Finding]) -> Vec<Lens<'a>> {
     let harness = &contract.harness;
-    let source: &Source = harness.build.source(harness.compiled().source);
+    let (source, span) = harness.build.shown_at(harness.contract);
+    let source: &Source = harness.build.source(source);
     if source.path != path {
         return Vec::new();
     }
-    let span = harness.build.name_span(harness.contract);
     let is_its = |finding: &&&Finding| {
         let of = &finding.harness;
         of.build.qualified_name(of.contract) == harness.build.qualified_name(harness.contract)
-            || finding.path == path && harness.compiled().span.contains(finding.span)
+            || finding.path == harness.build.source(harness.compiled().source).path
+                && harness.compiled().span.contains(finding.span)
     };
     let its: Vec<&Finding> = findings.iter().filter(is_its).copied().collect();
     let title = words::of_contract(contract, its.len());

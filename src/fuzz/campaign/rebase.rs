@@ -10,7 +10,7 @@
 use super::{model::Campaign, oversize::oversize};
 use crate::{
     code::{CodeChange, ContractLineage, Programs},
-    compile::{Build, ContractId},
+    compile::{Build, ContractId, wrapped_file},
     corpus::exchange::Topic,
     finding::Finding,
     fuzz::{
@@ -178,7 +178,7 @@ impl Rebase<'_> {
     /// Whether a session goes on that the build has no contract for: its file does not compile now, or that of the test contract that sets
     /// its world up does not, while the contract is the same, or is compiled later. Then the last good code is still fuzzed.
     fn is_of_last_good_code(&self, key: &Key, session: &Session) -> bool {
-        let fails = |file: &String| self.build.failed.contains(file);
+        let fails = |file: &String| self.build.failed.contains(wrapped_file(file));
         let is_same = || {
             let now = self.build.find_contract(&key.file, &key.name);
             now.is_some_and(|now| session.harness.runs_code_of(now, &self.programs))

@@ -55,7 +55,7 @@ pub(crate) struct NotFuzzed {
 impl NotFuzzed {
     /// The file that defines it.
     pub(crate) fn source(&self) -> &Source {
-        self.build.source(self.build.contract(self.contract).source)
+        self.build.source(self.build.shown_at(self.contract).0)
     }
 }
 

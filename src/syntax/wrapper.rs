@@ -1,0 +1,253 @@
+//! Writes a deployable contract around code that has none: a library, a file's free functions, or an abstract contract.
+//! Internal functions are exposed as `exposed_NAME`, and their `storage` parameters become state variables.
+
+use super::{
+    outline::declarations,
+    tokens::{renamed, tokens},
+};
+use solang_parser::pt::{
+    ContractDefinition, ContractPart, ContractTy, FunctionAttribute, FunctionDefinition, FunctionTy, Identifier,
+    Mutability, Parameter, ParameterList, SourceUnit, SourceUnitPart, StorageLocation, VariableAttribute, Visibility,
+};
+use std::collections::BTreeSet;
+
+/// A generated contract.
+#[derive(Debug, Default)]
+pub(crate) struct Wrapper {
+    pub(crate) name: String,
+    /// The files whose names it uses, by their index in the input.
+    pub(crate) imports: BTreeSet<usize>,
+    /// Functions that take a function, which calldata cannot supply.
+    pub(crate) skipped: Vec<String>,
+    base: Option<String>,
+    /// The types of its state variables.
+    storage: Vec<String>,
+    members: Vec<String>,
+    exposed: Vec<String>,
+}
+
+/// The wrappers for the first of these files, which imports the others. `None` if it cannot be parsed.
+pub(crate) fn wrappers(file_stem: &str, files: &[&str]) -> Option<Vec<Wrapper>> {
+    let own = tokens(files[0]);
+    let top: Vec<&str> = own.iter().filter(|token| token.depth == 0).map(|token| token.text).collect();
+    let count = |word| top.iter().filter(|it| **it == word).count();
+    if count("contract") > count("abstract") || count("abstract") + count("library") + count("function") == 0 {
+        return Some(Vec::new());
+    }
+    let needed = if count("abstract") > 0 { files } else { &files[..1] };
+    let units: Vec<_> = needed.iter().map(|text| declarations(text, &tokens(text))).collect();
+    let stem: String = file_stem.chars().filter(char::is_ascii_alphabetic).collect();
+    let (mut found, mut free) = (Vec::new(), Wrapper::named(&format!("{stem}Functions")));
+    for part in &units[0].as_ref()?.0 {
+        match part {
+            SourceUnitPart::FunctionDefinition(function) => free.expose(function, None),
+            SourceUnitPart::ContractDefinition(contract) => match contract.ty {
+                ContractTy::Library(_) => {
+                    let mut wrapper = Wrapper::named(text(&contract.name));
+                    functions(contract).for_each(|function| wrapper.expose(function, Some(contract)));
+                    found.push(wrapper);
+                }
+                ContractTy::Abstract(_) => found.extend(Wrapper::inheriting(contract, &units)),
+                ContractTy::Contract(_) | ContractTy::Interface(_) => {}
+            },
+            _ => {}
+        }
+    }
+    found.push(free);
+    found.retain(|wrapper| !wrapper.members.is_empty());
+    Some(found)
+}
+
+impl Wrapper {
+    /// Its definition in Solidity.
+    pub(crate) fn definition(&self) -> String {
+        let base = self.base.as_ref().map(|base| format!(" is {base}")).unwrap_or_default();
+        let variables = self.storage.iter().enumerate().map(|(index, ty)| format!("{ty} stored{index};"));
+        let members: Vec<String> = variables.chain(self.members.iter().cloned()).collect();
+        format!("contract {}{base} {{\n    {}\n}}\n", self.name, members.join("\n    "))
+    }
+
+    fn named(subject: &str) -> Self {
+        Self { name: format!("{subject}Wrapper"), imports: [0].into(), ..Self::default() }
+    }
+
+    /// `None` if the contract implements no function.
+    fn inheriting(contract: &ContractDefinition, units: &[Option<SourceUnit>]) -> Option<Self> {
+        functions(contract)
+            .find(|it| it.body.is_some() && it.ty == FunctionTy::Function && visibility(it) != "private")?;
+        let name = text(&contract.name);
+        let mut wrapper = Self { base: Some(name.to_owned()), ..Self::named(name) };
+        let lineage = lineage(contract, units);
+        wrapper.add_constructor(&lineage);
+        wrapper.add_stubs(&lineage);
+        functions(contract).filter(|it| visibility(it) == "internal").for_each(|it| wrapper.expose(it, None));
+        Some(wrapper)
+    }
+
+    /// Takes the arguments of each base constructor that no contract supplies.
+    fn add_constructor(&mut self, lineage: &[(usize, &ContractDefinition)]) {
+        let attributes = lineage.iter().flat_map(|(_, it)| functions(it)).flat_map(|it| &it.attributes);
+        let invoked = attributes
+            .filter_map(|it| if let FunctionAttribute::BaseOrModifier(_, base) = it { Some(base) } else { None });
+        let supplied = lineage.iter().flat_map(|(_, it)| &it.base).chain(invoked).filter(|base| base.args.is_some());
+        let supplied: BTreeSet<&str> =
+            supplied.filter_map(|base| Some(base.name.identifiers.last()?.name.as_str())).collect();
+        let (mut declared, mut calls) = (Vec::new(), Vec::new());
+        for (file, base) in lineage.iter().filter(|(_, base)| !supplied.contains(text(&base.name))) {
+            let Some(constructor) =
+                functions(base).find(|it| it.ty == FunctionTy::Constructor && !it.params.is_empty())
+            else {
+                continue;
+            };
+            let mut arguments = Vec::new();
+            for parameter in parameters(&constructor.params) {
+                let name = format!("{}_{}", text(&parameter.name), declared.len());
+                declared.push(format!("{} {name}", located(parameter)));
+                arguments.push(name);
+            }
+            self.imports.insert(*file);
+            calls.push(format!("{}({})", text(&base.name), arguments.join(", ")));
+        }
+        self.members.push(format!("constructor({}) public {} {{}}", declared.join(", "), calls.join(" ")));
+    }
+
+    /// Gives each unimplemented function an empty body.
+    fn add_stubs(&mut self, lineage: &[(usize, &ContractDefinition)]) {
+        let all = || lineage.iter().flat_map(|(file, it)| functions(it).map(|function| (*file, function)));
+        let mut done: BTreeSet<_> = all().filter(|(_, it)| it.body.is_some()).map(|(_, it)| signature(it)).collect();
+        let has_getter = |name: &str| {
+            lineage.iter().flat_map(|(_, it)| &it.parts).any(|part| {
+                let ContractPart::VariableDefinition(it) = part else { return false };
+                text(&it.name) == name
+                    && it.attrs.iter().any(|it| matches!(it, VariableAttribute::Visibility(Visibility::Public(_))))
+            })
+        };
+        for (file, it) in all().filter(|(_, it)| done.insert(signature(it)) && !has_getter(text(&it.name))) {
+            let inputs = parameters(&it.params).map(located).collect::<Vec<_>>().join(", ");
+            let outputs = returns(parameters(&it.returns).map(located).collect());
+            let mutability = mutability(it).map(ToString::to_string).unwrap_or_default();
+            let body = if it.ty == FunctionTy::Modifier { "_;" } else { "" };
+            let head = format!("{} {}({inputs}) {}", it.ty, text(&it.name), visibility(it));
+            self.members.push(format!("{head} {mutability} override {outputs} {{{body}}}"));
+            self.imports.insert(file);
+        }
+    }
+
+    fn expose(&mut self, function: &FunctionDefinition, library: Option<&ContractDefinition>) {
+        let name = text(&function.name);
+        let is_function = |it: &Parameter| it.ty.to_string().starts_with("function");
+        let is_stored = |it: &Parameter| matches!(it.storage, Some(StorageLocation::Storage(_)));
+        if function.ty != FunctionTy::Function || function.body.is_none() || visibility(function) == "private" {
+            return;
+        }
+        if parameters(&function.params).any(is_function) {
+            return self.skipped.push(name.to_owned());
+        }
+        let (mut declared, mut arguments) = (Vec::new(), Vec::new());
+        for (index, parameter) in parameters(&function.params).enumerate() {
+            if is_stored(parameter) {
+                arguments.push(self.variable(qualified(parameter.ty.to_string(), library)));
+            } else {
+                let name = format!("{}_{index}", text(&parameter.name));
+                declared.push(format!("{} {name}", qualified(located(parameter), library)));
+                arguments.push(name);
+            }
+        }
+        let is_returned = !parameters(&function.returns).any(|it| is_stored(it) || is_function(it));
+        let outputs = parameters(&function.returns).filter(|_| is_returned);
+        let outputs = returns(outputs.map(|it| qualified(located(it), library)).collect());
+        let keyword = if outputs.is_empty() { "" } else { "return " };
+        let view = if mutability(function).is_some() { "view" } else { "" };
+        let scope = library.map(|library| format!("{}.", text(&library.name))).unwrap_or_default();
+        // Overloads may differ only in their storage parameters.
+        let earlier = self.exposed.iter().filter(|other| *other == name).count();
+        let suffix = if earlier == 0 { String::new() } else { format!("_{}", earlier + 1) };
+        let head = format!("function exposed_{name}{suffix}({}) public {view} {outputs}", declared.join(", "));
+        self.members.push(format!("{head} {{ {keyword}{scope}{name}({}); }}", arguments.join(", ")));
+        self.exposed.push(name.to_owned());
+    }
+
+    /// The state variable of a type.
+    fn variable(&mut self, ty: String) -> String {
+        let index = self.storage.iter().position(|known| *known == ty).unwrap_or(self.storage.len());
+        if index == self.storage.len() {
+            self.storage.push(ty);
+        }
+        format!("stored{index}")
+    }
+}
+
+/// A contract and its bases, the nearest first, each with the index of its file.
+fn lineage<'a>(
+    contract: &'a ContractDefinition,
+    units: &'a [Option<SourceUnit>],
+) -> Vec<(usize, &'a ContractDefinition)> {
+    let mut others = Vec::new();
+    for (file, unit) in units.iter().enumerate() {
+        for part in unit.iter().flat_map(|unit| &unit.0) {
+            if let SourceUnitPart::ContractDefinition(other) = part {
+                others.push((file, &**other));
+            }
+        }
+    }
+    let (mut found, mut next) = (vec![(0, contract)], 0);
+    while let Some(&(_, derived)) = found.get(next) {
+        for base in derived.base.iter().filter_map(|base| base.name.identifiers.last()) {
+            found.extend(others.iter().position(|(_, it)| text(&it.name) == base.name).map(|at| others.remove(at)));
+        }
+        next += 1;
+    }
+    found
+}
+
+/// A type as it is written outside its library.
+fn qualified(ty: String, library: Option<&ContractDefinition>) -> String {
+    let Some(library) = library.filter(|_| !ty.contains('.')) else { return ty };
+    let names = library.parts.iter().filter_map(|part| match part {
+        ContractPart::StructDefinition(it) => it.name.as_ref(),
+        ContractPart::EnumDefinition(it) => it.name.as_ref(),
+        ContractPart::TypeDefinition(it) => Some(&it.name),
+        _ => None,
+    });
+    names.fold(ty, |ty, name| renamed(&ty, &name.name, &format!("{}.{name}", text(&library.name))))
+}
+
+fn signature(function: &FunctionDefinition) -> (String, Vec<String>) {
+    let types = parameters(&function.params).filter_map(|it| Some(it.ty.to_string().rsplit('.').next()?.to_owned()));
+    (format!("{} {}", function.ty, text(&function.name)), types.collect())
+}
+
+fn functions(contract: &ContractDefinition) -> impl Iterator<Item = &FunctionDefinition> {
+    contract
+        .parts
+        .iter()
+        .filter_map(|part| if let ContractPart::FunctionDefinition(it) = part { Some(&**it) } else { None })
+}
+
+fn parameters(list: &ParameterList) -> impl Iterator<Item = &Parameter> {
+    list.iter().filter_map(|(_, parameter)| parameter.as_ref())
+}
+
+/// A parameter's type with its data location.
+fn located(parameter: &Parameter) -> String {
+    Parameter { name: None, ..parameter.clone() }.to_string()
+}
+
+fn returns(types: Vec<String>) -> String {
+    if types.is_empty() { String::new() } else { format!("returns ({})", types.join(", ")) }
+}
+
+fn visibility(function: &FunctionDefinition) -> &'static str {
+    let mut attributes = function.attributes.iter();
+    attributes
+        .find_map(|it| if let FunctionAttribute::Visibility(it) = it { Some(it.as_str()) } else { None })
+        .unwrap_or("")
+}
+
+fn mutability(function: &FunctionDefinition) -> Option<&Mutability> {
+    function.attributes.iter().find_map(|it| if let FunctionAttribute::Mutability(it) = it { Some(it) } else { None })
+}
+
+fn text(name: &Option<Identifier>) -> &str {
+    name.as_ref().map_or("", |name| &name.name)
+}

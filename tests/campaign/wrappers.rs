@@ -1,0 +1,75 @@
+//! Generated wrappers for libraries, free functions and abstract contracts.
+
+use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
+use bellwether::{compile::Build, project::Config};
+use std::sync::Arc;
+
+const STACK: &str = "library Stack { struct S { uint[] items; }
+    function push(S storage s, uint x) internal { s.items.push(x); }
+    function check(S storage s) internal view { assert(s.items.length < 2); }
+    function run(address code) internal { (bool ok,) = code.delegatecall(''); require(ok); } }";
+
+fn build(files: &[(&str, &str)]) -> Arc<Build> {
+    let mut sandbox = Sandbox::new("");
+    for (name, text) in files {
+        sandbox.write(&format!("src/{name}.sol"), &format!("pragma solidity ^0.8.20; {text}"));
+    }
+    sandbox.build()
+}
+
+fn wrappers(build: &Build) -> Vec<&str> {
+    build.contract_ids().filter(|id| build.is_wrapper(*id)).map(|id| build.qualified_name(id).1).collect()
+}
+
+#[test]
+fn unused_code_is_fuzzed_and_a_precondition_is_no_error() {
+    let build = build(&[
+        (
+            "Base",
+            "abstract contract Base { constructor(string memory name) {} function hook() internal virtual returns (uint); }",
+        ),
+        (
+            "Capped",
+            "import {Base} from './Base.sol'; abstract contract Capped is Base { function f(uint x) public { assert(x != hook()); } }",
+        ),
+        ("Free", "function share(uint a, uint b) pure returns (uint) { return a / b; }"),
+        ("Stack", STACK),
+    ]);
+    assert_eq!(wrappers(&build), ["CappedWrapper", "FreeFunctionsWrapper", "StackWrapper"], "{:?}", build.notes);
+    assert!(build.diagnostics.iter().all(|it| it.file.extension().unwrap() == "sol"));
+    let findings = fuzz_build(&build, &Config::default(), 1, 6_000).findings;
+    let found: Vec<_> = findings.iter().map(|it| (it.level.name(), it.file.as_str(), it.lines.line)).collect();
+    assert_eq!(
+        found,
+        [("warning", "src/Capped.sol", 1), ("information", "src/Free.sol", 1), ("warning", "src/Stack.sol", 3)]
+    );
+    let (source, span) = build.shown_at(findings[2].harness.contract);
+    assert_eq!(span.text(&build.source(source).text), "Stack");
+}
+
+#[test]
+fn imported_code_gets_no_wrapper() {
+    assert_eq!(wrappers(&build(&[("Stack", STACK), ("User", "import './Stack.sol'; contract User {}")])), [""; 0]);
+}
+
+#[test]
+fn a_wrapper_that_does_not_compile_is_a_note() {
+    let build = build(&[
+        ("Stack", STACK),
+        ("Odd", "library Odd { function f(uint8) internal {} function f(uint) internal {} }"),
+    ]);
+    assert_eq!(wrappers(&build), ["StackWrapper"]);
+    assert!(!build.has_errors() && build.failed.is_empty() && build.left_out.is_empty());
+    assert!(
+        build.notes[0].starts_with("src/Odd.sol: not fuzzed: its generated wrapper does not compile"),
+        "{:?}",
+        build.notes
+    );
+}
+
+#[test]
+fn an_error_in_the_wrapped_file_is_reported_once() {
+    let build = build(&[("Bad", "library Bad { function f() internal { missing(); } }")]);
+    assert_eq!((build.failed.len(), build.left_out.len(), build.notes.len()), (1, 1, 0));
+    assert!(!build.left_out[0].message.contains("imports this one"));
+}
