@@ -84,7 +84,9 @@ fn overwritten(build: &Build, programs: &Programs, before: &Snapshot, write: &Sl
     // Hashed slots hold no variable of their own.
     let (program, pc) = write.at.filter(|_| write.slot.bit_len() <= 64)?;
     let program = Some(programs.get(program)).filter(|program| is_affected(build.contract(program.contract)))?;
-    let (source, span) = program.range(pc)?;
+    // The compiler's code for `push` has no location of its own.
+    let end = program.instructions.partition_point(|instruction| instruction.pc <= pc);
+    let (source, span) = program.instructions[..end].iter().rev().find_map(|it| program.range(it.pc))?;
     let ast = &build.source(source).ast;
     let statement = ast.uninitialized_writes().find(|statement| statement.contains(span))?;
     // In `item.id = next++`, the inner write is to a variable by its name.
