@@ -7,6 +7,7 @@ use crate::{
     evm::{Call, CallTarget, Snapshot, Status},
     harness::Harness,
     input::InstanceId,
+    syntax::tokens::tokens,
 };
 use alloy_json_abi::StateMutability;
 use alloy_primitives::{Address, Bytes, U256};
@@ -102,6 +103,5 @@ impl Replay<'_> {
 
 /// Whether a text has a word.
 fn mentions(text: &str, word: &str) -> bool {
-    let is_letter = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '$');
-    text.split(|letter| !is_letter(letter)).any(|part| part == word)
+    tokens(text).iter().any(|token| token.text == word)
 }
