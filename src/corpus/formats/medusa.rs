@@ -72,7 +72,6 @@ fn readable(value: &crate::input::Value, ty: &Type) -> Value {
             Type::Array(inner) | Type::FixedArray(inner, _) => items.iter().map(|item| readable(item, inner)).collect(),
             _ => Value::Null,
         },
-        #[expect(unreachable_patterns, reason = "alloy may be built with custom structures")]
         _ => Value::Null,
     }
 }
