@@ -545,7 +545,15 @@ impl EvmTr for Observed {
     }
 
     fn frame_run(&mut self) -> Result<FrameInitOrResult<Self::Frame>, ContextError<Infallible>> {
-        self.inner.frame_run()
+        if !self.inner.ctx.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions()) {
+            return self.inner.frame_run();
+        }
+        let (machine, frame) = (&mut self.inner.ctx, self.inner.frame_stack.get());
+        let action =
+            cheatcodes::run_stepwise(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth + 1);
+        let next = frame.process_next_action::<_, ContextError<Infallible>>(machine, action)?;
+        frame.set_finished(next.is_result());
+        Ok(next)
     }
 
     fn frame_return_result(

@@ -40,6 +40,8 @@ pub(crate) struct ChainConfig {
     pub(crate) legacy_assertions: bool,
     /// Whether an `AssertionFailed` event counts even if its call reverts, as in Echidna's assertion mode.
     pub(crate) keeps_reverted_events: bool,
+    /// `fuzz.seed`, from which the random cheatcodes draw.
+    pub(crate) seed: U256,
     /// The hard fork that all code runs under. Without one, the executor's own applies.
     pub(crate) evm_version: Option<EvmVersion>,
     /// What cheatcodes may read outside the EVM. `None` in an untrusted workspace.
@@ -66,6 +68,7 @@ impl ChainConfig {
         assertions_revert: true,
         legacy_assertions: false,
         keeps_reverted_events: false,
+        seed: U256::ZERO,
         evm_version: None,
         host: None,
     };

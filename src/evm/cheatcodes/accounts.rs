@@ -1,6 +1,7 @@
 //! Cheatcodes that read and write accounts: balances, code, nonces, storage and labels.
 
 use super::{
+    arbitrary,
     arguments::Arguments,
     cheatcode::{Answer, CheatCall, CheatFamily, ignored, supported, unsupported},
     error::{CheatError, ensure},
@@ -70,17 +71,22 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("cool(address)", "", cool, "Marks an account's storage slots as cold."),
         supported("coolSlot(address,bytes32)", "", cool_slot, "The same for one slot."),
         supported("warmSlot(address,bytes32)", "", warm_slot, "Marks a storage slot as warm."),
-        ignored("accessList(AccessListItem[])", "", journal::nothing, "Only gas depends on it."),
-        ignored("noAccessList()", "", journal::nothing, ""),
         ignored("allowCheatcodes(address)", "", journal::nothing, "Every account may call cheatcodes."),
-        unsupported("setArbitraryStorage(address)", "", ARBITRARY),
-        unsupported("setArbitraryStorage(address,bool)", "", ARBITRARY),
+        supported(
+            "setArbitraryStorage(address)",
+            "",
+            |call, a| arbitrary::set(call, a.address(0)?, false),
+            "Gives each empty slot a random value when it is first read.",
+        ),
+        supported(
+            "setArbitraryStorage(address,bool)",
+            "",
+            |call, a| arbitrary::set(call, a.address(0)?, a.boolean(1)?),
+            "With `true`, also slots that hold a value.",
+        ),
         unsupported("dumpState(string)", "", "files are not written"),
-        unsupported("loadAllocs(string)", "", "files are not read"),
     ],
 };
-
-const ARBITRARY: &str = "storage that was never written is zero";
 
 /// Precompiles have no storage and no code that could be changed.
 fn ensure_no_precompile(address: Address) -> Result<(), CheatError> {
@@ -109,6 +115,7 @@ fn etch(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 fn load(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let (at, slot) = (arguments.address(0)?, arguments.word(1)?);
     ensure_no_precompile(at)?;
+    arbitrary::fill(call.machine, call.cheats, at, slot);
     Ok(returns::word(journal::load(call.machine, at, slot)))
 }
 
@@ -136,6 +143,7 @@ fn copy_slots(call: &mut CheatCall<'_>, from: Address, to: Address) -> Result<()
 fn copy_storage(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let (from, to) = (arguments.address(0)?, arguments.address(1)?);
     ensure_no_precompile(to)?;
+    arbitrary::copy(call.cheats, from, to)?;
     copy_slots(call, from, to)?;
     Ok(returns::nothing())
 }

@@ -7,7 +7,7 @@ use super::{
     error::CheatError,
     returns,
 };
-use alloy_primitives::{I256, U256};
+use alloy_primitives::{I256, U256, U512};
 
 /// A share of 1 as a number: 1e18 is 100 %.
 const WHOLE: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
@@ -62,7 +62,8 @@ fn share(arguments: Arguments<'_>, is_signed: bool) -> Result<Option<U256>, Chea
         return Ok(difference.is_zero().then_some(U256::ZERO));
     }
     let overflow = || CheatError::Assertion("overflow in delta calculation".to_owned());
-    difference.checked_mul(WHOLE).map(|scaled| Some(scaled / right)).ok_or_else(overflow)
+    let share = U512::from(difference) * U512::from(WHOLE) / U512::from(right);
+    U256::checked_from_limbs_slice(share.as_limbs()).map(Some).ok_or_else(overflow)
 }
 
 fn by_share(arguments: Arguments<'_>, form: Form) -> Answer {

@@ -59,12 +59,17 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("getBlobBaseFee()", "uint256", get_blob_base_fee, "The excess blob gas."),
         supported("getBlobhashes()", "bytes32[]", get_blob_hashes, "What `blobhash` returns."),
         unsupported("getRawBlockHeader(uint256)", "bytes", "the state is not forked from a chain"),
-        unsupported("getEvmVersion()", "string", EVM_VERSION),
+        supported(
+            "getEvmVersion()",
+            "string",
+            |call, _| Ok(returns::text(&call.machine.cfg.spec.to_string().to_lowercase())),
+            "The name of the hard fork.",
+        ),
         unsupported("setEvmVersion(string)", "", EVM_VERSION),
     ],
 };
 
-const EVM_VERSION: &str = "code runs by the rules of the EVM version that it was compiled for";
+const EVM_VERSION: &str = "the hard fork cannot change during a test; set `evm_version` instead";
 
 fn ensure_from(machine: &Machine, spec: SpecId, message: &'static str) -> Result<(), CheatError> {
     ensure(machine.cfg.spec.is_enabled_in(spec), message)

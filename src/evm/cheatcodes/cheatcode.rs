@@ -2,7 +2,11 @@
 //! about one thing; each has a file and its own part of the table.
 
 use super::{arguments::Arguments, error::CheatError};
-use crate::evm::{cheats::Cheats, hooks::Machine};
+use crate::{
+    compile::Build,
+    evm::{cheats::Cheats, hooks::Machine},
+    project::ChainConfig,
+};
 use alloy_primitives::{Address, Bytes, U256};
 use revm::context_interface::CreateScheme;
 
@@ -78,6 +82,16 @@ pub(super) struct CheatCall<'a> {
 }
 
 impl CheatCall<'_> {
+    /// The chain settings.
+    pub(super) fn chain(&self) -> &ChainConfig {
+        self.machine.journaled_state.database.chain_or_forge()
+    }
+
+    /// The build that the test belongs to.
+    pub(super) fn build(&self) -> Option<&Build> {
+        self.cheats.artifacts.as_ref()?.build()
+    }
+
     /// Takes gas for work that takes as long as so much gas of a contract. Foundry's cheatcodes cost nothing; here a loop of them must
     /// end.
     pub(super) fn charge(&mut self, gas: u64) -> Result<(), CheatError> {

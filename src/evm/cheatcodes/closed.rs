@@ -1,6 +1,6 @@
 //! What cheatcodes do where a call ends: pranks of one call end, and what was expected of the call is compared with what happened.
 
-use super::{error::revert, journal::account, returns, transaction};
+use super::{error::revert, journal::account, returns, state_diff, transaction};
 use crate::evm::{
     cheats::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, RevertEnd, StandsFor},
     hooks::Machine,
@@ -75,6 +75,15 @@ pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut 
     if let Some(isolated) = cheats.isolated.take_if(|_| ending.depth == 1) {
         let ended = interpreter_result(result);
         isolated.end(&mut machine.journaled_state.inner, &mut ended.gas, ended.result.is_ok());
+    }
+    if !ending.is_of_cheatcode() {
+        cheats.meter.thaw(ending.depth + 1);
+        if !ending.is_creation {
+            cheats.meter.last_call = Some(result.interpreter_result().gas);
+        }
+        if let Some(diff) = cheats.diff_mut() {
+            state_diff::leave(machine, diff, ending.target, ending.depth, result);
+        }
     }
     let stood = cheats.deployments.pop_if(|deployment| deployment.depth == ending.depth);
     match stood.map(|deployment| deployment.stands_for) {

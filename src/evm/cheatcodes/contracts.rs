@@ -4,15 +4,22 @@ use super::{
     arguments::Arguments,
     cheatcode::{Answer, CheatCall, CheatFamily, Creation, supported, unsupported},
     error::CheatError,
-    returns,
+    host, returns,
 };
-use crate::evm::cheats::Artifacts;
-use alloy_primitives::{Bytes, U256};
+use crate::{
+    code::Stage,
+    compile::Contract,
+    evm::cheats::{Artifacts, TEST_ADDRESS},
+    project::HostAccess,
+};
+use alloy_json_abi::ContractObject;
+use alloy_primitives::{Address, U256};
 use revm::context_interface::CreateScheme;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Compiled contracts",
-    about: "A contract is named as `File.sol:Name`, as `Name`, as `File.sol`, or by the path of its artifact.",
+    about: "A contract is named as `File.sol:Name`, as `Name`, as `File.sol`, or by the path of its artifact. Artifacts \
+            from outside the build are [read as files](#reading-files).",
     cheatcodes: &[
         supported("getCode(string)", "bytes", get_code, "The creation code of a contract."),
         supported("getDeployedCode(string)", "bytes", get_deployed_code, "The deployed code of a contract."),
@@ -29,8 +36,19 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("deployCode(string,bytes,bytes32)", "address", deploy_with_salted, ""),
         supported("deployCode(string,uint256,bytes32)", "address", deploy_paid_salted, ""),
         supported("deployCode(string,bytes,uint256,bytes32)", "address", deploy_with_paid_salted, ""),
-        unsupported("getArtifactPathByCode(bytes)", "string", "artifacts are not files"),
-        unsupported("getArtifactPathByDeployedCode(bytes)", "string", "artifacts are not files"),
+        supported(
+            "getArtifactPathByCode(bytes)",
+            "string",
+            |call, a| artifact_path(call, a, Stage::Creation),
+            "Where forge writes the artifact with this creation code.",
+        ),
+        supported(
+            "getArtifactPathByDeployedCode(bytes)",
+            "string",
+            |call, a| artifact_path(call, a, Stage::Runtime),
+            "The same for deployed code.",
+        ),
+        supported("currentFilePath()", "string", current_file, "The source file of the test contract."),
         unsupported("getDeployment(string)", "address", BROADCASTS),
         unsupported("getDeployment(string,uint64)", "address", BROADCASTS),
         unsupported("getDeployments(string,uint64)", "address[]", BROADCASTS),
@@ -48,17 +66,63 @@ fn artifacts<'a>(call: &'a CheatCall<'_>) -> Result<&'a dyn Artifacts, CheatErro
     call.cheats.artifacts.as_deref().ok_or_else(none)
 }
 
-fn creation_code(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<Bytes, CheatError> {
-    artifacts(call)?.creation(&arguments.text(0)?).map_err(CheatError::new)
+/// The code of a contract of the build, or of an artifact file.
+fn code(call: &mut CheatCall<'_>, name: &str, stage: Stage) -> Answer {
+    let compiled = match stage {
+        Stage::Creation => artifacts(call)?.creation(name),
+        Stage::Runtime => artifacts(call)?.runtime(name),
+    };
+    // The files in forge's own output folder may be stale, so the build goes first there.
+    let is_vendored = |host: &HostAccess| {
+        !host.root.join(name).starts_with(host.root.join(&host.out))
+            && host::allowed(host, name.as_ref()).is_some_and(|file| file.is_file())
+    };
+    if !name.ends_with(".json") || (compiled.is_ok() && !host::access(call).is_ok_and(is_vendored)) {
+        return compiled.map_err(CheatError::new);
+    }
+    let artifact = host::read_json(call, name)?.to_string();
+    let artifact: ContractObject = serde_json::from_str(&artifact).map_err(CheatError::context(name))?;
+    let code = if stage == Stage::Creation { artifact.bytecode } else { artifact.deployed_bytecode };
+    code.ok_or(CheatError::new("no bytecode for contract; is it abstract or unlinked?"))
 }
 
 fn get_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    creation_code(call, arguments).map(|code| returns::bytes(&code))
+    Ok(returns::bytes(&code(call, &arguments.text(0)?, Stage::Creation)?))
 }
 
 fn get_deployed_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    let code = artifacts(call)?.runtime(&arguments.text(0)?).map_err(CheatError::new)?;
-    Ok(returns::bytes(&code))
+    Ok(returns::bytes(&code(call, &arguments.text(0)?, Stage::Runtime)?))
+}
+
+/// The contract of the build that has this code, and its file.
+fn with_code<'a>(call: &'a CheatCall<'_>, code: &[u8], stage: Stage) -> Option<(&'a str, &'a Contract)> {
+    let (build, recorder) = (call.build()?, &call.machine.chain.recorder);
+    let found = recorder.programs.recognise(code, stage).into_iter().map(|id| recorder.programs.get(id));
+    // Contracts may differ in their metadata only.
+    let id =
+        found.min_by_key(|program| (program.code != *code, Some(program.contract) != recorder.preferred))?.contract;
+    Some((build.qualified_name(id).0, build.contract(id)))
+}
+
+/// The contract of the build at an address, and its file.
+pub(super) fn deployed_at<'a>(call: &'a CheatCall<'_>, address: Address) -> Option<(&'a str, &'a Contract)> {
+    let journal = &call.machine.journaled_state;
+    let loaded = journal.state.get(&address).and_then(|account| account.info.code.as_ref());
+    let code = loaded.map_or_else(|| journal.database.code(address), |code| code.original_bytes());
+    with_code(call, &code, Stage::Runtime).filter(|_| !code.is_empty())
+}
+
+fn artifact_path(call: &CheatCall<'_>, arguments: Arguments<'_>, stage: Stage) -> Answer {
+    let host = host::access(call)?;
+    let (file, contract) =
+        with_code(call, arguments.bytes(0)?, stage).ok_or(CheatError::new("no matching artifact found"))?;
+    let folder = host.root.join(&host.out).join(file.rsplit('/').next().unwrap_or(file));
+    Ok(returns::text(&folder.join(format!("{}.json", contract.name)).to_string_lossy()))
+}
+
+fn current_file(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    let test = deployed_at(call, TEST_ADDRESS).or_else(|| with_code(call, &call.machine.tx.data, Stage::Creation));
+    Ok(returns::text(test.ok_or(CheatError::new("no running contract found"))?.0))
 }
 
 /// Where in the arguments of a `deployCode` stands what.
@@ -71,7 +135,7 @@ struct Form {
 
 /// Has a contract created in the place of the cheatcode's call.
 fn create(call: &mut CheatCall<'_>, arguments: Arguments<'_>, form: Form) -> Answer {
-    let mut code = creation_code(call, arguments)?;
+    let mut code = code(call, &arguments.text(0)?, Stage::Creation)?;
     if let Some(index) = form.arguments {
         code = [code.as_ref(), arguments.bytes(index)?].concat().into();
     }

@@ -1,9 +1,8 @@
-//! Cheatcodes on variables of the environment. That of the process is not read: what a run does must not depend on where it runs. Tests
-//! read what they set themselves, and defaults.
+//! Cheatcodes that read environment variables. `setEnv` changes the state of the test, never the process.
 
 use super::{
     arguments::Arguments,
-    cheatcode::{Answer, CheatCall, CheatFamily, supported, unsupported},
+    cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::{CheatError, ensure},
     returns,
     text::parse,
@@ -17,10 +16,11 @@ const MAX_VARIABLE: usize = 1 << 14;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Environment",
-    about: "Environment variables are not read. A test finds what it set with `setEnv`, and the defaults of `envOr`.",
+    about: "In a trusted workspace (`--trust`), tests read the process environment and `.env`. Otherwise they see \
+            only what they set with `setEnv`, and `envOr` returns its default.",
     cheatcodes: &[
         supported("setEnv(string,string)", "", set, "Sets a variable, for this test only."),
-        supported("envExists(string)", "bool", exists, "Whether the test set a variable."),
+        supported("envExists(string)", "bool", exists, "Whether a variable is set."),
         supported("envBool(string)", "bool", |call, a| one(call, a, &DynSolType::Bool), ONE),
         supported("envUint(string)", "uint256", |call, a| one(call, a, &DynSolType::Uint(256)), ONE),
         supported("envInt(string)", "int256", |call, a| one(call, a, &DynSolType::Int(256)), ONE),
@@ -74,19 +74,22 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
             OR_LIST,
         ),
         supported("envOr(string,string,bytes[])", "bytes[]", |call, a| list_or(call, a, &DynSolType::Bytes), OR_LIST),
-        unsupported("resolveEnv(string)", "string", "environment variables are not read"),
+        supported("resolveEnv(string)", "string", resolve, "Replaces each `${NAME}` in a string."),
         supported("isContext(ForgeContext)", "bool", is_context, "Whether it is a test, or `forge test`."),
     ],
 };
 
-const ONE: &str = "A variable that the test set.";
+const ONE: &str = "The value of a variable.";
 const LIST: &str = "An array in a variable, split at a delimiter.";
-const OR: &str = "A variable that the test set, or else the default.";
+const OR: &str = "The default applies if the variable is missing or does not parse.";
 const OR_LIST: &str = "An array in a variable, or else the default.";
 
 fn set(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let (name, value) = (arguments.text(0)?, arguments.text(1)?);
     ensure(!name.is_empty(), "environment variable key can't be empty")?;
+    ensure(!name.contains('='), "environment variable key can't contain equal sign `=`")?;
+    ensure(!name.contains('\0'), "environment variable key can't contain NUL character `\\0`")?;
+    ensure(!value.contains('\0'), "environment variable value can't contain NUL character `\\0`")?;
     ensure(name.len() <= MAX_VARIABLE && value.len() <= MAX_VARIABLE, "the variable is longer than 16 KiB")?;
     let environment = &mut call.cheats.state_mut().environment;
     ensure(environment.len() < MAX_NAMED || environment.contains_key(name.as_ref()), "too many variables are set")?;
@@ -95,57 +98,65 @@ fn set(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 }
 
 fn exists(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    let name = arguments.text(0)?;
-    Ok(returns::boolean(call.cheats.state().environment.contains_key(name.as_ref())))
+    Ok(returns::boolean(variable(call, &arguments.text(0)?).is_ok()))
 }
 
-/// The text of a variable, if the test set it.
-fn variable<'a>(call: &'a CheatCall<'_>, arguments: Arguments<'_>) -> Result<Option<&'a str>, CheatError> {
-    let name = arguments.text(0)?;
-    Ok(call.cheats.state().environment.get(name.as_ref()).map(String::as_str))
+fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<&'a str, CheatError> {
+    let host = call.chain().host.as_deref();
+    match call.cheats.state().environment.get(name).or_else(|| host?.variables.get(name)) {
+        Some(value) => Ok(value),
+        None if host.is_some() => Err(CheatError::new(format!("environment variable {name:?} not found"))),
+        None => Err(CheatError::Unsupported(
+            format!("`{name}` is read only in a trusted workspace; trust it, or pass --trust").into(),
+        )),
+    }
 }
 
-fn missing(arguments: Arguments<'_>) -> CheatError {
-    let name = arguments.text(0).unwrap_or_default();
-    CheatError::Unsupported(format!("environment variables are not read, and `{name}` was not set; use envOr").into())
-}
-
-/// A value of this type, as it is returned.
-fn read(text: &str, kind: &DynSolType) -> Answer {
-    parse(text.trim(), kind).map(|value| value.abi_encode().into())
-}
-
-/// A list of values of this type.
-fn read_list(text: &str, delimiter: &str, kind: &DynSolType) -> Answer {
-    let values = text.split(delimiter).map(|part| parse(part.trim(), kind));
-    let values: Vec<DynSolValue> = values.collect::<Result<_, _>>()?;
-    Ok(DynSolValue::Array(values).abi_encode().into())
+/// The error names the variable and leaves out its value, which may be a secret.
+fn read(name: &str, text: &str, kind: &DynSolType) -> Result<DynSolValue, CheatError> {
+    parse(text, kind).map_err(|_| CheatError::new(format!("failed parsing ${name} as type `{kind}`")))
 }
 
 fn one(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
-    variable(call, arguments)?.map_or_else(|| Err(missing(arguments)), |text| read(text, kind))
+    let name = arguments.text(0)?;
+    Ok(read(&name, variable(call, &name)?.trim(), kind)?.abi_encode().into())
 }
 
 fn list(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
-    let delimiter = arguments.text(1)?;
-    variable(call, arguments)?.map_or_else(|| Err(missing(arguments)), |text| read_list(text, &delimiter, kind))
+    let (name, delimiter) = (arguments.text(0)?, arguments.text(1)?);
+    let mut parts = variable(call, &name)?.split(&*delimiter).map(str::trim).peekable();
+    let values = match parts.peek() {
+        Some(&"") => Vec::new(),
+        _ => parts.map(|part| read(&name, part, kind)).collect::<Result<_, _>>()?,
+    };
+    Ok(DynSolValue::Array(values).abi_encode().into())
 }
 
 fn one_or(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
-    match variable(call, arguments)? {
-        Some(text) => read(text, kind),
-        None if matches!(kind, DynSolType::String | DynSolType::Bytes) => Ok(returns::bytes(arguments.bytes(1)?)),
-        None => Ok(returns::word(arguments.word(1)?)),
-    }
+    one(call, arguments, kind).or_else(|_| match kind {
+        DynSolType::String | DynSolType::Bytes => arguments.bytes(1).map(returns::bytes),
+        _ => arguments.word(1).map(returns::word),
+    })
 }
 
 fn list_or(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
-    let delimiter = arguments.text(1)?;
-    match variable(call, arguments)? {
-        Some(text) => read_list(text, &delimiter, kind),
-        None if matches!(kind, DynSolType::String | DynSolType::Bytes) => Ok(returns::many(arguments.many(2)?)),
-        None => Ok(returns::list(arguments.words(2)?.into_iter())),
+    list(call, arguments, kind).or_else(|_| match kind {
+        DynSolType::String | DynSolType::Bytes => arguments.many(2).map(returns::many),
+        _ => Ok(returns::list(arguments.words(2)?.into_iter())),
+    })
+}
+
+fn resolve(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let text = arguments.text(0)?;
+    let (mut resolved, mut rest) = (String::new(), &*text);
+    while let Some((before, after)) = rest.split_once("${")
+        && let Some((name, after)) = after.split_once('}')
+    {
+        resolved.extend([before, variable(call, name.trim())?]);
+        ensure(resolved.len() <= 1 << 20, "the string would be longer than 1 MiB")?;
+        rest = after;
     }
+    Ok(returns::text(&(resolved + rest)))
 }
 
 /// The contexts of tests: 0 for all of them, and 1 for `forge test`.

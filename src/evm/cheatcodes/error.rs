@@ -30,6 +30,11 @@ impl CheatError {
         Self::Message(message.into())
     }
 
+    /// Turns a library's error into a message that starts with `what`.
+    pub(super) fn context<E: std::fmt::Display>(what: &str) -> impl FnOnce(E) -> Self {
+        move |error| Self::new(format!("{what}: {error}"))
+    }
+
     /// The data with which the cheatcode of this name reverts.
     pub(super) fn encode(&self, name: &str) -> Bytes {
         match self {

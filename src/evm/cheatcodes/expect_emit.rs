@@ -2,7 +2,7 @@
 
 use super::{
     arguments::Arguments,
-    cheatcode::{Answer, CheatCall, CheatFamily, supported, unsupported},
+    cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::{CheatError, ensure},
     returns,
 };
@@ -30,13 +30,8 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("expectEmitAnonymous(address)", "", anonymous_from, ""),
         supported("expectEmitAnonymous(bool,bool,bool,bool,bool)", "", anonymous_some, ""),
         supported("expectEmitAnonymous(bool,bool,bool,bool,bool,address)", "", anonymous_some_from, ""),
-        unsupported("expectSafeMemory(uint64,uint64)", "", MEMORY),
-        unsupported("expectSafeMemoryCall(uint64,uint64)", "", MEMORY),
-        unsupported("stopExpectSafeMemory()", "", MEMORY),
     ],
 };
-
-const MEMORY: &str = "writes to memory are not watched";
 
 /// Everything of a log that is no anonymous event's.
 const ALL: EmitChecks = EmitChecks { topics: [true; 4], data: true, emitter: None, is_anonymous: false, count: 1 };

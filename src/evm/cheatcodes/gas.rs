@@ -1,33 +1,96 @@
-//! Cheatcodes on gas. Gas is not what a fuzzer looks at: they do nothing, and measurements are zeros.
+//! Cheatcodes that pause and measure gas.
 
 use super::{
     arguments::Arguments,
-    cheatcode::{Answer, CheatCall, CheatFamily, ignored},
-    journal::{nothing, zero},
+    cheatcode::{Answer, CheatCall, CheatFamily, ignored, supported},
+    error::{CheatError, ensure},
+    journal::nothing,
     returns,
 };
-use alloy_primitives::U256;
+use crate::evm::cheats::{MAX_NAMED, Section};
+use alloy_primitives::{I256, U256};
+use revm::interpreter::Gas;
+
+/// What forge subtracts from a section for the two cheatcode calls around it.
+const SECTION_OVERHEAD: u64 = 171;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Gas",
-    about: "Gas is metered as usual, and measurements return zeros.",
+    about: "Measurements are returned, and no snapshot file is written. Unlike in forge, cheatcodes that sign, read \
+            files or copy much data cost gas, and at most 2^32 gas of a transaction go unmetered, so every loop ends.",
     cheatcodes: &[
-        ignored("pauseGasMetering()", "", nothing, "Nothing is paused."),
-        ignored("resumeGasMetering()", "", nothing, ""),
-        ignored("resetGasMetering()", "", nothing, ""),
-        ignored("lastCallGas()", "Gas", five_zeros, "Zeros."),
-        ignored("startSnapshotGas(string)", "", nothing, "Nothing is measured."),
-        ignored("startSnapshotGas(string,string)", "", nothing, ""),
-        ignored("stopSnapshotGas()", "uint256", zero, "Zero."),
-        ignored("stopSnapshotGas(string)", "uint256", zero, ""),
-        ignored("stopSnapshotGas(string,string)", "uint256", zero, ""),
-        ignored("snapshotGasLastCall(string)", "uint256", zero, "Zero."),
-        ignored("snapshotGasLastCall(string,string)", "uint256", zero, ""),
+        supported("pauseGasMetering()", "", |call, _| pause(call, true), "Stops charging gas."),
+        supported("resumeGasMetering()", "", |call, _| pause(call, false), "Charges gas again."),
+        supported("resetGasMetering()", "", reset, "Gives the running call all its gas back."),
+        supported("lastCallGas()", "Gas", last_call_gas, "The gas of the last call."),
+        supported("startSnapshotGas(string)", "", start::<0>, "Starts to measure a section."),
+        supported("startSnapshotGas(string,string)", "", start::<1>, ""),
+        supported("stopSnapshotGas()", "uint256", |call, _| stop(call, None), "The gas that the section used."),
+        supported("stopSnapshotGas(string)", "uint256", |call, _| stop(call, None), ""),
+        supported("stopSnapshotGas(string,string)", "uint256", |call, a| stop(call, Some(&a.text(1)?)), ""),
+        supported("snapshotGasLastCall(string)", "uint256", last_call_used, "The gas that the last call used."),
+        supported("snapshotGasLastCall(string,string)", "uint256", last_call_used, ""),
         ignored("snapshotValue(string,uint256)", "", nothing, "No value is recorded."),
         ignored("snapshotValue(string,string,uint256)", "", nothing, ""),
+        supported("accessList(AccessListItem[])", "", access_list, "Sets the access list of isolated calls."),
+        supported("noAccessList()", "", no_access_list, "Clears it."),
     ],
 };
 
-fn five_zeros(_: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    Ok(returns::words(&[U256::ZERO; 5]))
+fn pause(call: &mut CheatCall<'_>, pauses: bool) -> Answer {
+    call.cheats.state_mut().is_gas_paused = pauses;
+    if !pauses {
+        call.cheats.meter.thaw(0);
+    }
+    Ok(returns::nothing())
+}
+
+fn reset(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    call.cheats.meter.resets = true;
+    pause(call, false)
+}
+
+fn last_call(call: &CheatCall<'_>) -> Result<Gas, CheatError> {
+    call.cheats.meter.last_call.ok_or(CheatError::new("no external call was made yet"))
+}
+
+fn last_call_gas(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    let gas = last_call(call)?;
+    let [limit, used, left] = [gas.limit(), gas.total_gas_spent(), gas.remaining()].map(U256::from);
+    Ok(returns::words(&[limit, used, U256::ZERO, I256::unchecked_from(gas.refunded()).into_raw(), left]))
+}
+
+fn last_call_used(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    Ok(returns::word(U256::from(last_call(call)?.total_gas_spent())))
+}
+
+fn start<const NAME: usize>(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    ensure(call.cheats.meter.section.is_none(), "gas snapshot was already started")?;
+    call.cheats.meter.section =
+        Some(Section { name: arguments.text(NAME)?.into(), depth: call.depth, used: 0, left: 0 });
+    Ok(returns::nothing())
+}
+
+/// forge checks the name only if a group comes with it.
+fn stop(call: &mut CheatCall<'_>, name: Option<&str>) -> Answer {
+    let section = call.cheats.meter.section.take_if(|section| name.is_none_or(|name| name == section.name));
+    let section = section.ok_or(CheatError::new("no gas snapshot was started; call startSnapshotGas first"))?;
+    Ok(returns::word(U256::from(section.used.saturating_sub(SECTION_OVERHEAD))))
+}
+
+fn access_list(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let (mut list, mut size) = (Vec::new(), 0);
+    for item in arguments.structs(0)? {
+        let slots = item.words(1)?;
+        size += 1 + slots.len();
+        ensure(size <= MAX_NAMED, "the access list has more than 4,096 entries")?;
+        list.push((item.address(0)?, slots));
+    }
+    call.cheats.state_mut().access_list = list.into();
+    Ok(returns::nothing())
+}
+
+fn no_access_list(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    call.cheats.state_mut().access_list = Default::default();
+    Ok(returns::nothing())
 }

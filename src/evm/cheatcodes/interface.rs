@@ -14,7 +14,7 @@ pub fn interface(names: &[&str]) -> String {
     };
     let wanted: Vec<&Cheatcode> = table::all().filter(is_wanted).collect();
     let types = |cheatcode: &&Cheatcode| [list(parameters(cheatcode)), list(cheatcode.returns)].concat();
-    let structs: BTreeSet<String> = wanted.iter().flat_map(types).filter_map(structs::definition).collect();
+    let structs: BTreeSet<String> = wanted.iter().flat_map(types).flat_map(structs::definitions).collect();
     let functions = wanted.iter().map(|cheatcode| declaration(cheatcode));
     let lines: Vec<String> = structs.into_iter().chain(functions).map(|line| format!("    {line}\n")).collect();
     format!("interface Vm {{\n{}}}\n", lines.concat())

@@ -45,8 +45,3 @@ pub(super) fn slots(machine: &mut Machine, at: Address) -> BTreeSet<U256> {
 pub(super) fn nothing(_: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     Ok(returns::nothing())
 }
-
-/// A cheatcode that does nothing and returns a zero.
-pub(super) fn zero(_: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    Ok(returns::word(U256::ZERO))
-}

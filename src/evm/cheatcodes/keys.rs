@@ -2,7 +2,7 @@
 
 use super::{
     arguments::Arguments,
-    cheatcode::{Answer, CheatCall, CheatFamily, supported, unsupported},
+    cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::{CheatError, ensure},
     mnemonic, returns,
 };
@@ -11,12 +11,12 @@ use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use k256::{
     Scalar,
     ecdsa::{RecoveryId, Signature, SigningKey, hazmat::SignPrimitive},
-    elliptic_curve::{ops::Reduce, sec1::ToEncodedPoint},
+    elliptic_curve::{PrimeField, sec1::ToEncodedPoint},
 };
 use std::sync::Arc;
 
 /// Gas of an operation on the curve, which is what a contract pays for one (`ecrecover`).
-const CURVE_GAS: u64 = 3_000;
+pub(super) const CURVE_GAS: u64 = 3_000;
 /// Gas of a key of a mnemonic, which takes about as long as thirty operations on the curve.
 const DERIVE_GAS: u64 = 100_000;
 /// Keys that one call derives at most.
@@ -72,24 +72,15 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         ),
         supported("rememberKeys(string,string,string,uint32)", "address[]", remember_derived_of_language, ""),
         supported("getWallets()", "address[]", wallets, "The accounts of all remembered keys."),
-        unsupported("publicKeyP256(uint256)", "uint256,uint256", P256),
-        unsupported("signP256(uint256,bytes32)", "bytes32,bytes32", P256),
-        unsupported("createEd25519Key(bytes32)", "bytes32,bytes32", ED25519),
-        unsupported("publicKeyEd25519(bytes32)", "bytes32", ED25519),
-        unsupported("signEd25519(bytes,bytes,bytes32)", "bytes", ED25519),
-        unsupported("verifyEd25519(bytes,bytes,bytes,bytes32)", "bool", ED25519),
     ],
 };
 
-const P256: &str = "the curve P-256 is not implemented";
-const ED25519: &str = "the curve Ed25519 is not implemented";
-
 /// A private key.
-fn key(word: U256) -> Result<SigningKey, CheatError> {
+pub(super) fn key(word: U256) -> Result<SigningKey, CheatError> {
     ensure(!word.is_zero(), "private key cannot be 0")?;
     SigningKey::from_slice(&word.to_be_bytes::<32>()).map_err(|_| {
         CheatError::new(
-            "private key must be less than the secp256k1 curve order \
+            "private key must be less than the Secp256k1 curve order \
              (115792089237316195423570985008687907852837564279074904382605163141518161494337)",
         )
     })
@@ -102,7 +93,7 @@ fn public(key: &SigningKey) -> [U256; 2] {
 }
 
 /// The account of a private key.
-fn account_of(key: &SigningKey) -> Address {
+pub(super) fn account_of(key: &SigningKey) -> Address {
     Address::from_word(keccak256(returns::words(&public(key))))
 }
 
@@ -112,10 +103,10 @@ fn addr(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 }
 
 /// A signature.
-struct Signed {
-    is_odd: bool,
-    r: U256,
-    s: U256,
+pub(super) struct Signed {
+    pub(super) is_odd: bool,
+    pub(super) r: U256,
+    pub(super) s: U256,
 }
 
 impl Signed {
@@ -125,7 +116,7 @@ impl Signed {
     }
 
     /// A signature of a digest, with the nonce of RFC 6979.
-    fn of(key: &SigningKey, digest: B256) -> Result<Self, CheatError> {
+    pub(super) fn of(key: &SigningKey, digest: B256) -> Result<Self, CheatError> {
         let signed = key.sign_prehash_recoverable(digest.as_slice());
         let (signature, id) = signed.map_err(|_| CheatError::new("this digest cannot be signed"))?;
         Ok(Self::read(&signature, id))
@@ -208,7 +199,8 @@ fn sign_with_nonce(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer
     let (key, digest) = of_key(arguments)?;
     let nonce = arguments.word(2)?;
     ensure(!nonce.is_zero(), "nonce cannot be 0")?;
-    let scalar = <Scalar as Reduce<k256::U256>>::reduce_bytes(&nonce.to_be_bytes::<32>().into());
+    let scalar = Scalar::from_repr(nonce.to_be_bytes::<32>().into()).into_option();
+    let scalar = scalar.ok_or(CheatError::new("invalid nonce scalar"))?;
     let signed = key.as_nonzero_scalar().try_sign_prehashed(scalar, &digest.0.into());
     let (signature, id) = signed.map_err(|_| CheatError::new("this digest cannot be signed with this nonce"))?;
     let id = id.unwrap_or(RecoveryId::new(false, false));

@@ -6,14 +6,16 @@ use super::{
     cheatcode::{Answer, CheatCall, Cheatcode, Creation, Support},
     closed, console,
     error::{CheatError, revert},
-    journal::account,
-    table, transaction,
+    journal::{self, account},
+    state_diff, table, transaction,
 };
 use crate::evm::{
-    cheats::{CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, StandsFor, TEST_ADDRESS},
+    cheats::{
+        CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, StandsFor, TEST_ADDRESS,
+    },
     hooks::Machine,
 };
-use alloy_primitives::Bytes;
+use alloy_primitives::{Bytes, U256};
 use revm::handler::FrameResult;
 use revm::{
     context::JournalTr,
@@ -86,6 +88,11 @@ pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opene
         }
         FrameInput::Empty => Opened::Frame,
     };
+    if matches!(opened, Opened::Frame)
+        && let Some(diff) = cheats.diff_mut()
+    {
+        state_diff::enter(machine, diff, &init.frame_input, depth);
+    }
     if depth == 0 {
         transaction::enter(machine, &cheats);
     } else if depth == 1 && cheats.isolates && matches!(opened, Opened::Frame) {
@@ -154,12 +161,12 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
     // Also of calls that have no frame.
     closed::enter(cheats, depth);
     count_expected(cheats, call, input);
+    prank_call(machine, cheats, call, depth);
     if !cheats.state().mocks.is_empty()
         && let Some(answer) = mocked(machine, cheats, call, input)
     {
         return answer.into();
     }
-    prank_call(machine, cheats, call, depth);
     Called::Opened(broadcast_call(machine, cheats, call, depth))
 }
 
@@ -183,6 +190,11 @@ fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: 
     let (result, output) = match run(cheatcode, &mut asked, data) {
         Ok(output) => (InstructionResult::Return, output),
         Err(error @ CheatError::Unsupported(_)) => return missing(name, error.encode(name)),
+        Err(CheatError::Assertion(message)) if !asked.chain().assertions_revert || asked.chain().legacy_assertions => {
+            asked.machine.chain.recorder.say(message);
+            journal::store(asked.machine, CHEATCODE_ADDRESS, FAILED_SLOT, U256::ONE);
+            (InstructionResult::Return, Bytes::new())
+        }
         Err(CheatError::OutOfGas) => (InstructionResult::OutOfGas, Bytes::new()),
         Err(error) => (InstructionResult::Revert, error.encode(name)),
     };
@@ -279,8 +291,15 @@ fn broadcast_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInp
             return Opened::Answer(ended(call, InstructionResult::Revert, revert(why)));
         }
     } else {
-        // A transaction would count up the nonce.
-        account(machine, broadcast.sender).bump_nonce();
+        // The transaction uses one nonce, and so does each authorization of the sender that it carries.
+        let attached = if cheats.state().delegations.is_empty() {
+            None
+        } else {
+            std::mem::take(&mut cheats.state_mut().delegations).remove(&broadcast.sender)
+        };
+        for _ in 0..=attached.map_or(0, Iterator::count) {
+            account(machine, broadcast.sender).bump_nonce();
+        }
     }
     account(machine, broadcast.sender);
     (machine.tx.caller, call.caller) = (broadcast.sender, broadcast.sender);

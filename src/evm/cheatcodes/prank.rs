@@ -41,18 +41,8 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         unsupported("broadcastRawTransaction(bytes)", "", "no transaction is run inside of another one"),
         unsupported("executeTransaction(bytes)", "bytes", "no transaction is run inside of another one"),
         unsupported("attachBlob(bytes)", "", "no transaction is sent"),
-        unsupported("attachDelegation(SignedDelegation)", "", DELEGATION),
-        unsupported("attachDelegation(SignedDelegation,bool)", "", DELEGATION),
-        unsupported("signDelegation(address,uint256)", "SignedDelegation", DELEGATION),
-        unsupported("signDelegation(address,uint256,uint64)", "SignedDelegation", DELEGATION),
-        unsupported("signDelegation(address,uint256,bool)", "SignedDelegation", DELEGATION),
-        unsupported("signAndAttachDelegation(address,uint256)", "SignedDelegation", DELEGATION),
-        unsupported("signAndAttachDelegation(address,uint256,uint64)", "SignedDelegation", DELEGATION),
-        unsupported("signAndAttachDelegation(address,uint256,bool)", "SignedDelegation", DELEGATION),
     ],
 };
-
-const DELEGATION: &str = "delegations of EIP-7702 belong to transactions that are sent";
 
 /// Begins a prank.
 fn begin(

@@ -6,7 +6,10 @@ use super::{
     error::{CheatError, ensure},
     returns,
 };
-use alloy_primitives::{Address, U256, keccak256};
+use crate::evm::{cheats::Cheats, hooks::Machine};
+use alloy_primitives::{Address, U256};
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha20Rng;
 
 /// Bytes that are drawn at once, at most; chosen by hand.
 const MAX_BYTES: usize = 1 << 20;
@@ -43,14 +46,22 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
-/// Gas of a word that is drawn: it is a hash.
+/// Gas of a word that is drawn: that of a hash.
 const DRAW_GAS: u64 = 36;
 
 /// The next word.
 fn draw(call: &mut CheatCall<'_>) -> U256 {
-    let state = call.cheats.state_mut();
+    next_word(call.machine, call.cheats)
+}
+
+/// The next 32 bytes of the seed's ChaCha20 stream, which is what forge draws from.
+pub(super) fn next_word(machine: &Machine, cheats: &mut Cheats) -> U256 {
+    let state = cheats.state_mut();
+    let seed = state.seed.unwrap_or(machine.journaled_state.database.chain_or_forge().seed);
+    let mut stream = ChaCha20Rng::from_seed(seed.to_be_bytes());
+    stream.set_word_pos(8 * u128::from(state.drawn));
     state.drawn += 1;
-    keccak256([state.seed.to_be_bytes::<32>(), U256::from(state.drawn).to_be_bytes()].concat()).into()
+    U256::from_limbs([(); 4].map(|()| stream.next_u64()))
 }
 
 /// A word from 0 to `most`.
@@ -126,7 +137,7 @@ fn bytes8(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
 fn set_seed(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let seed = arguments.word(0)?;
     let state = call.cheats.state_mut();
-    (state.seed, state.drawn) = (seed, 0);
+    (state.seed, state.drawn) = (Some(seed), 0);
     Ok(returns::nothing())
 }
 

@@ -7,6 +7,7 @@ use super::{
 };
 use alloy_dyn_abi::DynSolValue;
 use alloy_primitives::Log;
+use serde_json::{Value, json};
 use std::sync::Arc;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -28,18 +29,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
             recorded_logs,
             "The logs since `recordLogs`, or since this was last called.",
         ),
-        unsupported("getRecordedLogsJson()", "string", "JSON is not written"),
-        unsupported("startStateDiffRecording()", "", DIFFERENCES),
-        unsupported("stopAndReturnStateDiff()", "AccountAccess[]", DIFFERENCES),
-        unsupported("getStateDiff()", "string", DIFFERENCES),
-        unsupported("getStateDiffJson()", "string", DIFFERENCES),
-        unsupported("getStorageAccesses()", "StorageAccess[]", DIFFERENCES),
-        unsupported("getStorageSlots(address,string)", "uint256[]", "storage layouts are not read by tests"),
-        unsupported("startMappingRecording()", "", MAPPINGS),
-        unsupported("stopMappingRecording()", "", MAPPINGS),
-        unsupported("getMappingLength(address,bytes32)", "uint256", MAPPINGS),
-        unsupported("getMappingSlotAt(address,bytes32,uint256)", "bytes32", MAPPINGS),
-        unsupported("getMappingKeyAndParentOf(address,bytes32)", "bool,bytes32,bytes32", MAPPINGS),
+        supported("getRecordedLogsJson()", "string", recorded_logs_json, "The same as JSON."),
         unsupported("startDebugTraceRecording()", "", "single instructions are not recorded"),
         unsupported("stopAndReturnDebugTraceRecording()", "DebugStep[]", "single instructions are not recorded"),
         ignored("pauseTracing()", "", journal::nothing, "Tests cannot read traces."),
@@ -48,9 +38,6 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         ignored("breakpoint(string,bool)", "", journal::nothing, ""),
     ],
 };
-
-const DIFFERENCES: &str = "state diffs are not recorded; use record and accesses";
-const MAPPINGS: &str = "keys of mappings are not recorded";
 
 fn record(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     Arc::make_mut(&mut call.cheats.state_mut().accesses).start();
@@ -79,11 +66,21 @@ fn record_logs(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     Ok(returns::nothing())
 }
 
-fn recorded_logs(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+fn take_logs(call: &mut CheatCall<'_>) -> Vec<Log> {
     let recorded = Arc::make_mut(&mut call.cheats.state_mut().logs);
     let logs = recorded.take();
     // As in Foundry, who asks for logs has them recorded from then on.
     recorded.is_on = true;
+    logs
+}
+
+fn recorded_logs_json(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    let value =
+        |log: &Log| json!({ "topics": log.topics(), "data": log.data.data, "emitter": log.address.to_string() });
+    Ok(returns::text(&take_logs(call).iter().map(value).collect::<Value>().to_string()))
+}
+
+fn recorded_logs(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     let value = |log: Log| {
         let topics = log.topics().iter().map(|topic| DynSolValue::FixedBytes(*topic, 32)).collect();
         DynSolValue::Tuple(vec![
@@ -92,5 +89,5 @@ fn recorded_logs(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
             DynSolValue::Address(log.address),
         ])
     };
-    Ok(DynSolValue::Array(logs.into_iter().map(value).collect()).abi_encode().into())
+    Ok(DynSolValue::Array(take_logs(call).into_iter().map(value).collect()).abi_encode().into())
 }

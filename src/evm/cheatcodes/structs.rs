@@ -28,6 +28,60 @@ const STRUCTS: &[Struct] = &[
         ],
     },
     Struct {
+        name: "DirEntry",
+        fields: &[
+            ("string", "errorMessage"),
+            ("string", "path"),
+            ("uint64", "depth"),
+            ("bool", "isDir"),
+            ("bool", "isSymlink"),
+        ],
+    },
+    Struct {
+        name: "FsMetadata",
+        fields: &[
+            ("bool", "isDir"),
+            ("bool", "isSymlink"),
+            ("uint256", "length"),
+            ("bool", "readOnly"),
+            ("uint256", "modified"),
+            ("uint256", "accessed"),
+            ("uint256", "created"),
+        ],
+    },
+    Struct { name: "ChainInfo", fields: &[("uint256", "forkId"), ("uint256", "chainId")] },
+    Struct {
+        name: "StorageAccess",
+        fields: &[
+            ("address", "account"),
+            ("bytes32", "slot"),
+            ("bool", "isWrite"),
+            ("bytes32", "previousValue"),
+            ("bytes32", "newValue"),
+            ("bool", "reverted"),
+        ],
+    },
+    Struct {
+        name: "AccountAccess",
+        fields: &[
+            ("ChainInfo", "chainInfo"),
+            ("uint8", "kind"),
+            ("address", "account"),
+            ("address", "accessor"),
+            ("bool", "initialized"),
+            ("uint256", "oldBalance"),
+            ("uint256", "newBalance"),
+            ("bytes", "deployedCode"),
+            ("uint256", "value"),
+            ("bytes", "data"),
+            ("bool", "reverted"),
+            ("StorageAccess[]", "storageAccesses"),
+            ("uint64", "depth"),
+            ("uint64", "oldNonce"),
+            ("uint64", "newNonce"),
+        ],
+    },
+    Struct {
         name: "Gas",
         fields: &[
             ("uint64", "gasLimit"),
@@ -68,12 +122,13 @@ pub(super) fn declared(kind: &str) -> &str {
     if ENUMS.contains(&kind) { "uint8" } else { kind }
 }
 
-/// The definition in Solidity of the struct that a type names, if it names one.
-pub(super) fn definition(kind: &str) -> Option<String> {
+/// The Solidity definitions of the struct that a type names and of the structs in it.
+pub(super) fn definitions(kind: &str) -> Vec<String> {
     let base = kind.trim_end_matches("[]");
-    let found = STRUCTS.iter().find(|known| known.name == base)?;
+    let Some(found) = STRUCTS.iter().find(|known| known.name == base) else { return Vec::new() };
     let fields: Vec<String> = found.fields.iter().map(|(kind, name)| format!("{kind} {name};")).collect();
-    Some(format!("struct {base} {{ {} }}", fields.join(" ")))
+    let nested = found.fields.iter().flat_map(|(kind, _)| definitions(kind));
+    nested.chain([format!("struct {base} {{ {} }}", fields.join(" "))]).collect()
 }
 
 /// Whether a type is one whose values stand in memory.

@@ -3,8 +3,8 @@
 use super::{
     accounts, assert, assert_near, block,
     cheatcode::{CheatFamily, Cheatcode},
-    contracts, env, expect_call, expect_emit, expect_revert, gas, keys, mock, prank, random, record, snapshots,
-    structs, text, unsupported, versions,
+    contracts, curves, delegation, eip712, env, expect_call, expect_emit, expect_revert, files, gas, json, keys,
+    mapping, mock, prank, random, record, safe_memory, snapshots, state_diff, structs, text, unsupported, versions,
 };
 use alloy_primitives::{keccak256, map::HashMap};
 use std::sync::LazyLock;
@@ -18,21 +18,30 @@ pub const FAMILIES: &[CheatFamily] = &[
     expect_emit::FAMILY,
     expect_call::FAMILY,
     mock::FAMILY,
+    safe_memory::FAMILY,
     record::FAMILY,
+    state_diff::FAMILY,
+    mapping::FAMILY,
     snapshots::FAMILY,
     assert::EQUALITY,
     assert::ORDER,
     assert_near::FAMILY,
     keys::FAMILY,
+    curves::FAMILY,
+    eip712::FAMILY,
+    delegation::FAMILY,
     contracts::FAMILY,
     text::FAMILY,
+    json::JSON,
+    json::TOML,
+    json::SERIALIZE,
     random::FAMILY,
     env::FAMILY,
+    files::FAMILY,
     gas::FAMILY,
     versions::FAMILY,
     unsupported::FORKS,
     unsupported::FILES,
-    unsupported::JSON,
 ];
 
 /// Each cheatcode by its selector.

@@ -2,12 +2,13 @@
 
 use super::{
     arguments::Arguments,
-    cheatcode::{Answer, CheatCall, CheatFamily, supported, unsupported},
+    cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::{CheatError, ensure},
     returns,
 };
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{B256, U256, hex, keccak256};
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE, Engine};
 
 /// Bytes that a text can grow to; chosen by hand.
 const MAX_TEXT: usize = 1 << 20;
@@ -49,17 +50,10 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("toBase64URL(bytes)", "string", base64_url, "The same with the URL-safe alphabet."),
         supported("toBase64URL(string)", "string", base64_url, ""),
         supported("ensNamehash(string)", "bytes32", namehash, "The node of an ENS name."),
-        unsupported("eip712HashType(string)", "bytes32", EIP712),
-        unsupported("eip712HashType(string,string)", "bytes32", EIP712),
-        unsupported("eip712HashStruct(string,bytes)", "bytes32", EIP712),
-        unsupported("eip712HashStruct(string,string,bytes)", "bytes32", EIP712),
-        unsupported("eip712HashTypedData(string)", "bytes32", EIP712),
-        unsupported("toRlp(bytes[])", "bytes", "RLP is not written"),
-        unsupported("fromRlp(bytes)", "bytes[]", "RLP is not read"),
+        supported("toRlp(bytes[])", "bytes", to_rlp, "Encodes a list in RLP."),
+        supported("fromRlp(bytes)", "bytes[]", from_rlp, "Decodes it."),
     ],
 };
-
-const EIP712: &str = "types of EIP-712 are not read";
 
 fn of_address(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::text(&arguments.address(0)?.to_string()))
@@ -87,11 +81,29 @@ fn of_int(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 
 /// The value of this type that a text stands for.
 pub(super) fn parse(text: &str, kind: &DynSolType) -> Result<DynSolValue, CheatError> {
+    if *kind == DynSolType::Bool {
+        match text.to_ascii_lowercase().as_str() {
+            "1" | "true" => return Ok(true.into()),
+            "0" | "false" => return Ok(false.into()),
+            _ => {}
+        }
+    }
     // Hex digits need no prefix in Foundry.
     let is_hex = matches!(kind, DynSolType::Bytes | DynSolType::FixedBytes(_) | DynSolType::Address);
     let prefixed = is_hex && !text.starts_with("0x") && text.chars().all(|digit| digit.is_ascii_hexdigit());
     let parsed = if prefixed { kind.coerce_str(&format!("0x{text}")) } else { kind.coerce_str(text) };
     parsed.map_err(|error| CheatError::new(format!("failed parsing {text:?} as type `{kind}`: {error}")))
+}
+
+/// A value of an elementary type, as `toString` writes it.
+pub(super) fn display(value: &DynSolValue) -> String {
+    match value {
+        DynSolValue::Bool(value) => value.to_string(),
+        DynSolValue::Uint(number, _) => number.to_string(),
+        DynSolValue::Int(number, _) => number.to_string(),
+        DynSolValue::Address(address) => address.to_string(),
+        bytes => hex::encode_prefixed(bytes.abi_encode_packed()),
+    }
 }
 
 fn parsed(arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
@@ -160,31 +172,22 @@ fn contains(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::boolean(arguments.text(0)?.contains(arguments.text(1)?.as_ref())))
 }
 
-const BASE64: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+fn to_rlp(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    Ok(returns::bytes(&alloy_rlp::encode(arguments.many(0)?)))
+}
 
-/// Bytes in base 64 (RFC 4648), with these letters for 62 and 63.
-fn encode64(bytes: &[u8], last: [u8; 2]) -> String {
-    let letter = |index: u32| match (index & 63) as usize {
-        at @ (62 | 63) => last[at - 62],
-        at => BASE64[at],
-    };
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for three in bytes.chunks(3) {
-        let word = three.iter().fold(0, |word, byte| (word << 8) | u32::from(*byte)) << (8 * (3 - three.len()));
-        for at in 0..4 {
-            let is_filled = at <= three.len();
-            text.push(char::from(if is_filled { letter(word >> (18 - 6 * at)) } else { b'=' }));
-        }
-    }
-    text
+fn from_rlp(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let items: Vec<alloy_rlp::Bytes> =
+        alloy_rlp::Decodable::decode(&mut arguments.bytes(0)?).map_err(CheatError::context("Failed to decode RLP"))?;
+    Ok(returns::many(items.iter().map(AsRef::as_ref)))
 }
 
 fn base64(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    Ok(returns::text(&encode64(arguments.bytes(0)?, *b"+/")))
+    Ok(returns::text(&BASE64_STANDARD.encode(arguments.bytes(0)?)))
 }
 
 fn base64_url(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    Ok(returns::text(&encode64(arguments.bytes(0)?, *b"-_")))
+    Ok(returns::text(&BASE64_URL_SAFE.encode(arguments.bytes(0)?)))
 }
 
 fn namehash(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
@@ -193,19 +196,4 @@ fn namehash(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let labels = name.rsplit('.').filter(|_| !name.is_empty());
     let node = labels.fold(B256::ZERO, |node, label| keccak256([node, keccak256(label)].concat()));
     Ok(returns::b256(node))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn base_64_is_that_of_the_rfc() {
-        let cases =
-            [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy"), ("\u{3ff}", "z78=")];
-        for (text, encoded) in cases {
-            assert_eq!(encode64(text.as_bytes(), *b"+/"), encoded);
-        }
-        assert_eq!(encode64(&[0xfb, 0xff], *b"-_"), "-_8=");
-    }
 }

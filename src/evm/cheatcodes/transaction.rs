@@ -2,7 +2,7 @@
 
 use super::{
     block::{set_blob_hashes, set_excess_blob_gas},
-    journal::account,
+    journal::{self, account},
 };
 use crate::evm::{
     cheats::{Cheats, DEFAULT_SENDER, Isolated, TEST_ADDRESS},
@@ -54,7 +54,10 @@ pub(super) fn leave(machine: &mut Machine, cheats: &Cheats) {
 
 /// Starts a call or a CREATE of the test as a transaction of its own.
 pub(super) fn isolate(machine: &mut Machine, cheats: &mut Cheats, input: &FrameInput) {
-    let intrinsic = |data: &[u8], creates| machine.cfg.gas_params.initial_tx_gas(data, creates, 0, 0, 0, None);
+    let listed = cheats.state().access_list.clone();
+    let (accounts, slots) = (listed.len() as u64, listed.iter().map(|(_, slots)| slots.len() as u64).sum());
+    let intrinsic =
+        |data: &[u8], creates| machine.cfg.gas_params.initial_tx_gas(data, creates, accounts, slots, 0, None);
     let (intrinsic, sender, callee) = match input {
         FrameInput::Call(call) if call.scheme == CallScheme::Call => {
             (intrinsic(&call.input.as_bytes(&*machine), false), call.caller, Some(call.target_address))
@@ -68,6 +71,12 @@ pub(super) fn isolate(machine: &mut Machine, cheats: &mut Cheats, input: &FrameI
         _ => return,
     };
     cheats.isolated = Some(Isolated::begin(&mut machine.journaled_state.inner, intrinsic));
+    for (address, slots) in listed.iter() {
+        account(machine, *address);
+        for slot in slots {
+            journal::load(machine, *address, *slot);
+        }
+    }
     let mut sender = account(machine, sender);
     if let Some(callee) = callee {
         // A broadcast has counted the transaction already.

@@ -1,5 +1,4 @@
-//! Cheatcodes that reach outside of the EVM, or that read forms of data which nothing here makes. Each reverts with a sentence that names
-//! it.
+//! Cheatcodes that need the network, write files or run programs. Each reverts with its name and the reason.
 
 use super::{
     arguments::Arguments,
@@ -9,12 +8,10 @@ use super::{
 };
 
 const NETWORK: &str = "there is no network and no node";
-const FILES_REASON: &str = "files are not read or written";
+const FILES_REASON: &str = "files are not written";
 const PROGRAMS: &str = "programs are not run";
 const NOBODY: &str = "there is no interactive input";
 const TIME: &str = "the machine's time is not read; use block.timestamp and warp";
-const JSON_REASON: &str = "JSON is not read or written";
-const TOML_REASON: &str = "TOML is not read";
 
 pub(super) const FORKS: CheatFamily = CheatFamily {
     title: "Forks and nodes",
@@ -53,16 +50,9 @@ pub(super) const FORKS: CheatFamily = CheatFamily {
 };
 
 pub(super) const FILES: CheatFamily = CheatFamily {
-    title: "Files and programs",
-    about: "Nothing outside of the EVM is read, written or run.",
+    title: "Writing files and running programs",
+    about: "A fuzzer repeats each call many times, so no cheatcode has an effect outside the EVM.",
     cheatcodes: &[
-        unsupported("readFile(string)", "string", FILES_REASON),
-        unsupported("readFileBinary(string)", "bytes", FILES_REASON),
-        unsupported("readLine(string)", "string", FILES_REASON),
-        unsupported("readLink(string)", "string", FILES_REASON),
-        unsupported("readDir(string)", "DirEntry[]", FILES_REASON),
-        unsupported("readDir(string,uint64)", "DirEntry[]", FILES_REASON),
-        unsupported("readDir(string,uint64,bool)", "DirEntry[]", FILES_REASON),
         unsupported("writeFile(string,string)", "", FILES_REASON),
         unsupported("writeFileBinary(string,bytes)", "", FILES_REASON),
         unsupported("writeLine(string,string)", "", FILES_REASON),
@@ -70,16 +60,10 @@ pub(super) const FILES: CheatFamily = CheatFamily {
         unsupported("writeJson(string,string,string)", "", FILES_REASON),
         unsupported("writeToml(string,string)", "", FILES_REASON),
         unsupported("writeToml(string,string,string)", "", FILES_REASON),
-        unsupported("closeFile(string)", "", FILES_REASON),
         unsupported("copyFile(string,string)", "uint64", FILES_REASON),
         unsupported("createDir(string,bool)", "", FILES_REASON),
         unsupported("removeDir(string,bool)", "", FILES_REASON),
         unsupported("removeFile(string)", "", FILES_REASON),
-        unsupported("exists(string)", "bool", FILES_REASON),
-        unsupported("isFile(string)", "bool", FILES_REASON),
-        unsupported("isDir(string)", "bool", FILES_REASON),
-        unsupported("fsMetadata(string)", "FsMetadata", FILES_REASON),
-        unsupported("projectRoot()", "string", FILES_REASON),
         unsupported("ffi(string[])", "bytes", PROGRAMS),
         unsupported("tryFfi(string[])", "FfiResult", PROGRAMS),
         unsupported("prompt(string)", "string", NOBODY),
@@ -89,75 +73,6 @@ pub(super) const FILES: CheatFamily = CheatFamily {
         unsupported("promptUint(string)", "uint256", NOBODY),
         unsupported("unixTime()", "uint256", TIME),
         unsupported("sleep(uint256)", "", TIME),
-        unsupported("currentFilePath()", "string", FILES_REASON),
-    ],
-};
-
-pub(super) const JSON: CheatFamily = CheatFamily {
-    title: "JSON and TOML",
-    about: "",
-    cheatcodes: &[
-        unsupported("keyExistsJson(string,string)", "bool", JSON_REASON),
-        unsupported("parseJsonAddress(string,string)", "address", JSON_REASON),
-        unsupported("parseJsonAddressArray(string,string)", "address[]", JSON_REASON),
-        unsupported("parseJsonBool(string,string)", "bool", JSON_REASON),
-        unsupported("parseJsonBoolArray(string,string)", "bool[]", JSON_REASON),
-        unsupported("parseJsonBytes(string,string)", "bytes", JSON_REASON),
-        unsupported("parseJsonBytes32(string,string)", "bytes32", JSON_REASON),
-        unsupported("parseJsonBytes32Array(string,string)", "bytes32[]", JSON_REASON),
-        unsupported("parseJsonBytesArray(string,string)", "bytes[]", JSON_REASON),
-        unsupported("parseJsonInt(string,string)", "int256", JSON_REASON),
-        unsupported("parseJsonIntArray(string,string)", "int256[]", JSON_REASON),
-        unsupported("parseJsonKeys(string,string)", "string[]", JSON_REASON),
-        unsupported("parseJsonString(string,string)", "string", JSON_REASON),
-        unsupported("parseJsonStringArray(string,string)", "string[]", JSON_REASON),
-        unsupported("parseJsonTypeArray(string,string,string)", "bytes", JSON_REASON),
-        unsupported("parseJsonType(string,string)", "bytes", JSON_REASON),
-        unsupported("parseJsonType(string,string,string)", "bytes", JSON_REASON),
-        unsupported("parseJsonUint(string,string)", "uint256", JSON_REASON),
-        unsupported("parseJsonUintArray(string,string)", "uint256[]", JSON_REASON),
-        unsupported("parseJson(string)", "bytes", JSON_REASON),
-        unsupported("parseJson(string,string)", "bytes", JSON_REASON),
-        unsupported("serializeAddress(string,string,address)", "string", JSON_REASON),
-        unsupported("serializeAddress(string,string,address[])", "string", JSON_REASON),
-        unsupported("serializeBool(string,string,bool)", "string", JSON_REASON),
-        unsupported("serializeBool(string,string,bool[])", "string", JSON_REASON),
-        unsupported("serializeBytes32(string,string,bytes32)", "string", JSON_REASON),
-        unsupported("serializeBytes32(string,string,bytes32[])", "string", JSON_REASON),
-        unsupported("serializeBytes(string,string,bytes)", "string", JSON_REASON),
-        unsupported("serializeBytes(string,string,bytes[])", "string", JSON_REASON),
-        unsupported("serializeInt(string,string,int256)", "string", JSON_REASON),
-        unsupported("serializeInt(string,string,int256[])", "string", JSON_REASON),
-        unsupported("serializeJson(string,string)", "string", JSON_REASON),
-        unsupported("serializeJsonType(string,bytes)", "string", JSON_REASON),
-        unsupported("serializeJsonType(string,string,string,bytes)", "string", JSON_REASON),
-        unsupported("serializeString(string,string,string)", "string", JSON_REASON),
-        unsupported("serializeString(string,string,string[])", "string", JSON_REASON),
-        unsupported("serializeUintToHex(string,string,uint256)", "string", JSON_REASON),
-        unsupported("serializeUint(string,string,uint256)", "string", JSON_REASON),
-        unsupported("serializeUint(string,string,uint256[])", "string", JSON_REASON),
-        unsupported("keyExists(string,string)", "bool", JSON_REASON),
-        unsupported("keyExistsToml(string,string)", "bool", TOML_REASON),
-        unsupported("parseTomlAddress(string,string)", "address", TOML_REASON),
-        unsupported("parseTomlAddressArray(string,string)", "address[]", TOML_REASON),
-        unsupported("parseTomlBool(string,string)", "bool", TOML_REASON),
-        unsupported("parseTomlBoolArray(string,string)", "bool[]", TOML_REASON),
-        unsupported("parseTomlBytes(string,string)", "bytes", TOML_REASON),
-        unsupported("parseTomlBytes32(string,string)", "bytes32", TOML_REASON),
-        unsupported("parseTomlBytes32Array(string,string)", "bytes32[]", TOML_REASON),
-        unsupported("parseTomlBytesArray(string,string)", "bytes[]", TOML_REASON),
-        unsupported("parseTomlInt(string,string)", "int256", TOML_REASON),
-        unsupported("parseTomlIntArray(string,string)", "int256[]", TOML_REASON),
-        unsupported("parseTomlKeys(string,string)", "string[]", TOML_REASON),
-        unsupported("parseTomlString(string,string)", "string", TOML_REASON),
-        unsupported("parseTomlStringArray(string,string)", "string[]", TOML_REASON),
-        unsupported("parseTomlTypeArray(string,string,string)", "bytes", TOML_REASON),
-        unsupported("parseTomlType(string,string)", "bytes", TOML_REASON),
-        unsupported("parseTomlType(string,string,string)", "bytes", TOML_REASON),
-        unsupported("parseTomlUint(string,string)", "uint256", TOML_REASON),
-        unsupported("parseTomlUintArray(string,string)", "uint256[]", TOML_REASON),
-        unsupported("parseToml(string)", "bytes", TOML_REASON),
-        unsupported("parseToml(string,string)", "bytes", TOML_REASON),
     ],
 };
 

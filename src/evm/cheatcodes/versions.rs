@@ -3,7 +3,7 @@
 use super::{
     arguments::Arguments,
     cheatcode::{Answer, CheatCall, CheatFamily, supported},
-    error::CheatError,
+    error::{CheatError, ensure},
     returns,
 };
 use alloy_primitives::{I256, U256};
@@ -13,11 +13,14 @@ use std::cmp::Ordering;
 /// The release that cheatcodes are compared with.
 const RELEASE: Version = Version::new(1, 7, 1);
 
+/// The commit, build time and profile of that release.
+const BUILD: &str = "4072e48705.1778226655.dist";
+
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Versions",
     about: "Cheatcodes behave as those of this release of Foundry.",
     cheatcodes: &[
-        supported("getFoundryVersion()", "string", version, "The release: 1.7.1."),
+        supported("getFoundryVersion()", "string", version, "`1.7.1`, followed by its build metadata."),
         supported(
             "foundryVersionCmp(string)",
             "int256",
@@ -34,12 +37,13 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 };
 
 fn version(_: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    Ok(returns::text(&RELEASE.to_string()))
+    Ok(returns::text(&format!("{RELEASE}+{BUILD}")))
 }
 
 fn order(arguments: Arguments<'_>) -> Result<Ordering, CheatError> {
     let text = arguments.text(0)?;
     let other = Version::parse(&text).map_err(|error| CheatError::new(format!("invalid version {text:?}: {error}")))?;
+    ensure(other.pre.is_empty() && other.build.is_empty(), "the version may have no pre-release or build part")?;
     Ok(RELEASE.cmp(&other))
 }
 

@@ -19,6 +19,11 @@ pub trait Artifacts: Send + Sync {
     ///
     /// As for [`creation`](Self::creation).
     fn runtime(&self, name: &str) -> Result<Bytes, String>;
+
+    /// The build, for cheatcodes that need struct definitions, storage layouts or file names.
+    fn build(&self) -> Option<&Build> {
+        None
+    }
 }
 
 /// The contracts of a build, linked to libraries that are deployed.
@@ -81,7 +86,7 @@ impl BuildArtifacts {
         });
         let found: Vec<&Arc<Contract>> = contracts.collect();
         match found.as_slice() {
-            [] => Err(format!("no matching artifact found for \"{name}\"; it is not compiled, or has errors")),
+            [] => Err("no matching artifact found".to_owned()),
             [contract] => Ok(contract),
             [first, rest @ ..] if rest.iter().all(|other| other.creation.code == first.creation.code) => Ok(first),
             several => {
@@ -108,6 +113,10 @@ impl BuildArtifacts {
 }
 
 impl Artifacts for BuildArtifacts {
+    fn build(&self) -> Option<&Build> {
+        Some(&self.build)
+    }
+
     fn creation(&self, name: &str) -> Result<Bytes, String> {
         let contract = self.find(name)?;
         self.linked(contract, &contract.creation)

@@ -36,7 +36,7 @@ impl AcceptedRevert {
         }
         let actual = message(output);
         let contains = || !expected.is_empty() && actual.windows(expected.len()).any(|part| part == expected.as_ref());
-        if actual == expected.as_ref() || (is_cheatcode && contains()) {
+        if actual == expected.as_ref() || actual == message(expected) || (is_cheatcode && contains()) {
             return Ok(());
         }
         Err(format!("Error != expected error: {} != {}", readable(actual), readable(expected)))
@@ -51,7 +51,7 @@ fn message(output: &[u8]) -> &[u8] {
             return None;
         }
         let word = |at: usize| {
-            let (high, low) = rest.get(at..at + 32)?.split_at(24);
+            let (high, low) = rest.get(at..)?.get(..32)?.split_at(24);
             high.iter().all(|byte| *byte == 0).then(|| u64::from_be_bytes(low.try_into().unwrap_or_default()))
         };
         let at = usize::try_from(word(0)?).ok()?;

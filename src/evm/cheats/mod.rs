@@ -7,11 +7,14 @@ mod expected_calls;
 mod expected_emits;
 mod expected_revert;
 mod isolated;
+mod mappings;
+mod meter;
 mod mocks;
 mod prank;
 mod recorded;
 mod running;
 mod state;
+mod state_diff;
 
 pub(in crate::evm) use addresses::CREATE2_FACTORY_CODE;
 pub use addresses::{
@@ -23,7 +26,10 @@ pub(in crate::evm) use expected_calls::{ExpectedCall, ExpectedCreate};
 pub(in crate::evm) use expected_emits::{EmitChecks, EmitEnd};
 pub(in crate::evm) use expected_revert::{AcceptedRevert, AssumedNoRevert, ExpectedRevert, RevertEnd};
 pub(in crate::evm) use isolated::Isolated;
+pub(in crate::evm) use mappings::Mappings;
+pub(in crate::evm) use meter::Section;
 pub(in crate::evm) use mocks::{Mock, MockAnswer};
 pub(in crate::evm) use prank::{Broadcast, Prank};
 pub(in crate::evm) use running::{Cheats, Deployment, MAX_EXPECTED, StandsFor};
-pub(in crate::evm) use state::{CheatState, KeptState, MAX_NAMED};
+pub(in crate::evm) use state::{Arbitrary, CheatState, KeptState, MAX_NAMED};
+pub(in crate::evm) use state_diff::{AccessKind, AccountAccess, SlotUse, StateDiff};

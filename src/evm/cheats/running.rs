@@ -8,11 +8,14 @@ use super::{
     expected_emits::ExpectedEmits,
     expected_revert::{AssumedNoRevert, ExpectedRevert},
     isolated::Isolated,
+    meter::Meter,
     prank::{Broadcast, Pranks},
     state::CheatState,
+    state_diff::StateDiff,
 };
 use alloy_primitives::{Address, Log, TxKind, U256};
 use std::{
+    collections::BTreeMap,
     ops::Range,
     sync::{Arc, LazyLock},
 };
@@ -85,6 +88,10 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) isolates: bool,
     /// The isolated call that is running.
     pub(in crate::evm) isolated: Option<Isolated>,
+    /// Pauses and measures gas.
+    pub(in crate::evm) meter: Meter,
+    /// The memory that frames may write, by the depth of their calls.
+    pub(in crate::evm) safe_memory: BTreeMap<usize, Vec<Range<u64>>>,
 }
 
 impl std::fmt::Debug for Cheats {
@@ -108,7 +115,26 @@ impl Cheats {
         self.expected_creates.clear();
         self.intercepts_creation = false;
         self.deployments.clear();
+        self.meter = Meter::default();
+        self.safe_memory.clear();
         self.sender = sender;
+    }
+
+    /// Whether a cheatcode needs to see each instruction.
+    pub(in crate::evm) fn watches_instructions(&self) -> bool {
+        let watches = |state: &CheatState| {
+            state.is_gas_paused || state.diff.is_some() || state.mappings.is_some() || !state.arbitrary.is_empty()
+        };
+        self.state.as_deref().is_some_and(watches)
+            || self.meter.resets
+            || self.meter.section.is_some()
+            || !self.safe_memory.is_empty()
+    }
+
+    /// The state diff that is being recorded.
+    pub(in crate::evm) fn diff_mut(&mut self) -> Option<&mut StateDiff> {
+        self.state().diff.as_ref()?.accesses()?;
+        self.state_mut().diff.as_mut().map(Arc::make_mut)
     }
 
     /// Whether a transaction may use cheatcodes. If not, their account behaves like any other.

@@ -2,13 +2,15 @@
 //! sequence. It is part of a snapshot, and shared by all that have the same.
 
 use super::{
+    mappings::Mappings,
     mocks::Mocks,
     prank::{Broadcast, Pranks},
     recorded::{Accesses, RecordedLogs},
+    state_diff::StateDiff,
 };
 use crate::evm::{account_state::AccountState, moment::Moment, shared_map::SharedMap};
-use alloy_primitives::{Address, B256, U256};
-use std::{collections::BTreeMap, sync::Arc};
+use alloy_primitives::{Address, B256, Bytes, U256};
+use std::{collections::BTreeMap, ops::Range, path::PathBuf, sync::Arc};
 
 /// States that a test keeps at once; chosen by hand. A handler may keep one in each call, and never go back to it.
 const MAX_KEPT: usize = 64;
@@ -24,6 +26,15 @@ pub(in crate::evm) struct KeptState {
     pub(in crate::evm) moment: Moment,
     /// The bytes that it takes beside the state that it was kept in.
     pub(in crate::evm) bytes: u64,
+}
+
+/// How an account's arbitrary storage is filled.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(in crate::evm) struct Arbitrary {
+    /// The account itself, or the one that its storage was copied from.
+    pub(in crate::evm) source: Address,
+    /// Whether slots that hold a value get a random one too.
+    pub(in crate::evm) overwrites: bool,
 }
 
 /// What cheatcodes keep.
@@ -59,10 +70,28 @@ pub(in crate::evm) struct CheatState {
     pub(in crate::evm) kept: Arc<BTreeMap<u64, KeptState>>,
     /// The number of the next kept state.
     pub(in crate::evm) next_kept: u64,
-    /// The seed of random numbers.
-    pub(in crate::evm) seed: U256,
+    /// The seed of random numbers, if the test set one.
+    pub(in crate::evm) seed: Option<U256>,
     /// The random numbers that were drawn.
     pub(in crate::evm) drawn: u64,
+    /// Whether gas metering is paused.
+    pub(in crate::evm) is_gas_paused: bool,
+    /// The access list of isolated calls.
+    pub(in crate::evm) access_list: Arc<Vec<(Address, Vec<U256>)>>,
+    /// The nonces of the attached EIP-7702 authorizations that no broadcast has carried yet, by signer.
+    pub(in crate::evm) delegations: BTreeMap<Address, Range<u64>>,
+    /// The JSON objects of `serialize*`, by name.
+    pub(in crate::evm) objects: Arc<BTreeMap<String, String>>,
+    /// What `readLine` has not returned yet of each open file.
+    pub(in crate::evm) unread: Arc<BTreeMap<PathBuf, Bytes>>,
+    /// The state diff that is being recorded.
+    pub(in crate::evm) diff: Option<Arc<StateDiff>>,
+    /// The mapping keys that are being recorded.
+    pub(in crate::evm) mappings: Option<Arc<Mappings>>,
+    /// The accounts with arbitrary storage.
+    pub(in crate::evm) arbitrary: Arc<BTreeMap<Address, Arbitrary>>,
+    /// The values drawn for their slots.
+    pub(in crate::evm) arbitrary_values: Arc<BTreeMap<(Address, U256), U256>>,
 }
 
 impl CheatState {
@@ -81,9 +110,20 @@ impl CheatState {
     pub(in crate::evm) fn bytes(&self) -> u64 {
         let text = |(name, value): (usize, usize)| name + value + 48;
         let named = self.labels.values().map(|label| text((20, label.len()))).sum::<usize>()
-            + self.environment.iter().map(|(name, value)| text((name.len(), value.len()))).sum::<usize>()
-            + (self.keys.len() + self.block_hashes.len() + self.blob_hashes.len()) * 64;
-        let recorded = self.accesses.bytes() + self.logs.bytes() + self.mocks.bytes() + self.pranks.bytes();
+            + self
+                .environment
+                .iter()
+                .chain(&*self.objects)
+                .map(|(name, value)| text((name.len(), value.len())))
+                .sum::<usize>()
+            + (self.keys.len() + self.block_hashes.len() + self.blob_hashes.len()) * 64
+            + (self.delegations.len() + self.arbitrary.len() + self.arbitrary_values.len()) * 96;
+        let recorded = self.accesses.bytes()
+            + self.logs.bytes()
+            + self.mocks.bytes()
+            + self.pranks.bytes()
+            + self.diff.as_ref().map_or(0, |diff| diff.bytes)
+            + self.mappings.as_ref().map_or(0, |mappings| mappings.bytes());
         let kept: u64 = self.kept.values().map(|kept| kept.bytes + size_of::<KeptState>() as u64).sum();
         (size_of::<Self>() + named + recorded) as u64 + kept
     }

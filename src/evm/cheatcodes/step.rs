@@ -1,0 +1,66 @@
+//! Runs a frame one instruction at a time, while a cheatcode needs to see each of them. Other frames do not pay for this.
+
+use super::{arbitrary, safe_memory, state_diff};
+use crate::evm::{cheats::Cheats, hooks::Machine};
+use alloy_primitives::U256;
+use revm::{
+    bytecode::opcode as op,
+    handler::instructions::EthInstructions,
+    interpreter::{
+        InstructionResult, Interpreter, InterpreterAction,
+        interpreter::EthInterpreter,
+        interpreter_types::{Jumps, LoopControl, MemoryTr},
+    },
+};
+use std::sync::Arc;
+
+/// Runs a frame until it calls or ends. `depth` is that of the calls it makes.
+pub(in crate::evm) fn run(
+    machine: &mut Machine,
+    frame: &mut Interpreter,
+    instructions: &EthInstructions<EthInterpreter, Machine>,
+    depth: usize,
+) -> InterpreterAction {
+    loop {
+        if let Some(mut cheats) = machine.chain.cheats.take() {
+            before(machine, &mut cheats, frame, depth);
+            let violation = cheats.safe_memory.get(&depth).and_then(|ranges| safe_memory::violation(frame, ranges));
+            machine.chain.cheats = Some(cheats);
+            if let Some(message) = violation {
+                return InterpreterAction::new_return(
+                    InstructionResult::Revert,
+                    message.into_bytes().into(),
+                    frame.gas,
+                );
+            }
+        }
+        if let Err(result) = frame.step(instructions.instruction_table(), instructions.gas_table(), machine) {
+            if frame.bytecode.action().is_none() {
+                frame.halt(result);
+            }
+            return frame.take_next_action();
+        }
+    }
+}
+
+fn before(machine: &mut Machine, cheats: &mut Cheats, frame: &mut Interpreter, depth: usize) {
+    let is_paused = cheats.state().is_gas_paused;
+    cheats.meter.step(&mut frame.gas, depth, is_paused);
+    let (account, opcode) = (frame.input.target_address, frame.bytecode.opcode());
+    let Ok(top) = frame.stack.peek(0) else { return };
+    if opcode == op::SLOAD {
+        arbitrary::fill(machine, cheats, account, top);
+    }
+    if let Some(diff) = cheats.diff_mut() {
+        state_diff::step(machine, diff, frame, depth);
+    }
+    if matches!(opcode, op::SSTORE | op::KECCAK256) && cheats.state().mappings.is_some() {
+        let mappings = Arc::make_mut(cheats.state_mut().mappings.get_or_insert_default());
+        let start: usize = top.saturating_to();
+        if opcode == op::SSTORE {
+            mappings.wrote(account, top);
+        } else if frame.stack.peek(1) == Ok(U256::from(64)) && start.saturating_add(64) <= frame.memory.size() {
+            mappings.hashed(account, &frame.memory.slice_len(start, 64));
+        }
+    }
+}
