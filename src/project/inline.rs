@@ -37,6 +37,7 @@ impl InlineConfig {
         let flag = |key| self.get(key).and_then(DocumentNode::boolean);
         chain.isolate = self.isolate().unwrap_or(chain.isolate);
         chain.assertions_revert = flag("assertions_revert").unwrap_or(chain.assertions_revert);
+        chain.seed = self.get("fuzz.seed").and_then(DocumentNode::uint).unwrap_or(chain.seed);
         chain.legacy_assertions = flag("legacy_assertions").unwrap_or(chain.legacy_assertions);
         chain.sender = self.get("sender").and_then(DocumentNode::address).unwrap_or(chain.sender);
         chain.evm_version =

@@ -8,7 +8,10 @@ use super::{
 use crate::{
     code::Programs,
     compile::{Build, ContractId},
-    evm::{Artifacts, BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, Executor, START, Snapshot, Status, TEST_GAS},
+    evm::{
+        Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, Call, CallTarget, DEFAULT_SENDER, Executor, START, Snapshot,
+        Status, TEST_GAS,
+    },
     input::{CallTable, InstanceId, Setup, Transaction},
     project::{ChainConfig, TestConfig},
 };
@@ -195,6 +198,15 @@ impl World {
         let mut linker = Linker { build, programs, addresses: BTreeMap::new() };
         for contract in blueprints.iter().flat_map(Blueprint::code) {
             linker.link(contract, &mut genesis, &mut BTreeSet::new())?;
+        }
+        let asks_for_code =
+            |text: &str| ["getCode", "getDeployedCode", "deployCode"].iter().any(|it| text.contains(it));
+        if genesis.has_code(CHEATCODE_ADDRESS) && build.sources.iter().any(|it| !it.foreign && asks_for_code(&it.text))
+        {
+            // A test may name any contract. If that one's library cannot be deployed, the cheatcode reports it.
+            for contract in build.contract_ids() {
+                let _ = linker.link(contract, &mut genesis, &mut BTreeSet::new());
+            }
         }
         let names = linker.addresses.iter().map(|((_, name), address)| (*address, name.clone())).collect();
         let creations =

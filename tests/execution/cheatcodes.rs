@@ -182,6 +182,41 @@ fn tests_on_forge_std_pass() {
     }
 }
 
+#[test]
+fn isolated_calls_are_transactions() {
+    let source = include_str!("cheatcodes/isolated/Isolated.t.sol");
+    let tests = Tests::configured("isolate = true", &[("src/Isolated.sol".into(), source.into())]);
+    let ended = tests.run();
+    assert_eq!((failed(&ended), ended.len()), (vec![], 4));
+    if slow::is_asked_for(" under forge") {
+        let outcome = forge::forge_test(&tests.sandbox.lock().unwrap().root(), &[SOLC], &[]);
+        assert_eq!(outcome.passed, ended.into_keys().collect::<Vec<_>>(), "{}", outcome.output);
+    }
+}
+
+#[test]
+fn the_gas_price_covers_the_base_fee_outside_tests() {
+    // Returns GASPRICE.
+    let state = Snapshot::for_tests().with_code(TEST_ADDRESS, alloy_primitives::bytes!("3a5f5260205ff3"));
+    let mut call = call(&state, function("price()"));
+    call.moment.base_fee = 7;
+    let mut executor = Executor::new(FORWARDER.programs.clone(), Default::default());
+    assert_eq!(executor.run(&state, &call).output[31], 7);
+    executor.set_cheatcodes(true);
+    assert_eq!(executor.run(&state, &call).output[31], 0);
+}
+
+#[test]
+fn an_untrusted_workspace_reads_no_file() {
+    let source = format!(
+        "{}{}",
+        cheatcode_interface(&["readFile"]),
+        "contract A { function test() external { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).readFile('src/A.sol'); } }"
+    );
+    let why = "vm.readFile is not supported: files are read only in a trusted workspace; trust it, or pass --trust";
+    assert_eq!(failed(&Tests::single(&source).run()), [("A::test".to_owned(), why.to_owned())]);
+}
+
 /// The text of all tests.
 fn sources() -> String {
     OURS.build.sources.iter().map(|source| source.text.to_string()).collect()
@@ -262,7 +297,7 @@ fn a_cheatcode_that_is_not_there_is_noted_where_it_is_called() {
     }
     expect![[r#"
         test_ffi: ffi 0x89160467 at `vm.ffi(new string[](1))`: vm.ffi is not supported: programs are not run
-        test_env: envUint 0xc1978d1f at `vm.envUint('HOME')`: vm.envUint is not supported: environment variables are not read, and `HOME` was not set; use envOr
+        test_env: envUint 0xc1978d1f at `vm.envUint('HOME')`: vm.envUint is not supported: `HOME` is read only in a trusted workspace; trust it, or pass --trust
         test_unknown:  0x01020304 at `address(vm).call(hex'01020304')`: ok
     "#]].assert_eq(&told);
 }

@@ -8,6 +8,7 @@ use bellwether::{
     evm::{
         BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, Executor, Outcome, Snapshot, Status, TEST_ADDRESS, TEST_GAS,
     },
+    world::World,
 };
 use std::{
     collections::BTreeMap,
@@ -18,11 +19,22 @@ use std::{
 /// The compiler.
 pub const SOLC: &str = "0.8.30";
 
+/// The files that `Files.t.sol` reads.
+const DATA: [(&str, &str); 5] = [
+    (".env", "BELLWETHER_FROM_FILE=42"),
+    ("data/text/lines.txt", "one\ntwo"),
+    ("data/Tiny.json", r#"{"abi":[],"bytecode":{"object":"0x01"},"deployedBytecode":"0x0203"}"#),
+    ("data/allocs.json", r#"{"0x0000000000000000000000000000000000000777":{"balance":"0x9","code":"0xff"}}"#),
+    ("data/bindings.txt", r#"string constant schema_Mail = "Mail(uint256 id)";"#),
+];
+
 /// A build of tests.
 pub struct Tests {
     pub sandbox: Mutex<Sandbox>,
     pub build: Arc<Build>,
     pub programs: Arc<Programs>,
+    /// The world that the project's settings give. Without one, tests run as in an untrusted workspace.
+    world: Option<World>,
 }
 
 /// Where a test stands: the executor, and the state after `setUp`.
@@ -34,8 +46,13 @@ pub struct Ready {
 impl Tests {
     /// Of these files. They stand where contracts stand, since tests of a project are not compiled.
     pub fn of(sources: &[(String, String)]) -> Self {
+        Self { world: None, ..Self::configured("", sources) }
+    }
+
+    /// The same in a trusted project, with these lines in its `foundry.toml`.
+    pub fn configured(settings: &str, sources: &[(String, String)]) -> Self {
         let mut tree = format!(
-            "//- foundry.toml\n[profile.default]\nsrc = \"src\"\ntest = \"test\"\nlibs = [\"lib\"]\nsolc = \"{SOLC}\"\nbytecode_hash = \"none\"\n"
+            "//- foundry.toml\n[profile.default]\nsrc = \"src\"\ntest = \"test\"\nlibs = [\"lib\"]\nsolc = \"{SOLC}\"\nbytecode_hash = \"none\"\n{settings}\n"
         );
         for (path, text) in sources {
             tree += &format!("//- {path}\n{text}\n");
@@ -43,7 +60,9 @@ impl Tests {
         let mut sandbox = Sandbox::new(&tree);
         let build = sandbox.build();
         assert!(!build.has_errors(), "{:#?}", build.diagnostics);
-        Self { sandbox: Mutex::new(sandbox), programs: Arc::new(Programs::of(&build)), build }
+        let programs = Arc::new(Programs::of(&build));
+        let world = Some(World::of_tests(&build, &programs, &[], build.test_config).unwrap());
+        Self { sandbox: Mutex::new(sandbox), programs, build, world }
     }
 
     /// Of `tests/execution/cheatcodes/`.
@@ -56,7 +75,14 @@ impl Tests {
             let name = path.file_name().unwrap().to_string_lossy();
             (format!("src/{}", name.replace(".t.sol", ".sol")), std::fs::read_to_string(path).unwrap())
         };
-        Self::of(&files.iter().map(read).collect::<Vec<_>>())
+        let sources: Vec<_> =
+            files.iter().map(read).chain(DATA.map(|(path, text)| (path.into(), text.into()))).collect();
+        let tests = Self::configured(
+            "fs_permissions = [{ access = 'read', path = 'data' }]\nextra_output = ['storageLayout']",
+            &sources,
+        );
+        std::os::unix::fs::symlink("../.env", tests.sandbox.lock().unwrap().root().join("data/link")).unwrap();
+        tests
     }
 
     /// One contract of this source.
@@ -86,7 +112,8 @@ impl Tests {
         executor.set_call_gas(TEST_GAS);
         let artifacts = BuildArtifacts { build: self.build.clone(), libraries: BTreeMap::new() };
         executor.set_artifacts(Some(Arc::new(artifacts)));
-        let genesis = Snapshot::for_tests();
+        self.world.iter().for_each(|world| world.prepare(&mut executor));
+        let genesis = self.world.as_ref().map_or_else(Snapshot::for_tests, |world| world.genesis.clone());
         let creation = CallTarget::Create(TEST_ADDRESS, contract.creation.code.clone());
         let outcome = executor.run(&genesis, &call(&genesis, creation));
         if outcome.status != Status::Success {

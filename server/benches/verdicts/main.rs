@@ -1,0 +1,113 @@
+//! Compares Bellwether's verdict with the real forge's, test by test: `cargo bench --bench verdicts -- FOLDER`.
+//! Both run on a copy of the folder. Exits with 1 if they disagree. `docs/forge-comparison.md` has the method.
+
+#[path = "../../tests/client/mod.rs"]
+mod client;
+mod compare;
+#[allow(dead_code, reason = "shared with another benchmark")]
+#[path = "../edit_loop/copy.rs"]
+mod copy;
+#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
+#[path = "../../../tests/support/forge.rs"]
+mod forge;
+
+use clap::Parser;
+use compare::{Agreement, Tests};
+use copy::ProjectCopy;
+use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, ExitCode},
+};
+
+#[derive(Parser)]
+struct Arguments {
+    /// A trusted Foundry project with its dependencies in place, and without tests that fork.
+    folder: PathBuf,
+    /// Bellwether's budget, in transactions.
+    #[arg(long, default_value_t = 100_000)]
+    executions: u64,
+    /// Seeds both fuzzers.
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Keeps forge's results between runs: the file is read if it exists, and written otherwise.
+    #[arg(long)]
+    forge_results: Option<PathBuf>,
+    /// Passed by cargo.
+    #[arg(long, hide = true)]
+    bench: bool,
+}
+
+fn main() -> ExitCode {
+    let Arguments { folder, executions, seed, forge_results, .. } = Arguments::parse();
+    let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("verdicts").join(folder.file_name().unwrap());
+    let copy = ProjectCopy::new(&folder, work.join("project"));
+
+    // Bellwether goes first, because tests may write files under forge.
+    let mut fuzz = bellwether(&copy, "fuzz");
+    fuzz.args(["--workers=1", "--format=json", &format!("--seed={seed}"), &format!("--executions={executions}")]);
+    let output = fuzz.output().unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout)
+        .unwrap_or_else(|_| panic!("bellwether wrote no report: {}", String::from_utf8_lossy(&output.stderr)));
+    fs::write(work.join("report.json"), &output.stdout).unwrap();
+
+    let theirs: Tests = match forge_results.as_ref().and_then(|file| fs::read(file).ok()) {
+        Some(stored) => serde_json::from_slice(&stored).expect("--forge-results names a file of an earlier run"),
+        None => run_forge(&copy, seed),
+    };
+    if let Some(file) = forge_results {
+        fs::write(file, serde_json::to_vec(&theirs).unwrap()).unwrap();
+    }
+
+    let mut counts: BTreeMap<Agreement, usize> = BTreeMap::new();
+    for (test, agreement, reason) in compare::compare(&report, &theirs, |finding| is_red(&copy, finding)) {
+        *counts.entry(agreement).or_default() += 1;
+        if agreement >= Agreement::Confirmed {
+            println!("{}: {test}: {reason}", agreement.title());
+        }
+    }
+    println!("\n| verdict | tests |\n|---|---:|");
+    counts.iter().for_each(|(agreement, count)| println!("| {} | {count} |", agreement.title()));
+    println!("\nThe report is in {}.", work.display());
+    ExitCode::from(u8::from(counts.keys().any(|agreement| *agreement > Agreement::Refused)))
+}
+
+fn bellwether(copy: &ProjectCopy, subcommand: &str) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    command.current_dir(&copy.root).args([subcommand, "--trust"]).env_remove("FOUNDRY_PROFILE");
+    command
+}
+
+fn run_forge(copy: &ProjectCopy, seed: u64) -> Tests {
+    // forge refuses a whole contract that has a `testFail*` function, unless those are filtered out.
+    let config = forge::forge_command(&copy.root, &[]).args(["config", "--json", "--root", "."]).output().unwrap();
+    let config: Value = serde_json::from_slice(&config.stdout).expect("forge reads the configuration");
+    let excluded: Vec<&str> = config["no_match_test"].as_str().into_iter().chain(["^testFail"]).collect();
+    let mut forge = copy.forge();
+    forge.args(["--fuzz-seed", &seed.to_string(), "--no-match-test", &excluded.join("|")]);
+    forge.env("FOUNDRY_FUZZ_RUNS", "256").env("FOUNDRY_INVARIANT_RUNS", "16");
+    copy::results(forge).unwrap_or_else(|output| panic!("forge ran no test: {output}"))
+}
+
+/// Whether the regression test of a finding compiles, is set up, and fails under forge.
+fn is_red(copy: &ProjectCopy, finding: &Value) -> bool {
+    copy.write("finding.json", &finding.to_string());
+    let before = copy.project().files_and_tests();
+    bellwether(copy, "test").args(["finding.json", "--project", "."]).output().unwrap();
+    let Some(file) = copy.project().files_and_tests().into_iter().find(|file| !before.contains(file)) else {
+        return false;
+    };
+    let (text, mut forge) = (copy.read(&file), copy.forge());
+    // The generated contract also inherits the project's tests.
+    let own = text.split("function ").filter_map(|rest| rest.split('(').next().filter(|name| name.starts_with("test")));
+    forge
+        .arg("--match-path")
+        .arg(&file)
+        .args(["--match-test", &format!(r"^({})\b", own.collect::<Vec<_>>().join("|"))]);
+    let results = copy::results(forge).inspect_err(|output| eprintln!("{}: {output}", file.display()));
+    fs::rename(&file, file.with_extension("txt")).unwrap();
+    results.iter().flatten().any(|(test, result)| test.contains("::test") && result["status"] == "Failure")
+}
