@@ -17,7 +17,7 @@ use std::{
 };
 
 /// Transactions for each contract at most; as many as a contract of a hundred lines gets in a few seconds on one core.
-const EXECUTIONS: u64 = 150_000;
+pub const EXECUTIONS: u64 = 150_000;
 
 /// The lowest severity that counts, for hits and for false alarms alike.
 const THRESHOLD: Level = Level::Warning;
@@ -32,11 +32,11 @@ struct Row {
 }
 
 /// Fuzzes each contract with seeds 1 to `seeds`.
-pub fn measure(seeds: u64) {
+pub fn measure(seeds: u64, executions: u64, wanted: impl Fn(&str) -> bool) {
     let mut rows: BTreeMap<String, Row> = BTreeMap::new();
     let mut told = Vec::new();
     for (folder, is_safe) in [("vulnerable", false), ("safe", true)] {
-        for file in sources(folder) {
+        for file in sources(folder).into_iter().filter(|file| wanted(&file.to_string_lossy())) {
             let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
             let folder = tempfile::tempdir().expect("a folder");
             fs::copy(&file, folder.path().join(&name)).expect("a copy");
@@ -44,7 +44,7 @@ pub fn measure(seeds: u64) {
             let build = build(&project);
             let labels = notes(&project, "ERROR");
             for seed in 1..=seeds {
-                let findings = fuzz_build(&build, &project.config, seed, EXECUTIONS).findings;
+                let findings = fuzz_build(&build, &project.config, seed, executions).findings;
                 let place = |finding: &bellwether::finding::Finding| {
                     (finding.file.clone(), finding.lines.line, finding.violation.oracle.to_owned())
                 };
@@ -65,8 +65,8 @@ pub fn measure(seeds: u64) {
                     let (level, oracle, at) = (finding.level.name(), finding.violation.oracle, finding.lines.line);
                     let what = if is_safe { "false" } else { "beside the labels" };
                     told.push(format!(
-                        "- {what} with seed {seed}: {level}[{oracle}] `{name}:{at}`: {}",
-                        finding.message
+                        "- {what} with seed {seed}: {level}[{oracle}] `{name}:{at}`: {}. {}",
+                        finding.message, finding.because
                     ));
                     if is_safe {
                         rows.entry(oracle.to_owned()).or_default().wrong[usize::from(finding.level > Level::Error)] +=
@@ -76,12 +76,12 @@ pub fn measure(seeds: u64) {
             }
         }
     }
-    report(seeds, rows, &told);
+    report(seeds, executions, rows, &told);
 }
 
-fn report(seeds: u64, mut rows: BTreeMap<String, Row>, told: &[String]) {
+fn report(seeds: u64, executions: u64, mut rows: BTreeMap<String, Row>, told: &[String]) {
     line(&format!(
-        "\n### Regression suite (model-labelled)\n\nSeeds 1 to {seeds}, {EXECUTIONS} transactions for each contract at most. The last two columns count \
+        "\n### Regression suite (model-labelled)\n\nSeeds 1 to {seeds}, {executions} transactions for each contract at most. The last two columns count \
          findings in contracts labelled safe. Hits and false alarms both count from `{THRESHOLD}` up.\n"
     ));
     line("| oracle | found | missed | false errors | false warnings |");

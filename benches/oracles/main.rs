@@ -4,7 +4,8 @@
 //! cargo bench --bench oracles
 //! cargo bench --bench oracles -- fixtures --seeds 3
 //! cargo bench --bench oracles -- labelled --seeds 1
-//! cargo bench --bench oracles -- speed
+//! cargo bench --bench oracles -- speed [--folder PROJECT] [--executions N] [--only CONTRACT,...]
+//! cargo bench --bench oracles -- dataset --folder smartbugs-curated [--executions N] [--only PATH,...]
 //! cargo bench --bench oracles -- audited solmate @uniswap/v2-core --seconds 60
 //! ```
 //!
@@ -18,6 +19,7 @@
 mod campaign;
 #[path = "../../tests/support/compilers.rs"]
 mod compilers;
+mod dataset;
 #[path = "../../tests/support/files.rs"]
 mod files;
 mod fixtures;
@@ -37,11 +39,11 @@ mod support;
 
 use bellwether::project::Level;
 use list::{PACKAGES, Package};
-use std::{process::ExitCode, time::Duration};
+use std::{path::PathBuf, process::ExitCode, time::Duration};
 use subject::Subject;
 use support::report::{line, say};
 
-const PARTS: [&str; 4] = ["fixtures", "labelled", "speed", "audited"];
+const PARTS: [&str; 5] = ["dataset", "fixtures", "labelled", "speed", "audited"];
 /// Packages that were audited, and are on npm as they were.
 const AUDITED: [&str; 8] = [
     "@openzeppelin/contracts@5.7.0",
@@ -62,14 +64,21 @@ fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
+    let executions = wanted.executions.unwrap_or(100_000);
+    if let Some(folder) = wanted.folder.as_ref().filter(|_| wanted.has("dataset"))
+        && let Err(error) = dataset::measure(folder, executions, |path| wanted.matches(path))
+    {
+        say(&format!("{}: cannot read vulnerabilities.json and its sources: {error}", folder.display()));
+        return ExitCode::FAILURE;
+    }
     if wanted.has("fixtures") {
         fixtures::measure(wanted.seeds);
     }
     if wanted.has("labelled") {
-        labelled::measure(wanted.seeds);
+        labelled::measure(wanted.seeds, wanted.executions.unwrap_or(labelled::EXECUTIONS), |name| wanted.matches(name));
     }
     if wanted.has("speed") {
-        speed::measure();
+        speed::measure(wanted.folder.as_deref(), wanted.seeds, executions, |name| wanted.matches(name));
     }
     if wanted.has("audited") {
         audited(&wanted);
@@ -78,6 +87,7 @@ fn main() -> ExitCode {
 }
 
 /// What was asked for.
+#[derive(Default)]
 struct Wanted {
     /// The parts; all, if there are none.
     parts: Vec<String>,
@@ -85,11 +95,15 @@ struct Wanted {
     packages: Vec<String>,
     seeds: u64,
     time: Duration,
+    executions: Option<u64>,
+    folder: Option<PathBuf>,
+    /// Parts of file or contract names, separated by commas; empty for all.
+    only: String,
 }
 
 impl Wanted {
     fn of(mut arguments: impl Iterator<Item = String>) -> Result<Self, String> {
-        let mut wanted = Self { parts: Vec::new(), packages: Vec::new(), seeds: 3, time: Duration::from_secs(60) };
+        let mut wanted = Self { seeds: 3, time: Duration::from_secs(60), ..Self::default() };
         while let Some(word) = arguments.next() {
             let mut number = |option: &str| {
                 let number = arguments.next().and_then(|number| number.parse().ok()).filter(|number| *number > 0);
@@ -97,6 +111,9 @@ impl Wanted {
             };
             match word.as_str() {
                 "--bench" => {}
+                "--executions" => wanted.executions = Some(number("--executions")?),
+                "--folder" => wanted.folder = Some(arguments.next().ok_or("--folder takes a path")?.into()),
+                "--only" => wanted.only = arguments.next().ok_or("--only takes parts of names")?,
                 "--seeds" => wanted.seeds = number("--seeds")?,
                 "--seconds" => wanted.time = Duration::from_secs(number("--seconds")?),
                 part if PARTS.contains(&part) => wanted.parts.push(word),
@@ -104,7 +121,14 @@ impl Wanted {
                 _ => return Err(format!("{word} is neither one of {} nor a package of the list", PARTS.join(", "))),
             }
         }
+        if wanted.folder.is_none() && wanted.parts.iter().any(|part| part == "dataset") {
+            return Err("dataset needs --folder".to_owned());
+        }
         Ok(wanted)
+    }
+
+    fn matches(&self, name: &str) -> bool {
+        self.only.split(',').any(|part| name.contains(part))
     }
 
     fn has(&self, part: &str) -> bool {

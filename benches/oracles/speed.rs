@@ -2,15 +2,13 @@
 
 use crate::support::{Mode, fuzzer_judged, harness, report::line, statistics::median};
 use bellwether::{
+    code::Programs,
     harness::Harness,
     oracle::OracleMeta,
-    project::{Config, Level},
+    project::{Config, Level, Project},
 };
-use std::{sync::Arc, time::Instant};
+use std::{path::Path, sync::Arc, time::Instant};
 
-/// Each is a round: how often users are paid, which is what costs most, differs from seed to seed.
-const SEEDS: [u64; 7] = [1, 2, 3, 4, 5, 6, 7];
-const TRANSACTIONS: u64 = 100_000;
 /// Fixture and contract: those of the bench on throughput, and such as pay, compute without checks, and write where the caller says.
 const CONTRACTS: [(&str, &str); 8] = [
     ("vault", "VaultFixed"),
@@ -24,23 +22,25 @@ const CONTRACTS: [(&str, &str); 8] = [
 ];
 
 /// Fuzzes each contract in alternating rounds, for as many transactions.
-pub fn measure() {
+pub fn measure(project: Option<&Path>, seeds: u64, transactions: u64, wanted: impl Fn(&str) -> bool) {
+    let fixtures =
+        || CONTRACTS.iter().filter(|it| wanted(it.1)).map(|(fixture, name)| harness(fixture, name)).collect();
+    let harnesses = project.map_or_else(fixtures, |root| products(root, &wanted));
     line(&format!(
-        "\n### All oracles beside `assertion` alone\n\nA round of {TRANSACTIONS} transactions for each of the seeds 1 to {}.\n",
-        SEEDS.len()
+        "\n### All oracles beside `assertion` alone\n\nA round of {transactions} transactions for each of the seeds 1 to {seeds}.\n"
     ));
     line("| contract | `assertion` alone, k/s | all, k/s | all / alone | trial runs of 1,000 transactions |");
     line("|---|---:|---:|---:|---:|");
     let others = OracleMeta::ids().filter(|id| *id != "assertion").map(|id| (id.to_owned(), Level::Off)).collect();
     let [alone, all] = [Config { oracles: others, ..Config::default() }, Config::default()];
     let mut ratios = Vec::new();
-    for (fixture, contract) in CONTRACTS {
-        let harness = harness(fixture, contract);
+    for harness in harnesses {
+        let contract = &harness.compiled().name;
         let [mut of_alone, mut of_all, mut of_both] = [vec![], vec![], vec![]];
         let mut trial_runs = Vec::new();
-        for seed in SEEDS {
-            let [(one, _), (both, runs)] = [&alone, &all].map(|config| rate(&harness, config, seed));
-            trial_runs.push((runs * 1_000 / TRANSACTIONS) as f64);
+        for seed in 1..=seeds {
+            let [(one, _), (both, runs)] = [&alone, &all].map(|config| rate(&harness, config, seed, transactions));
+            trial_runs.push((runs * 1_000 / transactions) as f64);
             of_alone.push(one);
             of_all.push(both);
             of_both.push(both / one);
@@ -57,12 +57,27 @@ pub fn measure() {
     line(&format!("\nMedian: {:.2}.", median(ratios)));
 }
 
+/// The production contracts of a project.
+fn products(root: &Path, wanted: impl Fn(&str) -> bool) -> Vec<Arc<Harness>> {
+    let project = Project::load(root).expect("a project");
+    let build = crate::campaign::build(&project);
+    let programs = Arc::new(Programs::of(&build));
+    let ids = build.contract_ids().filter(|id| {
+        let (contract, (file, name)) = (build.contract(*id), build.qualified_name(*id));
+        contract.is_deployable()
+            && !build.source(contract.source).foreign
+            && project.config.products().support(file, name).is_none()
+            && wanted(name)
+    });
+    ids.filter_map(|id| Harness::new(build.clone(), programs.clone(), id).ok()).map(Arc::new).collect()
+}
+
 /// Thousands of transactions in a second, and the number of transactions that weighed violations meanwhile.
-fn rate(harness: &Arc<Harness>, config: &Config, seed: u64) -> (f64, u64) {
+fn rate(harness: &Arc<Harness>, config: &Config, seed: u64, transactions: u64) -> (f64, u64) {
     let mut executor = harness.executor();
     let mut fuzzer = fuzzer_judged(harness, Mode::Stateful, seed, config.clone());
     let started = Instant::now();
-    fuzzer.run(&mut executor, TRANSACTIONS, TRANSACTIONS, &|| false);
-    let rate = TRANSACTIONS as f64 / started.elapsed().as_secs_f64() / 1000.0;
+    fuzzer.run(&mut executor, transactions, transactions, &|| false);
+    let rate = transactions as f64 / started.elapsed().as_secs_f64() / 1000.0;
     (rate, fuzzer.session().trial_runs())
 }
