@@ -21,7 +21,7 @@ const CATEGORIES: [(&str, &[&str]); 8] = [
     ("arithmetic", &["overflow"]),
     ("bad_randomness", &["block-number", "timestamp"]),
     ("denial_of_service", &[]),
-    ("other", &["slot-collision", "storage-pointer"]),
+    ("other", &["uninitialized-storage"]),
     ("reentrancy", &["reentrancy"]),
     ("time_manipulation", &["timestamp"]),
     ("unchecked_low_level_calls", &["unchecked-call", "exception-disorder"]),

@@ -8,7 +8,7 @@ use super::{
     placed_write::PlacedWrite,
     recorder::MadeCall,
 };
-use alloy_primitives::{Address, B256, U256};
+use alloy_primitives::{Address, B256, U256, b256};
 use revm::{
     bytecode::opcode,
     interpreter::{
@@ -28,6 +28,12 @@ const TRANSFER_FROM: [u8; 4] = [0x23, 0xb8, 0x72, 0xdd];
 const SAFE_TRANSFER_FROM: [u8; 4] = [0x42, 0x84, 0x2e, 0x0e];
 /// `safeTransferFrom(address,address,uint256,bytes)` of ERC-721.
 const SAFE_TRANSFER_FROM_WITH_DATA: [u8; 4] = [0xb8, 0x8d, 0x4f, 0xde];
+/// `safeTransferFrom` and `safeBatchTransferFrom` of ERC-1155.
+const MULTI_TRANSFER: [u8; 4] = [0xf2, 0x42, 0x43, 0x2a];
+const MULTI_BATCH_TRANSFER: [u8; 4] = [0x2e, 0xb2, 0xc2, 0xd6];
+/// The hashes of its events `TransferSingle` and `TransferBatch`.
+pub(crate) const TRANSFER_SINGLE: B256 = b256!("c3d58168c5ae7397731d063d5bbf3d657854427343f4c083240f7aacaa2d0f62");
+pub(crate) const TRANSFER_BATCH: B256 = b256!("4a39dc06d4c0dbc64b70af90fd698a233a518aa5d07e595d983b8c0526c8f7fb");
 /// Bytes of such a call that are looked at: the selector and three words.
 const TOKEN_CALL: usize = 4 + 3 * 32;
 /// The hash of `Transfer(address,address,uint256)`, the event of ERC-20 and ERC-721.
@@ -351,8 +357,11 @@ fn logs_some(at: &At<'_>) -> bool {
 fn log<const TOPICS: usize>(mut at: At<'_>) -> InstructionExecResult {
     if TOPICS >= 3
         && at.host.chain.recorder.keeps_token_moves()
-        && peek(&at, 2) == Some(TRANSFER_EVENT)
-        && let (Some(from), Some(to)) = (peek(&at, 3), peek(&at, 4))
+        && let Some(event) = peek(&at, 2)
+// ERC-1155 names the operator first.
+&& let operator = usize::from(TOPICS == 4 && [TRANSFER_SINGLE, TRANSFER_BATCH].contains(&event.into()))
+&& (operator == 1 || event == TRANSFER_EVENT)
+&& let (Some(from), Some(to)) = (peek(&at, 3 + operator), peek(&at, 4 + operator))
         // The amount is data, and the number of a token is a topic.
         && (TOPICS > 3 || logs_some(&at))
     {
@@ -501,7 +510,9 @@ fn note_token_call(at: &mut At<'_>, token: Address) {
     let moved = match data.first_chunk().copied().unwrap_or_default() {
         TRANSFER if is_some(1) => Some(at.interpreter.input.target_address()).zip(account(0)),
         TRANSFER_FROM if is_some(2) => account(0).zip(account(1)),
-        SAFE_TRANSFER_FROM | SAFE_TRANSFER_FROM_WITH_DATA => account(0).zip(account(1)),
+        SAFE_TRANSFER_FROM | SAFE_TRANSFER_FROM_WITH_DATA | MULTI_TRANSFER | MULTI_BATCH_TRANSFER => {
+            account(0).zip(account(1))
+        }
         _ => None,
     };
     if let Some((from, to)) = moved {

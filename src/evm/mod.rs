@@ -40,6 +40,7 @@ pub use cheats::{
 pub use edge::Edge;
 pub(crate) use executor::{CALL_GAS, CREATE_GAS};
 pub use executor::{Call, CallTarget, Executor};
+pub(crate) use instrument::{TRANSFER_BATCH, TRANSFER_SINGLE};
 pub use instruments::{Instruments, WriteWatch};
 pub use moment::{Moment, START};
 pub use observation::{

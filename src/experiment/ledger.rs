@@ -1,15 +1,12 @@
 //! A [`Ledger`] holds the net balance changes of ether, ERC-20, ERC-721 and ERC-1155 tokens. It executes nothing.
 
+use crate::evm::{TRANSFER_BATCH, TRANSFER_SINGLE};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, B256, Log, U256, U512, aliases::I512, b256};
 use std::collections::BTreeMap;
 
 /// `Transfer(address,address,uint256)` of ERC-20 and ERC-721.
 const TRANSFER: B256 = b256!("ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef");
-/// `TransferSingle(address,address,address,uint256,uint256)` of ERC-1155.
-const TRANSFER_SINGLE: B256 = b256!("c3d58168c5ae7397731d063d5bbf3d657854427343f4c083240f7aacaa2d0f62");
-/// `TransferBatch(address,address,address,uint256[],uint256[])` of ERC-1155.
-const TRANSFER_BATCH: B256 = b256!("4a39dc06d4c0dbc64b70af90fd698a233a518aa5d07e595d983b8c0526c8f7fb");
 
 /// A balance change. Sums of 256-bit balances do not overflow it.
 pub(crate) type Amount = I512;

@@ -41,6 +41,7 @@ pub(crate) struct Experiment<'a> {
 pub(crate) struct Compared {
     pub(crate) actual: Run,
     pub(crate) counterfactual: Run,
+    pub(crate) relation: Relation,
     /// What violates the relation, in the order of the observables.
     pub(crate) divergences: Vec<Divergence>,
 }
@@ -54,10 +55,11 @@ impl Experiment<'_> {
 
     /// The same where the actual run is known.
     pub(crate) fn against(&self, runner: &mut Runner<'_>, actual: Run) -> Option<Compared> {
-        let counterfactual = runner.run(&self.scenario.with(&runner.harness.calls, self.interventions))?;
+        let scenario = self.scenario.with(&runner.harness.calls, self.interventions);
+        let counterfactual = if scenario.calls.is_empty() { actual.undone() } else { runner.run(&scenario)? };
         let runs = [&actual, &counterfactual];
         let all = self.observables.iter().flat_map(|it| it.compare(runs, || runs.map(|run| runner.total(run))));
         let divergences = all.filter(|divergence| !self.relation.allows(divergence)).collect();
-        Some(Compared { actual, counterfactual, divergences })
+        Some(Compared { actual, counterfactual, relation: self.relation, divergences })
     }
 }

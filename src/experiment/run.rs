@@ -1,6 +1,6 @@
 //! A [`Run`] is an executed call sequence: one [`Record`] for each transaction.
 
-use super::ledger::Ledger;
+use super::{intervention::Scenario, ledger::Ledger};
 use crate::{
     evm::{Branch, CallNode, Outcome, Preimage, Snapshot, Status, TraceStep},
     input::Transaction,
@@ -19,6 +19,11 @@ pub(crate) struct Record {
 }
 
 impl Record {
+    /// The transaction alone, from the state before it.
+    pub(crate) fn scenario(&self) -> Scenario {
+        Scenario::new(Rc::new(self.before.clone()), vec![self.transaction.clone()])
+    }
+
     pub(crate) fn succeeded(&self) -> bool {
         self.outcome.status == Status::Success
     }
@@ -37,6 +42,22 @@ pub(crate) struct Run {
 impl Run {
     pub(crate) fn last(&self) -> &Record {
         &self.records[self.records.len() - 1]
+    }
+
+    /// The run in which nothing happens: its first transaction does not start.
+    pub(super) fn undone(&self) -> Self {
+        let Record { transaction, before, .. } = &*self.records[0];
+        let outcome =
+            Outcome { status: Status::Refused, output: Default::default(), created: None, gas: 0, logs: Vec::new() };
+        let record = Record {
+            transaction: transaction.clone(),
+            outcome,
+            before: before.clone(),
+            after: before.clone(),
+            ledger: OnceCell::new(),
+        };
+        let (calls, branches, preimages, trace) = Default::default();
+        Self { records: vec![Rc::new(record)], calls, branches, preimages, trace }
     }
 
     /// The final state.

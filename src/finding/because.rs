@@ -2,7 +2,7 @@
 
 use super::{
     compared::{Comparison, side},
-    overwritten,
+    divergence, overwritten,
     slots::{Slots, number},
     story::{self, ending, told_call},
     wrapped,
@@ -11,20 +11,27 @@ use crate::{
     evm::{Outcome, Status},
     harness::Harness,
     input::{InstanceId, brief::short, print::amount},
-    oracle::{Expected, Grounds, Moved, Mover, OutOfOrder, Share, Weight},
+    oracle::{Expected, Grounds, Moved, Mover, Notes, OutOfOrder, Share, Weight},
     world::{Account, World},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::Address;
 
 /// One sentence, or two; The values of the comparison that failed are told before it, where they are known.
-pub(super) fn because(harness: &Harness, weight: &Weight, comparison: &Comparison) -> String {
-    let told = told(harness, &weight.grounds, comparison);
-    match weight.takes_call_back {
-        true => {
-            format!("{told} The same calls are safe without reentrancy: the re-entered function reads stale state.")
-        }
-        false => told,
+pub(super) fn because(harness: &Harness, weight: &Weight, notes: &Notes, comparison: &Comparison) -> String {
+    // The other grounds state the values themselves.
+    let proof = notes.proof.as_ref().filter(|_| matches!(weight.grounds, Grounds::Always(_) | Grounds::Taken { .. }));
+    let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
+    sentences.push(told(harness, &weight.grounds, comparison));
+    if matches!(weight.grounds, Grounds::Wraps(_)) && notes.caveats.is_empty() {
+        sentences.push("Every user can do it.".to_owned());
     }
+    if weight.takes_call_back {
+        sentences
+            .push("The same calls are safe without reentrancy: the re-entered function reads stale state.".to_owned());
+    }
+    let caveats = notes.caveats.iter().filter(|(level, _)| *level == weight.most);
+    sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
+    sentences.join(" ")
 }
 
 fn told(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String {
@@ -56,44 +63,19 @@ fn told(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String
             amount(*gain)
         ),
         Grounds::OutOfOrder(found) => out_of_order(harness, found),
-        Grounds::Taken { token, taken, share, only_first } => {
-            let much = match token {
-                None => amount(*taken),
-                Some(token) => match (story::name(harness, *token), short(&taken.to_string())) {
-                    (Some(name), much) => format!("{much} of `{name}`"),
-                    // It was created on the way.
-                    (None, much) => format!("{much} token{}", if *taken == U256::ONE { "" } else { "s" }),
-                },
-            };
-            let what = match share {
-                Share::Chosen => "an amount of its choice",
-                Share::All => "the whole balance",
-                Share::OfAnother => "another account's balance",
-                Share::EachTime => {
-                    return format!(
-                        "Any unprivileged account can do this. Repeating the call at the same timestamp pays \
-                            {much} each time and leaves storage unchanged, so the attacker ends with a profit."
-                    );
-                }
-                Share::EachRound => {
-                    return format!(
-                        "Any unprivileged account can do this, and receives {much} more than it deposited. \
-                            Repeating the calls at the same timestamp takes as much from other accounts' deposits \
-                            each time and leaves storage unchanged."
-                    );
-                }
-                Share::BeyondStake => {
-                    return format!(
-                        "Any unprivileged account can do this, for a profit of its choice. The attack needs no \
-                            delay and works in each of the next blocks; the final payout is {much}.",
-                    );
-                }
-            };
-            let who = if *only_first { "The first unprivileged account to call can do this" } else { "Any unprivileged account can do this" };
-            let each = if *only_first { "and takes" } else { "and each takes" };
-            format!("{who} at no cost, {each} {what}, here {much}.")
-        }
-        Grounds::Tricked { taken, tricked } => {
+        Grounds::Taken { share, only_first, .. } => {
+let who = if *only_first { "The first unprivileged account to call" } else { "Any unprivileged account" };
+let why = match share {
+Share::Chosen => "chooses the amount",
+Share::BeyondStake => "chooses its profit, without risk or delay",
+Share::All => "takes more when others deposit more",
+Share::OfAnother => "takes what belongs to another account",
+Share::EachTime => "is paid again each time it repeats the call",
+Share::EachRound => "profits again each time it repeats its calls",
+};
+format!("{who} can do this, and {why}.")
+}
+Grounds::Tricked { taken, tricked } => {
             let who = who(harness, *tricked);
             format!(
                 "If {who} calls an attacker's contract, that contract can make this call and receive {}. With \

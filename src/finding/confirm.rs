@@ -169,7 +169,7 @@ fn describe_as_it_is(
     }
     let last = sequence.transactions.last().zip(before.zip(start));
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
-    let weight = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
+    let (weight, notes) = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
     let call_site = call_site(harness, executor.observation(), violation.place);
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
@@ -182,7 +182,8 @@ fn describe_as_it_is(
         level: level.max(weight.most),
         most: weight.most,
         ignored: ignored(&harness.build, &violation, &[]),
-        because: because(harness, &weight, &comparison),
+        because: because(harness, &weight, &notes, &comparison),
+        notes: Arc::new(notes),
         comparison,
         contract: harness.compiled().name.clone(),
         file: source.name.clone(),

@@ -38,6 +38,8 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         same.into_iter().min_by(|one, other| (one.level, owner(one)).cmp(&(other.level, owner(other))))
     };
     let mut all: Vec<&Arc<Finding>> = places.into_values().filter_map(first).collect();
+    let known = all.clone();
+    all.retain(|finding| finding.level < Level::Information || !known.iter().any(|other| covers(other, finding)));
     all.sort_by_key(|&finding| (&finding.file, finding.span));
     let precise: Vec<&Arc<Finding>> = all.iter().copied().filter(|finding| !is_vague(finding)).collect();
     let tells_more = |vague: &Finding| {
@@ -49,6 +51,17 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         })
     };
     all.into_iter().filter(|finding| !(is_vague(finding) && tells_more(finding))).collect()
+}
+
+/// Whether a finding makes a minor one redundant: it lists its place as related, or reports the same weakness there.
+fn covers(finding: &Finding, minor: &Finding) -> bool {
+    let (place, build) = (minor.violation.place, &finding.harness.build);
+    let is_there = |(source, span)| span == place.span && build.source(source).name == minor.file;
+    let rank = |it: &Finding| (it.level, Reverse(it.violation.oracle));
+    finding.swc() == minor.swc()
+        && rank(finding) < rank(minor)
+        && (finding.related().iter().any(|it| is_there(it.0))
+            || minor.is_provisional() && is_there((finding.violation.place.source, finding.violation.place.span)))
 }
 
 /// Whether the failing line belongs to the contract that was fuzzed.

@@ -9,6 +9,7 @@ mod confirm;
 mod currency;
 mod decided;
 mod distinct;
+mod divergence;
 mod escape;
 mod identity;
 mod ignore;

@@ -9,10 +9,10 @@ use super::{
 };
 use crate::{
     code::Line,
-    compile::Span,
+    compile::{SourceRange, Span},
     harness::Harness,
     input::Sequence,
-    oracle::{OracleMeta, Place, StoredRead, Violation, is_layout_change},
+    oracle::{Notes, OracleMeta, Place, StoredRead, Violation, is_layout_change},
     project::{Config, Level},
 };
 use std::{
@@ -92,6 +92,8 @@ pub struct Finding {
     pub(crate) summary: Story,
     /// The project's own code that leads to a violation in a dependency. `file`, `path`, `span` and `lines` are then of this place.
     pub(crate) call_site: Option<Place>,
+    /// The deciding experiment, the caveats and the related locations.
+    pub(crate) notes: Arc<Notes>,
     /// Where it began to be false, if it is a property of every state.
     pub turning_point: Option<TurningPoint>,
     /// What a test stores before the last call, where an older build wrote what is read.
@@ -111,6 +113,16 @@ impl Finding {
         let Place { source, span, .. } = self.call_site.and(Some(self.violation.place))?;
         let source = self.harness.build.source(source);
         Some((&source.name, source.lines.line(span.start)))
+    }
+
+    /// Other code that contributes to the bug, each with its role.
+    pub fn related(&self) -> &[(SourceRange, &'static str)] {
+        &self.notes.related
+    }
+
+    /// Whether its level was lowered for a reason that another sequence may not have.
+    pub(crate) fn is_provisional(&self) -> bool {
+        !self.notes.caveats.is_empty()
     }
 
     /// The story with its setup in one step, repeated calls once, and only the state that the last call uses.

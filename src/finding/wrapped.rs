@@ -1,16 +1,16 @@
 //! Arithmetic that went around, in words: what was computed, and what the exact result changes.
 
-use super::{slots::Slots, story::name};
+use super::divergence::variable;
 use crate::{
     compile::{IntegerType, OperationKind},
     evm::{Exact, Wrap},
     harness::Harness,
-    input::{InstanceId, brief::short},
+    input::brief::short,
     oracle::{Arrival, Difference},
 };
-use alloy_primitives::{Address, U256, U512};
+use alloy_primitives::U512;
 
-/// Three sentences.
+/// Two sentences.
 pub(super) fn because(harness: &Harness, difference: &Difference) -> String {
     let Difference { wrap, arrival, .. } = difference;
     let ty = type_name(wrap.ty);
@@ -26,14 +26,14 @@ pub(super) fn because(harness: &Harness, difference: &Difference) -> String {
             format!("It is compared with 0, and no {ty} is below that: the condition holds, whatever is subtracted.")
         }
         Arrival::Stored { address, slot, wrapped, exact } => {
-            let (name, exact, wrapped) = variable(harness, difference, address, slot, exact, wrapped);
+            let (name, exact, wrapped) = variable(harness, &difference.preimages, address, slot, [exact, wrapped]);
             format!("`{name}` becomes {wrapped}; {instead} the same call makes it {exact}.")
         }
         Arrival::Paid => format!("Run again {instead} the same call pays another amount."),
         Arrival::Logged => format!("Run again {instead} the same call logs something else."),
         Arrival::Passed => format!("Run again {instead} the same call passes something else to another contract."),
     };
-    format!("{} {then} Every user can do it.", computed(wrap))
+    format!("{} {then}", computed(wrap))
 }
 
 /// The operation with its operands and both results.
@@ -66,30 +66,10 @@ fn number(number: Exact) -> String {
     short(&format!("{}{}", if number.negative { "-" } else { "" }, number.magnitude))
 }
 
-/// The variable in a slot, with its values in both runs.
-fn variable(
-    harness: &Harness,
-    difference: &Difference,
-    address: Address,
-    slot: U256,
-    exact: U256,
-    wrapped: U256,
-) -> (String, String, String) {
-    let name = |address: Address| name(harness, address);
-    let id = harness.calls.at(address);
-    let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
-    let named = Slots { layout, preimages: &difference.preimages, name: &name }.describe(slot, exact, wrapped);
-    let (variable, exact, wrapped) = named.into_iter().next().unwrap_or_default();
-    let owner = match id {
-        Some(InstanceId::MAIN) => String::new(),
-        _ => format!("{}: ", name(address).unwrap_or_else(|| address.to_string())),
-    };
-    (format!("{owner}{variable}"), exact, wrapped)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use alloy_primitives::U256;
 
     fn told(kind: OperationKind, bits: u16, left: U256, right: U256) -> String {
         let ty = IntegerType { bits, signed: false };

@@ -7,7 +7,11 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::{StrangerPower, Strangers, Trial},
+    triage::{
+        attacker::{self, StrangerPower, Strangers},
+        jump,
+    },
+    trial::Trial,
     violation::Violation,
     violations::Violations,
     weight::{Grounds, Weight},
@@ -62,11 +66,11 @@ impl Oracle for ArbitraryJump {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let Strangers { power, attack } = trial.strangers(violation);
+        let Strangers { power, attack } = attacker::unprivileged(trial, violation);
         if power == StrangerPower::None {
             return None;
         }
-        if trial.moves_jump(violation) && !trial.is_led_by_deployer(&attack, violation) {
+        if jump::follows_caller(trial, violation) && !jump::follows_deployer(trial, &attack, violation) {
             let because = "Any unprivileged account can make the call, and its input controls the jump destination.";
             return Some(Weight::always(because));
         }

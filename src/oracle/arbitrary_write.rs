@@ -8,7 +8,8 @@ use super::{
     interface::{Needs, Oracle, WriteGoal},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
-    trial::{StrangerPower, Trial},
+    triage::attacker::{self, StrangerPower},
+    trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
@@ -105,7 +106,7 @@ impl Oracle for ArbitraryWrite {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "The caller's input controls the slot, and here it writes one that no code uses. Any unprivileged account can do this.";
         // An owner who may write anything is meant to.
-        (trial.strangers(violation).power != StrangerPower::None).then(|| Weight::always(because))
+        (attacker::unprivileged(trial, violation).power != StrangerPower::None).then(|| Weight::always(because))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

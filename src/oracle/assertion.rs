@@ -5,9 +5,11 @@ use super::{
     assertion_mode, check,
     evidence::{Evidence, Expected, Replay},
     execution::Execution,
+    intent,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     property::{called_property, fails, is_assertion},
+    triage::{checks, flatten},
     trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
@@ -70,15 +72,22 @@ impl Oracle for Assertion {
             let weight = check::weigh(violation, trial);
             return Some(Weight { most: weight.most.max(Level::Warning), ..weight });
         }
-        let Some(sides) = trial.sides(violation) else {
+        if violation.cause == Cause::Invalid(Some(NodeKind::Assert))
+            && !intent::is_harness(trial.harness())
+            && let Some(other) = checks::guarded_call(trial, violation)
+        {
+            trial.lower(Level::Information, "before Solidity 0.8, `assert` often stands for `require`");
+            return Some(Weight::at_most(Level::Error, Grounds::OtherArguments(other)));
+        }
+        let Some(sides) = checks::sides(trial, violation) else {
             let because = "An assertion states what always holds, and this sequence breaks it.";
-            return Some(Weight::always(because).that_takes_call_back(trial.takes_call_back(violation)));
+            return Some(Weight::always(because).that_takes_call_back(flatten::needs_callback(trial, violation)));
         };
-        let weight = match trial.accepted_sender(violation).filter(|_| !is_strict) {
+        let weight = match checks::accepted_sender(trial, violation).filter(|_| !is_strict) {
             Some(accepted) => Weight::at_most(Level::Information, Grounds::RefusesSender { sides, accepted }),
             None => Weight::at_most(Level::Error, Grounds::Compared(sides[0], sides[1])),
         };
-        Some(weight.that_takes_call_back(trial.takes_call_back(violation)))
+        Some(weight.that_takes_call_back(flatten::needs_callback(trial, violation)))
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

@@ -1,8 +1,13 @@
 //! What a contract does at one of its own calls, as several oracles tell it.
 
 use super::{evidence::Replay, execution::Execution, violation::Cause, violations::Violations};
-use crate::{evm::FailureKind, input::InstanceId, world::is_deployer};
-use alloy_primitives::Address;
+use crate::{
+    evm::FailureKind,
+    experiment::{Runner, Scenario},
+    input::InstanceId,
+    world::is_deployer,
+};
+use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
 /// Adds a violation with these words for each failure of the kind that is looked for, at the call of the contract that makes it.
@@ -41,6 +46,21 @@ pub(super) fn is_first_move() -> impl FnMut(FailureKind) -> bool {
 }
 
 impl Replay<'_> {
+    /// A runner, and the call as a scenario.
+    pub(super) fn experiment(&self) -> Result<(Runner<'_>, Scenario), &'static str> {
+        let call = self.transaction.clone().ok_or("it happens during deployment")?;
+        Ok((
+            Runner::new(self.harness, self.harness.executor(), u64::MAX),
+            Scenario::new(self.before.clone().into(), vec![call]),
+        ))
+    }
+
+    /// Whether an account receives ether.
+    pub(super) fn pays(&self, account: Address) -> bool {
+        let sent = if account == self.call.sender { self.call.value } else { U256::ZERO };
+        self.after.balance(account).saturating_add(sent) > self.before.balance(account)
+    }
+
     /// The token that the call moves first, and who gets it.
     pub(super) fn moved_tokens(&self) -> Result<(InstanceId, Address), &'static str> {
         let moved = self.failures.iter().find_map(|failure| match failure.kind {

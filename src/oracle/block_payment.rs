@@ -2,18 +2,19 @@
 
 use super::{
     attack,
-    evidence::{Evidence, Replay},
+    evidence::{Evidence, Getter, Replay},
     execution::Execution,
     interface::Needs,
-    trial::{Mover, Trial},
+    triage::block::{self, Mover},
+    trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::{Grounds, Weight},
 };
 use crate::{
     evm::{FailureKind, Instruments, Status},
+    experiment::{Intervention, Override, Run},
     project::Level,
-    world::World,
 };
 
 /// What decides who is paid, and the words for that.
@@ -41,16 +42,27 @@ impl BlockPayment {
     }
 
     pub(super) fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let (moved, attack) = trial.moved(self.mover, violation)?;
+        let (moved, attack) = block::payout(trial, self.mover, violation)?;
         Some(Weight::at_most(Level::Warning, Grounds::Moved { mover: self.mover, moved }).shown_by(attack))
     }
 
     pub(super) fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        if violation.cause == Cause::Other(self.pays_tokens) {
-            let (token, who) = replay.moved_tokens()?;
-            return replay.moved(self.mover, who, Some(token)).ok_or("they get tokens in each block");
-        }
-        let senders = World::senders().into_iter().filter(|account| replay.pays(*account));
-        senders.into_iter().find_map(|who| replay.moved(self.mover, who, None)).ok_or("nobody is paid any more")
+        let token = (violation.cause == Cause::Other(self.pays_tokens))
+            .then(|| replay.moved_tokens())
+            .transpose()?
+            .map(|it| it.0);
+        let (table, (mut runner, scenario)) = (&replay.harness.calls, replay.experiment()?);
+        let mut paid_at = |moment| {
+            let run = runner
+                .run(&scenario.with(table, &[Intervention::Override(0, Override::Block(moment))]))
+                .filter(Run::succeeded)?;
+            Some(block::recipients(&mut runner, run.last(), token.map(|token| table.instance(token).address)))
+        };
+        let paid = paid_at(replay.call.moment).ok_or("nobody is paid any more")?;
+        let evidence = self.mover.others(replay.call.moment, replay.before.moment()).find_map(|(_, moment)| {
+            let who = *paid.difference(&paid_at(moment)?).next()?;
+            Some(Evidence::Moved { moment, who, tokens: token.map(|token| Getter::balance(token, who)) })
+        });
+        evidence.ok_or("the block of the last call does not change who is paid")
     }
 }

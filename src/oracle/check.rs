@@ -4,7 +4,11 @@
 use super::{
     evidence::{Evidence, Replay},
     execution::Execution,
-    trial::{StrangerPower, Trial},
+    triage::{
+        attacker::{self, StrangerPower},
+        caveats, checks, flatten,
+    },
+    trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::{Grounds, Weight},
@@ -44,14 +48,18 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
     if trial.is_in_setup() {
         return told(Grounds::InSetup);
     }
-    match trial.other_arguments(violation) {
+    match checks::other_arguments(trial, violation) {
         Ok(other) => told(Grounds::OtherArguments(other)),
-        Err(_) if trial.fails_from_the_start(violation) => told(Grounds::FromTheStart),
-        Err(_) if trial.has_reaction() && trial.strangers(violation).power == StrangerPower::None => {
+        Err(_) if checks::fails_from_the_start(trial, violation) => told(Grounds::FromTheStart),
+        Err(_) if trial.has_reaction() && attacker::unprivileged(trial, violation).power == StrangerPower::None => {
             told(Grounds::Always(APPOINTED))
         }
+        Err(_) if caveats::is_empty_pool(trial, violation) => {
+            trial.lower(Level::Information, "nothing has been deposited yet");
+            Weight::always("The divisor depends on a variable that is still zero.")
+        }
         Err(tried) => Weight::at_most(Level::Error, Grounds::LedThere { tried })
-            .that_takes_call_back(trial.takes_call_back(violation)),
+            .that_takes_call_back(flatten::needs_callback(trial, violation)),
     }
 }
 

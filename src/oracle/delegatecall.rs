@@ -7,13 +7,18 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::{StrangerPower, Strangers, Trial},
+    triage::{
+        attacker::{self, StrangerPower, Strangers},
+        caveats,
+    },
+    trial::Trial,
     violation::Violation,
     violations::Violations,
     weight::Weight,
 };
 use crate::{
     evm::{FailureKind, Instruments},
+    input::FunctionKind,
     project::Level,
 };
 
@@ -47,8 +52,14 @@ impl Oracle for Delegatecall {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "Any unprivileged account can choose the target of the `delegatecall`. The target's code \
                        can overwrite all storage and take the ether.";
-        let Strangers { power, attack } = trial.strangers(violation);
-        (power == StrangerPower::Choose).then(|| Weight::always(because).shown_by(attack))
+        let Strangers { power, attack } = attacker::unprivileged(trial, violation);
+        let scenario = trial.scenario_of(attack.clone()).filter(|_| power == StrangerPower::Choose)?;
+        let minimal = trial.minimize(scenario, |trial, shorter| trial.shows(shorter, &[], violation));
+        if let Some(call) = caveats::initializer(trial, &minimal, violation) {
+            let functions = &trial.harness().calls.instance(call.call.target).interface.functions;
+            caveats::open_until_initialized(trial, &call, functions.iter().any(|it| it.kind == FunctionKind::Fallback));
+        }
+        Some(Weight::always(because).shown_by(attack))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

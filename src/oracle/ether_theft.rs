@@ -1,6 +1,5 @@
-//! `ether-theft`: anyone can take ether or tokens that are not theirs (SWC-105). It is proven by having each user do it, who paid nothing
-//! in, gave nothing up, and was given nothing; or by having whoever is paid call a contract of a user, where only `tx.origin` decides (SWC-115);
-//! or by having somebody else make the call of whoever is paid before them, where only what it passes decides (SWC-114).
+//! `ether-theft`: an unprivileged account gains ether or tokens at the expense of others (SWC-105), also by `tx.origin`
+//! phishing (SWC-115) or front-running (SWC-114).
 
 use super::{
     attack,
@@ -8,7 +7,11 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::{Copied, Theft, Trial, Trick},
+    triage::{
+        hijack::{self, Copied, Trick},
+        theft::{self, Theft},
+    },
+    trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::{Grounds, Weight},
@@ -86,22 +89,18 @@ impl Oracle for EtherTheft {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         if violation.cause == Cause::Other(TRICKED) {
-            let Trick { taken, tricked, attack } = trial.trick(violation)?;
+            let Trick { taken, tricked, attack } = hijack::phishing(trial, violation)?;
             return Some(Weight::at_most(Level::Warning, Grounds::Tricked { taken, tricked }).shown_by(attack));
         }
         if violation.cause == Cause::Other(COPIED) {
-            let Copied { taken, author, attack } = trial.copied(violation)?;
+            let Copied { taken, author, attack } = hijack::front_running(trial, violation)?;
             // What everybody can take needs no call to be copied.
-            if trial.theft(violation).is_some() {
+            if theft::theft(trial, violation).is_some() {
                 return None;
             }
             return Some(Weight::at_most(Level::Warning, Grounds::Copied { taken, author }).shown_by(attack));
         }
-        let theft = match violation.cause == Cause::Other(TOKENS_TAKEN) {
-            true => trial.token_theft(violation),
-            false => trial.theft(violation),
-        };
-        let Theft { token, taken, share, only_first, attack } = theft?;
+        let Theft { token, taken, share, only_first, attack } = theft::theft(trial, violation)?;
         // Whoever deploys the contract may well be the first.
         let most = if only_first { Level::Warning } else { Level::Error };
         Some(Weight::at_most(most, Grounds::Taken { token, taken, share, only_first }).shown_by(attack))

@@ -7,6 +7,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    triage::callee,
     trial::Trial,
     violation::Violation,
     violations::Violations,
@@ -42,9 +43,8 @@ impl Oracle for ExceptionDisorder {
         if execution.outcome.status != Status::Success || execution.call.scripted.is_some() {
             return;
         }
-        // Where no ether comes with the call and nothing else happens, there is nothing to be noticed.
         // People who refuse are no contracts of the project.
-        let is_sought = |kind| matches!(kind, FailureKind::FailedCall { to, pays, .. } if !is_actor(to) && (pays || execution.changes_storage()));
+        let is_sought = |kind| matches!(kind, FailureKind::FailedCall { to, .. } if !is_actor(to));
         attack::tell(execution, violations, is_sought, "failure of the called contract goes unnoticed");
     }
 
@@ -54,7 +54,7 @@ impl Oracle for ExceptionDisorder {
         let is_tried = text.get(..violation.place.span.start as usize)?.trim_end().ends_with("try");
         let because = "The callee reverts. With a callee that succeeds and returns the same data, the transaction \
                        takes the same path and has the same result. Check the call's return value.";
-        (!is_tried && trial.goes_unnoticed(violation))
+        (!is_tried && callee::ignores_contract(trial, violation))
             .then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
     }
 

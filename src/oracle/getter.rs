@@ -82,11 +82,6 @@ impl Getter {
     }
 }
 
-/// The call that returns how many tokens an account has, made by that account.
-pub(super) fn balance_call(token: Address, of: Address, state: &Snapshot) -> Call {
-    Getter::balance(InstanceId::MAIN, of).call_of(token, of, state)
-}
-
 impl Replay<'_> {
     /// Whether a getter returns something else after the call than before.
     pub(super) fn alters(&self, getter: &Getter) -> bool {

@@ -11,6 +11,7 @@ mod block_number;
 mod block_payment;
 mod check;
 mod checked_arithmetic;
+mod compat;
 mod compiler_check;
 mod delegatecall;
 mod ether_theft;
@@ -19,12 +20,14 @@ mod exception_disorder;
 mod execution;
 mod frozen_ether;
 mod getter;
+mod intent;
 mod interface;
 mod layout_change;
 mod layout_collision;
 mod meta;
 mod overflow;
 mod place;
+mod proof;
 mod property;
 mod reentrancy;
 mod requirement;
@@ -33,6 +36,7 @@ mod set;
 mod settings;
 mod slot_collision;
 mod timestamp;
+mod triage;
 mod trial;
 mod unchecked_call;
 mod uninitialized_storage;
@@ -50,19 +54,29 @@ pub use self::{
     meta::OracleMeta,
     set::OracleSet,
     settings::SETTINGS,
-    trial::{
-        Arrival, ComparedWord, Difference, Moved, Mover, OutOfOrder, Reentry, Share, StatedComparison, StatedSides,
-        StrangerPower, Strangers, Theft, Trial,
+    triage::{
+        arithmetic::{Arrival, Difference},
+        attacker::{StrangerPower, Strangers},
+        block::{Moved, Mover},
+        checks::ComparedWord,
+        reentry::Reentry,
+        stale::OutOfOrder,
+        stated::{StatedComparison, StatedSides},
+        theft::{Share, Theft},
     },
+    trial::Trial,
     violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
     weight::{Grounds, Overwriting, Weight},
 };
 pub(crate) use self::{
+    intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
+    proof::{Notes, Proof},
     set::is_stated,
-    trial::{LastCall, OpenCall},
+    triage::callbacks::OpenCall,
+    trial::LastCall,
 };
 use crate::project::Config;
 

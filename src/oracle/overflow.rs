@@ -3,16 +3,19 @@
 //! exact result, the same call stores, pays, passes or logs something else, or is refused. Where a branch tests right there whether the
 //! result went around, nothing is claimed.
 //!
-//! Nothing is claimed either of numbers that nobody has: amounts of more than [`MAX_BITS`] bits that no caller passes or that only the
-//! deployer hands out, and moments that are generations away. Counters that go around on purpose (the price accumulators of exchanges)
-//! need those.
+//! Amounts of more than [`MAX_BITS`] bits that no caller passes, and times that are decades away, are not reported.
 
 use super::{
     evidence::{Evidence, Replay},
     execution::Execution,
+    intent,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::{Arrival, StrangerPower, Strangers, Trial, unbounded},
+    triage::{
+        arithmetic::{self, Arrival},
+        attacker::{self, StrangerPower, Strangers},
+    },
+    trial::Trial,
     violation::{Cause, Place, Violation},
     violations::Violations,
     weight::{Grounds, Weight},
@@ -20,7 +23,7 @@ use super::{
 use crate::{
     code::{ArithmeticSite, Program, Programs},
     compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId},
-    evm::{Call, CallTarget, Failure, FailureKind, START, Wrap},
+    evm::{Call, CallTarget, Failure, FailureKind, Instruments, START, Wrap},
     project::Level,
     world::is_deployer,
 };
@@ -43,6 +46,9 @@ const MAX_WAY_BACK: usize = 8;
 /// Seconds after the start in which code may run that is deployed today: thirty years, chosen by hand.
 const MAX_AGE: u64 = 30 * 365 * 24 * 3600;
 
+/// The deployer's overflows have a cause of their own, so that they do not use up the triage of an attacker's.
+const PRIVILEGED: Cause = Cause::Other("arithmetic can overflow in a privileged call");
+
 #[derive(Debug)]
 pub(super) struct Overflow;
 
@@ -56,28 +62,37 @@ impl Oracle for Overflow {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        // What the deployer may do is no attack, and a test that shows it would stay red.
         let call = execution.call;
-        if is_deployer(call.sender) || call.moment.timestamp > START.timestamp + MAX_AGE {
+        if call.moment.timestamp > START.timestamp + MAX_AGE {
             return;
         }
         for (index, failure) in execution.observation().failures.iter().enumerate() {
             if let FailureKind::Wrap(wrap) = failure.kind
                 && is_ordinary(&wrap, call)
                 && let Some(place) = place(execution.build, execution.programs, failure)
-                && !is_declared(execution.build, place)
             {
-                violations.add_failure(index, place, cause(wrap.kind));
+                violations.add_failure(
+                    index,
+                    place,
+                    if is_deployer(call.sender) { PRIVILEGED } else { cause(wrap.kind) },
+                );
             }
         }
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let difference = trial.unbounded(violation)?;
-        // Who has a role is trusted with amounts.
-        let Strangers { power, attack } = trial.strangers_in_turn(violation);
-        if power == StrangerPower::None || !trial.is_shown_with_ordinary_numbers(MAX_BITS, attack, violation) {
+        let difference = arithmetic::difference(trial, violation)?;
+        let Strangers { power, attack } =
+            attacker::unprivileged_with_victims(trial, &Violation { cause: cause(difference.wrap.kind), ..*violation });
+        if power == StrangerPower::None {
+            trial.lower(Level::Information, "only a privileged account can trigger it");
+        } else if violation.cause == PRIVILEGED {
             return None;
+        } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
+            trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
+        }
+        if let Some(reason) = intent::wrapping(&trial.harness().build, violation.place) {
+            trial.lower(Level::Information, reason);
         }
         let is_told = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);
         // What is narrowed may be a mark or a part of something else.
@@ -92,34 +107,15 @@ impl Oracle for Overflow {
             matches!(failure.kind, FailureKind::Wrap(_)) && place(build, programs, failure) == Some(violation.place)
         };
         let failure = replay.failures.iter().find(is_own).ok_or("nothing wraps around any more")?;
-        unbounded::left(replay, failure, violation.place)
+        let (mut runner, scenario) = replay.experiment()?;
+        runner.executor.set_instruments(&Instruments {
+            arithmetic: Some(programs.arithmetic(build).clone()),
+            ..Instruments::default()
+        });
+        arithmetic::saturate(&mut runner, &scenario, failure, violation.place)
+            .and_then(|(_, proof)| proof.evidence(replay))
             .ok_or("what wraps around is only passed to contracts that no test knows")
     }
-}
-
-/// What functions are called whose arithmetic is meant to go around.
-const MEANT: [&str; 5] = ["wrap", "unchecked", "unsafe", "overflow", "raw"];
-
-/// Whether it is said to be meant: by the name of its function, or by a comment beside it or right above, "overflow is desired".
-fn is_declared(build: &Build, place: Place) -> bool {
-    let function = place.names(build).function.to_lowercase();
-    if MEANT.iter().any(|word| function.contains(word)) {
-        return true;
-    }
-    let text = &build.source(place.source).text;
-    let (start, end) = (place.span.start as usize, place.span.end as usize);
-    let (Some(before), Some(after)) = (text.get(..start), text.get(end..)) else { return false };
-    let mut above = before.rsplit('\n').take(2);
-    let own = above.next().unwrap_or_default();
-    let above = above.next().unwrap_or_default();
-    let below = after.split('\n').next().unwrap_or_default();
-    let comment = |line: &str| line.split_once("//").map(|(_, comment)| comment.to_lowercase()).unwrap_or_default();
-    let is_whole = above.trim_start().starts_with("//");
-    let comments = [own, below, if is_whole { above } else { "" }].map(comment).concat();
-    ["overflow", "underflow", "wrap"].iter().any(|word| comments.contains(word))
-        && ["desired", "acceptable", "intended", "intentional", "expected", "purpose"]
-            .iter()
-            .any(|word| comments.contains(word))
 }
 
 fn cause(kind: OperationKind) -> Cause {

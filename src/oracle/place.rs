@@ -15,14 +15,17 @@ use super::{
     violation::{Cause, Place},
 };
 use crate::{
-    code::ProgramId,
-    compile::{Ast, Node, NodeKind, SourceId, Span},
+    code::{BlockId, ProgramId},
+    compile::{Ast, Node, NodeKind, SourceId, SourceRange, Span},
     evm::{Failure, FailureKind},
 };
 use std::collections::BTreeMap;
 
 /// Program, byte offset, kind of failure, selector of the call, and the blocks that led there.
 type FailureKey = (ProgramId, u32, FailureKind, Option<[u8; 4]>, Vec<u32>);
+
+/// Basic block, opcode and source range.
+type BlockRead = (BlockId, (u8, SourceRange));
 
 /// An expression that is looked for around a failure.
 pub(super) struct Sought<'a> {
@@ -40,6 +43,8 @@ pub(super) struct Places {
     known: BTreeMap<FailureKey, FoundPlace>,
     /// Made for the first INVALID.
     invalids: Option<Invalids>,
+    /// The instructions that read a block value, by program.
+    pub(super) block_reads: BTreeMap<ProgramId, Vec<BlockRead>>,
 }
 
 /// Blocks that the walk back looks at; chosen by hand. A check in generated code may be several blocks long.

@@ -6,6 +6,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    triage::{checks, flatten, stated},
     trial::Trial,
     violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
@@ -63,10 +64,10 @@ impl Oracle for PropertyHolds {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let (kind, ended) = trial.last_outcome(violation)?;
-        let compared = trial.stated_comparison(&ended);
+        let (kind, ended) = checks::last_outcome(trial, violation)?;
+        let compared = stated::stated_comparison(trial, &ended);
         let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
-        Some(weight.that_takes_call_back(trial.takes_call_back(violation)))
+        Some(weight.that_takes_call_back(flatten::needs_callback(trial, violation)))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

@@ -4,19 +4,24 @@
 
 use super::{
     attack,
-    evidence::{Evidence, Getter, Replay, StoredWord},
+    evidence::{Evidence, Getter, Replay},
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::{OutOfOrder, Reentry, Trial, orders},
+    proof::Proof,
+    triage::{
+        reentry::{self, Reentry},
+        stale::{self, OutOfOrder},
+    },
+    trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::{Grounds, Weight},
 };
 use crate::{
-    evm::{Call, CallNode, FailureKind, Instruments, Snapshot, Status},
-    harness::Action,
-    input::{Deed, Transaction},
+    evm::{CallNode, FailureKind, Instruments, Status},
+    experiment::{Experiment, Intervention, Observable, Relation},
+    input::{Deed, Reaction},
     project::Level,
     world::{ACTORS, INITIAL_BALANCE, attacker, is_actor, users},
 };
@@ -104,7 +109,7 @@ impl Oracle for Reentrancy {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         if violation.cause == Cause::Other(OUT_OF_ORDER) {
-            let (found, attack) = trial.out_of_order(violation)?;
+            let (found, attack) = stale::stale_state(trial, violation)?;
             // Other contracts go by what they are told.
             let most = match found {
                 OutOfOrder::Told { .. } => Level::Warning,
@@ -113,22 +118,21 @@ impl Oracle for Reentrancy {
             return Some(Weight::at_most(most, Grounds::OutOfOrder(Box::new(found))).shown_by(attack));
         }
         if is_of_books(violation) {
-            let because = "Without reentrancy, no order of the same calls, with or without one of them, leaves the \
-                attacker as much ether and internal balance: the re-entered function reads stale state.";
-            let attack = trial.hooked(violation)?;
+            let because = "No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.";
+            let attack = reentry::any_gain(trial, violation)?;
             return Some(Weight::at_most(Level::Error, Grounds::Always(because)).shown_by(attack));
         }
-        let Reentry { gain, attack } = trial.reentry(violation)?;
+        let Reentry { gain, attack } = reentry::ether_gain(trial, violation)?;
         Some(Weight::at_most(Level::Error, Grounds::Reentered { gain }).shown_by(attack))
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         if violation.cause == Cause::Other(OUT_OF_ORDER) {
-            let seen = replay.told_meanwhile().or_else(|| replay.left_by_no_order());
+            let seen = replay.told_meanwhile().or_else(|| replay.left_by_callback());
             return seen.ok_or("what is left is kept by a contract that no test knows");
         }
         if is_of_books(violation) {
-            return replay.raised().ok_or("what is gained is kept by a contract that no test knows");
+            return replay.left_by_callback().ok_or("what is gained is kept by a contract that no test knows");
         }
         let callers = users().filter(|user| attacker::has_succeeded(&replay.after, *user));
         let paid = users().find(|user| replay.pays(*user));
@@ -143,16 +147,6 @@ fn is_of_books(violation: &Violation) -> bool {
 }
 
 impl Replay<'_> {
-    /// A word of the contract that is greater after the call than if whoever is called only accepts.
-    fn raised(&self) -> Option<Evidence> {
-        let account = self.call.scripted.as_ref()?.account;
-        let call = Call { scripted: Some(Box::new(attacker::answering(account))), ..self.call.clone() };
-        let mut executor = self.harness.executor();
-        executor.run(&self.before, &call);
-        let accepted = executor.after();
-        self.changed_words().find(|it| it.2 > accepted.slot(it.0, it.1)).and_then(|it| self.keeps(it))
-    }
-
     /// The function that is asked while the call is open, and only reads.
     fn told_meanwhile(&self) -> Option<Evidence> {
         let Deed::Call(asked) = &self.transaction.as_ref()?.reaction.as_deref()?.deed else { return None };
@@ -163,34 +157,16 @@ impl Replay<'_> {
         Some(Evidence::Tells(Getter { instance: asked.call.target, selector, key }))
     }
 
-    /// A word that the same calls made one after the other do not leave.
-    fn left_by_no_order(&self) -> Option<Evidence> {
-        let open = self.transaction.clone()?;
-        let mut executor = self.harness.executor();
-        let mut end = |calls: &Vec<Transaction>| {
-            let mut state = self.before.clone();
-            for call in calls {
-                executor.run(&state, &self.harness.call(Action::Call(call), state.moment()));
-                state = executor.after().clone();
-            }
-            state
+    /// A word that the call leaves only with its callback.
+    fn left_by_callback(&self) -> Option<Evidence> {
+        let (mut runner, scenario) = self.experiment().ok()?;
+        let accepts = Reaction { deed: Deed::Answer, ..*scenario.calls[0].reaction.as_deref()? };
+        let experiment = Experiment {
+            scenario: &scenario,
+            interventions: &[Intervention::React(0, Some(accepts))],
+            observables: &[Observable::Storage],
+            relation: Relation::Equal,
         };
-        let in_turn: Vec<Snapshot> = orders(self.harness, &[open], 0).iter().map(&mut end).collect();
-        let is_new = |(of, slot, word): &(Address, U256, U256)| in_turn.iter().all(|end| end.slot(*of, *slot) != *word);
-        self.changed_words().find(is_new).and_then(|it| self.keeps(it))
-    }
-
-    /// The words that the call changes in the storage of contracts of the world, those of the contract itself first.
-    fn changed_words(&self) -> impl Iterator<Item = (Address, U256, U256)> {
-        let main = self.harness.calls.main().address;
-        let changes = self.before.changes(&self.after).into_iter();
-        let is_known = |(of, ..): &(Address, U256, U256)| self.harness.calls.at(*of).is_some();
-        let changes = changes.map(|(of, slot, _, word)| (of, slot, word)).filter(is_known);
-        let (own, others): (Vec<_>, Vec<_>) = changes.partition(|(of, ..)| *of == main);
-        own.into_iter().chain(others)
-    }
-
-    fn keeps(&self, (of, slot, word): (Address, U256, U256)) -> Option<Evidence> {
-        Some(Evidence::Keeps(StoredWord { instance: self.harness.calls.at(of)?, slot, word }))
+        Proof::new("without the callback", experiment.run(&mut runner)?).evidence(self)
     }
 }

@@ -7,6 +7,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    triage::refused,
     trial::Trial,
     violation::Violation,
     violations::Violations,
@@ -47,7 +48,7 @@ impl Oracle for Requirement {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "The callee reverted for every argument and sender tried. It depends only on the call \
                        itself, so no other state can make it succeed.";
-        trial.is_always_refused(violation).then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
+        refused::is_always_refused(trial, violation).then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

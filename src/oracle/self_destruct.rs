@@ -7,7 +7,8 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::{StrangerPower, Strangers, Trial},
+    triage::attacker::{self, StrangerPower, Strangers},
+    trial::Trial,
     violation::Violation,
     violations::Violations,
     weight::{Grounds, Weight},
@@ -43,7 +44,7 @@ impl Oracle for SelfDestruct {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let Strangers { power, attack } = trial.strangers(violation);
+        let Strangers { power, attack } = attacker::unprivileged(trial, violation);
         let weight = match power {
             StrangerPower::None => return None,
             StrangerPower::Reach => {

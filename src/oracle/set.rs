@@ -5,7 +5,9 @@ use super::{
     execution::Execution,
     interface::{Oracle, WriteGoal},
     place::Places,
+    proof::Notes,
     property::{PROPERTY, called_property},
+    triage::caveats,
     trial::{LastCall, Trial},
     violation::Violation,
     violations::Violations,
@@ -17,6 +19,7 @@ use crate::{
     evm::{Executor, Instruments, Outcome},
     harness::{Harness, HarnessKind},
     input::{CallTable, MadeCalls, Sequence, Transaction},
+    project::Level,
 };
 use std::sync::Arc;
 
@@ -128,7 +131,7 @@ impl OracleSet {
         harness: &Harness,
         sequence: &Sequence,
         last: Option<LastCall<'_>>,
-    ) -> Option<Weight> {
+    ) -> Option<(Weight, Notes)> {
         let (oracle, _) = self.oracles.iter().find(|(oracle, _)| oracle.meta().id == violation.oracle).copied()?;
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
@@ -136,10 +139,23 @@ impl OracleSet {
         let mut judge = |executor: &Executor, outcome: &Outcome| self.judge_failures(executor, outcome);
         let mut trial = Trial::new(harness, executor, &mut judge, sequence, last, &made);
         let weight = oracle.weigh(violation, &mut trial);
-        let runs = trial.runs();
+        // An experiment that could not run proves nothing. A failed assertion needs no proof.
+        let weight = weight.filter(|_| is_stated(violation.oracle) || !trial.runner.is_exhausted());
+        if let Some(weight) = weight.as_ref().filter(|it| it.most < Level::Information && !trial.runner.is_exhausted())
+        {
+            caveats::impossible_answers(
+                &mut trial,
+                weight.attack.as_ref().unwrap_or(&sequence.transactions),
+                violation,
+            );
+        }
+        let (runs, notes) = (trial.runner.runs(), std::mem::take(&mut trial.notes));
+        drop(trial);
         self.made = made;
         self.trial_runs += runs;
-        weight
+        weight.map(|weight| {
+            (Weight { most: notes.caveats.iter().map(|it| it.0).fold(weight.most, Level::max), ..weight }, notes)
+        })
     }
 
     /// Notes a call that led to a new state: trials make it again while another one is open.

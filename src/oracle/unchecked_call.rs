@@ -7,6 +7,7 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    triage::callee,
     trial::Trial,
     violation::Violation,
     violations::Violations,
@@ -46,20 +47,24 @@ impl Oracle for UncheckedCall {
         if scripted.is_some_and(|scripted| !attacker::lets_calls_fail(scripted)) {
             return;
         }
-        // Where no ether comes with the call and nothing else happens, there is nothing to be noticed.
         let refused = |of| execution.calls().nodes().iter().any(|call| call.target == of && !call.success);
-        let is_sought = |kind| match kind {
-            FailureKind::CallOut { to, pays, .. } => {
-                scripted.is_none_or(|scripted| to == scripted.account && refused(to))
-                    && (pays || execution.changes_storage())
-            }
-            _ => false,
-        };
-        attack::tell(execution, violations, is_sought, "failure of this call goes unnoticed");
+        // Two causes, so that the many calls without a loss do not use up the triage of those with one.
+        for (has_loss, words) in
+            [(true, "failure of this call goes unnoticed"), (false, "result of this call is ignored")]
+        {
+            let is_sought = |kind| match kind {
+                FailureKind::CallOut { to, pays, .. } => {
+                    scripted.is_none_or(|scripted| to == scripted.account && refused(to))
+                        && has_loss == (pays && execution.observation().unpaid.is_none() || execution.changes_storage())
+                }
+                _ => false,
+            };
+            attack::tell(execution, violations, is_sought, words);
+        }
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let attack = trial.refusal(violation)?;
+        let attack = callee::ignores_recipient(trial, violation)?;
         let because = "If the recipient reverts, the transaction takes the same path and has the same result. Check the call's return value.";
         Some(Weight::at_most(Level::Warning, Grounds::Always(because)).shown_by(attack))
     }

@@ -3,9 +3,11 @@
 use super::{
     execution::Execution,
     place::{Places, Sought},
+    triage::block::{self, Mover},
     violation::{Cause, Place, Violation},
 };
 use crate::compile::NodeKind;
+use revm::bytecode::opcode;
 
 /// The verdicts of all oracles on one transaction, while they are asked one after another.
 #[derive(Debug)]
@@ -65,6 +67,25 @@ impl<'a> Violations<'a> {
         sought: &Sought<'_>,
     ) -> Option<Place> {
         self.places.expression(execution, &execution.observation().failures[failure], sought)
+    }
+
+    /// The place where the transaction reads a block's hash or randomness, or else its number.
+    pub(super) fn block_read(&mut self, execution: &Execution<'_>) -> Option<Place> {
+        let mut found = Vec::new();
+        for visits in execution.observation().blocks.chunk_by(|one, next| one.program == next.program) {
+            let sites = self.places.block_reads.entry(visits[0].program).or_insert_with(|| {
+                let program = execution.programs.get(visits[0].program);
+                program
+                    .code_blocks()
+                    .flat_map(|id| block::reads(program, id, Mover::Blocks).map(move |read| (id, read)))
+                    .collect()
+            });
+            found.extend(
+                sites.iter().filter(|site| visits.iter().any(|visit| visit.block == site.0)).map(|site| site.1),
+            );
+        }
+        let (_, (source, span)) = found.into_iter().min_by_key(|read| read.0 == opcode::NUMBER)?;
+        Some(Place::of(execution.build, source, span))
     }
 
     /// All of them once, in the order of the failures, each with the index of the one that it judges.

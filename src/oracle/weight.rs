@@ -2,7 +2,14 @@
 //! confirmed, by running its last call [otherwise](super::Trial).
 
 use super::evidence::Expected;
-use super::trial::{ComparedWord, Difference, Moved, Mover, OutOfOrder, Share, StatedComparison};
+use super::triage::{
+    arithmetic::Difference,
+    block::{Moved, Mover},
+    checks::ComparedWord,
+    stale::OutOfOrder,
+    stated::StatedComparison,
+    theft::Share,
+};
 use crate::{
     code::Part,
     compile::SourceRange,

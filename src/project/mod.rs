@@ -56,6 +56,7 @@ mod world;
 mod yaml;
 
 pub use crate::deprecated::project::*;
+pub(crate) use products::words as name_words;
 
 use std::path::{Path, PathBuf};
 

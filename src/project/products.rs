@@ -77,7 +77,7 @@ impl Products {
 }
 
 /// The words of a name, in lower case: `TestContracts`, `test-contracts` and `test_contracts` have two.
-fn words(name: &str) -> Vec<String> {
+pub(crate) fn words(name: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     let (mut open, mut before) = (false, ' ');
     for letter in name.chars() {

@@ -173,7 +173,13 @@ impl DiagnosticsContext<'_> {
             let steps = steps.filter_map(|(index, step)| self.related(finding, index, step));
             let steps =
                 steps.chain(finding.turning_point.as_ref().and_then(|point| self.related_write(finding, point)));
-            let steps = self.related_dependency(finding).into_iter().chain(steps);
+            let causes = finding.related().iter().filter_map(|(range, role)| {
+                Some(DiagnosticRelatedInformation {
+                    location: self.location(finding, *range)?,
+                    message: (*role).to_owned(),
+                })
+            });
+            let steps = self.related_dependency(finding).into_iter().chain(steps).chain(causes);
             steps.chain(copies.iter().filter_map(|copy| self.related_copy(results, copy))).collect()
         };
         let compared = self.is_beside_hover.then(|| finding.comparison.told()).flatten();

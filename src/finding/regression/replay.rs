@@ -96,6 +96,9 @@ impl<'a> Replayed<'a> {
     ///
     /// If no test can detect it.
     pub(super) fn evidence(&self) -> Result<Evidence, RegressionError> {
+        if let Some(evidence) = self.finding.notes.proof.as_ref().and_then(|proof| proof.evidence(&self.last)) {
+            return Ok(evidence);
+        }
         let violation = &self.finding.violation;
         let oracle = oracle::find(violation.oracle).ok_or(RegressionError::Gone)?;
         oracle.evidence(violation, &self.last).map_err(|why| RegressionError::NotVisible { why })

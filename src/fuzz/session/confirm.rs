@@ -129,9 +129,11 @@ impl Session {
     fn weigh_support(&self, finding: Finding, products: &Products) -> Finding {
         let build = &self.harness.build;
         let place = finding.violation.place;
+        let names = place.names(build);
+        let is_in_helper = !oracle::is_harness(&self.harness) && products.support(names.file, names.contract).is_some();
         let is_of_mock = finding.violation.oracle == "assertion"
             && !self.harness.is_in_assertion_mode()
-            && (place.is_all_of_its_function(build) || place.is_in_function_of_interface(build));
+            && (is_in_helper || place.is_all_of_its_function(build) || place.is_in_function_of_interface(build));
         let is_stated = oracle::is_stated(finding.violation.oracle) && !is_of_mock;
         if is_stated || finding.level >= Level::Information {
             return finding;
@@ -139,7 +141,6 @@ impl Session {
         if !has_products(build, products) {
             return finding;
         }
-        let names = place.names(build);
         if let Some(support) = products.support(names.file, names.contract).map(str::to_owned) {
             return finding.of_support(&support);
         }
@@ -192,7 +193,9 @@ impl Session {
         let sequence = state.sequence_with(transaction);
         let start = state.ancestors().last().unwrap_or(state).snapshot.clone();
         let last = LastCall { transaction, before: state.snapshot.clone(), start };
-        let is_claimed = oracles.weigh(&violation, &self.harness, &sequence, Some(last)).is_some();
+        let is_claimed = oracles
+            .weigh(&violation, &self.harness, &sequence, Some(last))
+            .is_some_and(|(weight, notes)| notes.caveats.is_empty() || !self.findings.reports(&violation, weight.most));
         let runs = oracles.take_trial_runs();
         self.shared.count_trial_runs(runs);
         if !is_claimed {

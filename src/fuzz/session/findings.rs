@@ -3,7 +3,7 @@
 use crate::{
     finding::Finding,
     oracle::{Violation, is_layout_change},
-    project::Config,
+    project::{Config, Level},
 };
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
@@ -36,6 +36,8 @@ struct PutOff {
     ways: BTreeSet<u64>,
     /// Transactions that were run to try them.
     runs: u64,
+    /// A finding whose level was lowered. It stays until another sequence proves more.
+    provisional: Option<Arc<Finding>>,
 }
 
 impl PutOff {
@@ -49,21 +51,24 @@ impl Claim {
     fn finding(&self) -> Option<&Arc<Finding>> {
         match self {
             Self::Confirmed(finding) => Some(finding),
-            Self::Open | Self::PutOff(_) => None,
+            Self::PutOff(put_off) => put_off.provisional.as_ref(),
+            Self::Open => None,
         }
     }
 
     fn into_finding(self) -> Option<Arc<Finding>> {
         match self {
             Self::Confirmed(finding) => Some(finding),
-            Self::Open | Self::PutOff(_) => None,
+            Self::PutOff(put_off) => put_off.provisional,
+            Self::Open => None,
         }
     }
 
     fn finding_mut(&mut self) -> Option<&mut Arc<Finding>> {
         match self {
             Self::Confirmed(finding) => Some(finding),
-            Self::Open | Self::PutOff(_) => None,
+            Self::PutOff(put_off) => put_off.provisional.as_mut(),
+            Self::Open => None,
         }
     }
 }
@@ -117,6 +122,12 @@ impl Findings {
         }
     }
 
+    /// Whether the same oracle reports the same place at this level or above.
+    pub(super) fn reports(&self, violation: &Violation, most: Level) -> bool {
+        let is_same = |other: &Violation| (other.oracle, other.place) == (violation.oracle, violation.place);
+        self.lock().values().filter_map(Claim::finding).any(|it| is_same(&it.violation) && it.most <= most)
+    }
+
     /// The finding of a violation, if it was confirmed.
     pub(crate) fn get(&self, violation: &Violation) -> Option<Arc<Finding>> {
         self.lock().get(violation)?.finding().cloned()
@@ -128,16 +139,30 @@ impl Findings {
         let mut claims = self.lock();
         // A call sequence replaces a comparison of layouts.
         let rank = |finding: &Finding| (finding.most, is_layout_change(&finding.violation));
+        let known = claims.get(&finding.violation).and_then(Claim::finding);
+        if known.is_some_and(|known| (known.is_provisional() || finding.is_provisional()) && known.most <= finding.most)
+        {
+            return false;
+        }
         let is_same = |claim: &Claim| {
             let other = claim.finding().filter(|other| other.id == finding.id);
             other.filter(|other| other.violation != finding.violation).map(|other| rank(other))
         };
         if claims.values().filter_map(is_same).any(|other| other <= rank(&finding)) {
-            claims.insert(finding.violation, Claim::Open);
+            if !finding.is_provisional() {
+                claims.insert(finding.violation, Claim::Open);
+            } else if let Some(claim @ Claim::Open) = claims.get_mut(&finding.violation) {
+                *claim = Claim::PutOff(PutOff::default());
+            }
             return false;
         }
         claims.values_mut().filter(|claim| is_same(claim).is_some()).for_each(|claim| *claim = Claim::Open);
-        claims.insert(finding.violation, Claim::Confirmed(finding));
+        let violation = finding.violation;
+        let claim = match finding.is_provisional() {
+            true => Claim::PutOff(PutOff { times: 1, provisional: Some(finding), ..PutOff::default() }),
+            false => Claim::Confirmed(finding),
+        };
+        claims.insert(violation, claim);
         true
     }
 

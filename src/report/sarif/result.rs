@@ -115,7 +115,8 @@ fn related(reported: &ReportedFinding) -> Vec<Value> {
         place["message"] = json!({ "text": format!("the same in {}", copy.contract) });
         place
     });
-    let mut related: Vec<Value> = turning_point.into_iter().chain(copies).collect();
+    let causes = finding.related().iter().map(|(range, role)| of_range(project, finding, *range, role));
+    let mut related: Vec<Value> = turning_point.into_iter().chain(causes).chain(copies).collect();
     for (id, location) in (1..).zip(&mut related) {
         location["id"] = json!(id);
     }

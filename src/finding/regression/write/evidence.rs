@@ -172,11 +172,8 @@ impl Test {
                 body.line(&format!("bytes32 slot = {:#066x};", slot));
                 body.require(&format!("_load({}, slot) == 0", self.subject), &self.message);
             }
-            Evidence::Stores(stored) => {
-                self.loads("// The value that is stored after the overflow.", ("wrapped", stored), body);
-            }
-            Evidence::Keeps(kept) => {
-                self.loads("// The value that is stored after the reentrant call.", ("kept", kept), body);
+            Evidence::Stores(stored) | Evidence::Keeps(stored) => {
+                self.loads("// The value that the bug leaves in storage.", ("wrong", stored), body);
             }
             Evidence::Says(word) => {
                 body.line("// The value that is logged after the overflow.");
@@ -184,7 +181,7 @@ impl Test {
                 body.require("!_says(wrapped)", &self.message);
             }
             Evidence::Leaves(_, wei) => {
-                body.line("// The balance that is left after the overflow.");
+                body.line("// The balance that the bug leaves.");
                 let left = grouped(&amount(wei));
                 body.require(&format!("{}.balance != {left}", self.subject), &self.message);
             }

@@ -1,11 +1,12 @@
 //! The comparison that fails in a property: where it stands, and its two sides. Assertions of forge's revert with the values of both
 //! sides, and those of ds-test log them; what else compares is taken from the instruction.
 
-use super::{checks::ComparedWord, confirmed::Trial};
+use super::checks::ComparedWord;
 use crate::{
     compile::{SourceRange, Span},
     evm::{Comparison, Outcome, Status},
     harness::Action,
+    oracle::trial::Trial,
 };
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Log, keccak256};
@@ -44,70 +45,65 @@ const NAMED: [&str; 5] = [
 /// What stands in front of a comparison that has to hold.
 const STATES: [&str; 5] = ["require", "assert", "assertTrue", "return", "&&"];
 
-impl Trial<'_> {
-    /// The comparison that fails in the last call; `ended` is how that ends.
-    pub(in crate::oracle) fn stated_comparison(&mut self, ended: &Outcome) -> Option<StatedComparison> {
-        let last = self.last.as_ref()?;
-        let (source, span) = self.harness.definition(last.transaction.call)?;
-        let call = self.harness.call(Action::Call(last.transaction), last.before.moment());
-        self.executor.set_detailed(true);
-        self.executor.run(&last.before, &call);
-        self.executor.set_detailed(false);
-        // What a property calls for its assertions stands in it, or else beside it in its file.
-        let text = &*self.harness.build.source(source).text;
-        let places = [span, Span::new(0, text.len() as u32)];
-        let values = match ended.status {
-            Status::Revert => told_values(&ended.told(|_| None)),
-            _ => logged_values(&ended.logs),
-        };
-        places.into_iter().find_map(|place| match &values {
-            Some(values) => {
-                let range = self.asserted((source, place), text, ended.status == Status::Success)?;
-                Some(StatedComparison { range, sides: StatedSides::Told(values.clone()), holds: false })
-            }
-            None => self.compared((source, place), text),
-        })
-    }
+/// The comparison that fails in the last call; `ended` is how that ends.
+pub(in crate::oracle) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Option<StatedComparison> {
+    let last = trial.last.as_ref()?;
+    let (source, span) = trial.harness.definition(last.transaction.call)?;
+    let call = trial.harness.call(Action::Call(last.transaction), last.before.moment());
+    trial.runner.executor.set_detailed(true);
+    trial.runner.executor.run(&last.before, &call);
+    trial.runner.executor.set_detailed(false);
+    // What a property calls for its assertions stands in it, or else beside it in its file.
+    let text = &*trial.harness.build.source(source).text;
+    let places = [span, Span::new(0, text.len() as u32)];
+    let values = match ended.status {
+        Status::Revert => told_values(&ended.told(|_| None)),
+        _ => logged_values(&ended.logs),
+    };
+    places.into_iter().find_map(|place| match &values {
+        Some(values) => {
+            let range = asserted(trial, (source, place), text, ended.status == Status::Success)?;
+            Some(StatedComparison { range, sides: StatedSides::Told(values.clone()), holds: false })
+        }
+        None => compared(trial, (source, place), text),
+    })
+}
 
-    /// The last call of an assertion that was made in this place. A soft assertion logs its failure, and others follow it.
-    fn asserted(&self, (source, place): SourceRange, text: &str, is_soft: bool) -> Option<SourceRange> {
-        let programs = &self.harness.programs;
-        let entered = self.executor.observation().entered().into_iter().rev().skip_while(|(program, block)| {
-            let program = programs.get(*program);
-            let logs = || program.instructions_of(program.block(*block)).iter().any(|it| it.opcode == opcode::LOG1);
-            is_soft && !(program.contract == self.harness.contract && logs())
-        });
-        let mut ranges = entered.filter_map(|(program, block)| {
-            let program = programs.get(program);
-            program.range(program.block(block).last)
-        });
-        ranges.find(|(of, span)| *of == source && place.contains(*span) && span.text(text).starts_with("assert"))
-    }
+/// The last call of an assertion that was made in this place. A soft assertion logs its failure, and others follow it.
+fn asserted(trial: &Trial<'_>, (source, place): SourceRange, text: &str, is_soft: bool) -> Option<SourceRange> {
+    let programs = &trial.harness.programs;
+    let entered = trial.runner.executor.observation().entered().into_iter().rev().skip_while(|(program, block)| {
+        let program = programs.get(*program);
+        let logs = || program.instructions_of(program.block(*block)).iter().any(|it| it.opcode == opcode::LOG1);
+        is_soft && !(program.contract == trial.harness.contract && logs())
+    });
+    let mut ranges = entered.filter_map(|(program, block)| {
+        let program = programs.get(program);
+        program.range(program.block(block).last)
+    });
+    ranges.find(|(of, span)| *of == source && place.contains(*span) && span.text(text).starts_with("assert"))
+}
 
-    /// The last comparison that was made in this place, if it has to hold there, or must not.
-    fn compared(&self, (source, place): SourceRange, text: &str) -> Option<StatedComparison> {
-        let programs = &self.harness.programs;
-        let comparisons = self.executor.observation().comparisons.iter().rev();
-        let operator = |comparison: &Comparison| programs.get(comparison.program).code[comparison.pc as usize];
-        let compares = |opcode: u8| {
-            matches!(
-                opcode,
-                opcode::EQ | opcode::LT | opcode::GT | opcode::SLT | opcode::SGT | opcode::SUB | opcode::XOR
-            )
-        };
-        let mut compared = comparisons.filter(|comparison| compares(operator(comparison))).filter_map(|comparison| {
-            let (of, span) = programs.get(comparison.program).range(comparison.pc)?;
-            let is_there = of == source && place.contains(span) && is_comparison(span.text(text));
-            is_there.then_some((comparison, span))
-        });
-        let (comparison, span) = compared.next()?;
-        let before = text[..span.start as usize].trim_end_matches([' ', '(', '\n', '\t', '\r']);
-        let signed = matches!(operator(comparison), opcode::SLT | opcode::SGT);
-        let sides = [comparison.left, comparison.right].map(|word| ComparedWord { word, signed });
-        let holds = before.ends_with("if") && returns_false(&text[span.end as usize..]);
-        let is_stated = holds || STATES.iter().any(|word| before.ends_with(word));
-        is_stated.then_some(StatedComparison { range: (source, span), sides: StatedSides::Compared(sides), holds })
-    }
+/// The last comparison that was made in this place, if it has to hold there, or must not.
+fn compared(trial: &Trial<'_>, (source, place): SourceRange, text: &str) -> Option<StatedComparison> {
+    let programs = &trial.harness.programs;
+    let comparisons = trial.runner.executor.observation().comparisons.iter().rev();
+    let operator = |comparison: &Comparison| programs.get(comparison.program).code[comparison.pc as usize];
+    let compares = |opcode: u8| {
+        matches!(opcode, opcode::EQ | opcode::LT | opcode::GT | opcode::SLT | opcode::SGT | opcode::SUB | opcode::XOR)
+    };
+    let mut compared = comparisons.filter(|comparison| compares(operator(comparison))).filter_map(|comparison| {
+        let (of, span) = programs.get(comparison.program).range(comparison.pc)?;
+        let is_there = of == source && place.contains(span) && is_comparison(span.text(text));
+        is_there.then_some((comparison, span))
+    });
+    let (comparison, span) = compared.next()?;
+    let before = text[..span.start as usize].trim_end_matches([' ', '(', '\n', '\t', '\r']);
+    let signed = matches!(operator(comparison), opcode::SLT | opcode::SGT);
+    let sides = [comparison.left, comparison.right].map(|word| ComparedWord { word, signed });
+    let holds = before.ends_with("if") && returns_false(&text[span.end as usize..]);
+    let is_stated = holds || STATES.iter().any(|word| before.ends_with(word));
+    is_stated.then_some(StatedComparison { range: (source, span), sides: StatedSides::Compared(sides), holds })
 }
 
 /// Whether an expression compares, and not only something within it.

@@ -1,0 +1,59 @@
+//! The observable of an experiment in both of its runs, as a sentence.
+
+use super::{slots::Slots, story::name};
+use crate::{
+    evm::Preimage,
+    experiment::{Amount, Asset, Divergence, magnitude},
+    harness::Harness,
+    input::{InstanceId, brief::short, print::amount},
+    oracle::Proof,
+};
+use alloy_primitives::{Address, U256};
+
+/// Describes the first balance or variable that violates the relation.
+pub(super) fn describe(harness: &Harness, proof: &Proof) -> Option<String> {
+    let (actual, other) = proof.divergences.iter().find_map(|divergence| match *divergence {
+        Divergence::Balance { asset, ref accounts, changes } => {
+            let names: Vec<String> =
+                accounts.iter().map(|it| name(harness, *it).unwrap_or_else(|| it.to_string())).collect();
+            let [actual, other] = changes.map(|it| change(harness, asset, it));
+            Some((format!("The net gain of {} is {actual}", names.join(" and ")), other))
+        }
+        Divergence::Slot { account, slot, words } => {
+            let (variable, actual, other) = variable(harness, &proof.preimages, account, slot, words);
+            Some((format!("`{variable}` ends at {actual}"), other))
+        }
+        _ => None,
+    })?;
+    Some(format!("{actual}; {}, it is {other}.", proof.counterfactual))
+}
+
+/// The variable that differs between two words of a slot, and its two values.
+pub(super) fn variable(
+    harness: &Harness,
+    preimages: &[Preimage],
+    account: Address,
+    slot: U256,
+    words: [U256; 2],
+) -> (String, String, String) {
+    let (name, id) = (|address| name(harness, address), harness.calls.at(account));
+    let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
+    let named = Slots { layout, preimages, name: &name }.describe(slot, words[0], words[1]);
+    let (variable, first, second) = named.into_iter().next().unwrap_or_default();
+    let owner = match id {
+        Some(InstanceId::MAIN) => String::new(),
+        _ => format!("{}: ", name(account).unwrap_or_else(|| account.to_string())),
+    };
+    (format!("{owner}{variable}"), first, second)
+}
+
+fn change(harness: &Harness, asset: Asset, change: Amount) -> String {
+    let (sign, units) = (if change.is_negative() { "-" } else { "" }, short(&magnitude(change).to_string()));
+    let token = |token| name(harness, token).map_or_else(|| "the token".to_owned(), |name| format!("`{name}`"));
+    match asset {
+        _ if change.is_zero() => units,
+        Asset::Ether => format!("{sign}{}", amount(magnitude(change))),
+        Asset::Erc20(at) | Asset::Erc721(at) => format!("{sign}{units} of {}", token(at)),
+        Asset::Erc1155(at, id) => format!("{sign}{units} of id {} of {}", short(&id.to_string()), token(at)),
+    }
+}

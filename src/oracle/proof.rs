@@ -1,0 +1,90 @@
+//! A [`Proof`] is the result of the experiment that decided a finding. The explanation prints its observable in both
+//! runs, and the regression test asserts its relation. Neither knows which oracle ran the experiment.
+
+use super::evidence::{Evidence, Getter, Replay, StoredWord};
+use crate::{
+    compile::SourceRange,
+    evm::Preimage,
+    experiment::{Asset, Compared, Divergence, Relation},
+    input::InstanceId,
+    project::Level,
+};
+use alloy_primitives::{Log, U256};
+
+/// What triage adds to a finding besides its weight.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Notes {
+    pub(crate) proof: Option<Proof>,
+    /// The levels at which the finding is capped, each with the reason.
+    pub(crate) caveats: Vec<(Level, String)>,
+    /// Other code that contributes to the bug, each with its role.
+    pub(crate) related: Vec<(SourceRange, &'static str)>,
+}
+
+/// A violated relation between two runs.
+#[derive(Debug, Clone)]
+pub(crate) struct Proof {
+    /// The counterfactual run in words: "without reentrancy".
+    pub(crate) counterfactual: &'static str,
+    pub(crate) relation: Relation,
+    pub(crate) divergences: Vec<Divergence>,
+    /// The hashes of the last call, which name the slots.
+    pub(crate) preimages: Vec<Preimage>,
+}
+
+impl Proof {
+    pub(super) fn new(counterfactual: &'static str, compared: Compared) -> Self {
+        let Compared { relation, divergences, actual, .. } = compared;
+        Self { counterfactual, relation, divergences, preimages: actual.preimages }
+    }
+
+    /// The assertion on the first divergence that a test can observe. The fuzzed contract's storage is preferred to
+    /// that of its dependencies.
+    pub(crate) fn evidence(&self, replay: &Replay<'_>) -> Option<Evidence> {
+        let all = self.divergences.iter().filter_map(|divergence| self.assertion(divergence, replay));
+        all.min_by_key(|evidence| match evidence {
+            Evidence::Stores(stored) => u8::from(stored.instance != InstanceId::MAIN),
+            Evidence::Leaves(..) | Evidence::Says(_) => 2,
+            _ => 0,
+        })
+    }
+
+    fn assertion(&self, divergence: &Divergence, replay: &Replay<'_>) -> Option<Evidence> {
+        let calls = &replay.harness.calls;
+        match *divergence {
+            Divergence::Balance { asset, ref accounts, changes: [actual, _] } => {
+                let (account, is_gain) =
+                    (*accounts.first()?, self.relation == Relation::NoGreater && actual.is_positive());
+                match asset {
+                    Asset::Ether if is_gain && accounts.len() <= 2 => {
+                        Some(Evidence::Gains(account, accounts.get(1).copied()))
+                    }
+                    Asset::Ether => Some(Evidence::Leaves(account, replay.after.balance(account))),
+                    Asset::Erc20(token) | Asset::Erc721(token) if is_gain => {
+                        Some(Evidence::GainsTokens(Getter::balance(calls.at(token)?, account)))
+                    }
+                    _ => None,
+                }
+            }
+            Divergence::Slot { account, slot, .. } => {
+                let (instance, word) = (calls.at(account)?, replay.after.slot(account, slot));
+                // A fix that reverts leaves the old word, so only a changed one tells the two apart.
+                (word != replay.before.slot(account, slot)).then_some(Evidence::Stores(StoredWord {
+                    instance,
+                    slot,
+                    word,
+                }))
+            }
+            Divergence::Events([ref actual, ref other]) => {
+                words(actual).find(|word| words(other).all(|known| known != *word)).map(Evidence::Says)
+            }
+            Divergence::Outcome(_) | Divergence::ReturnData(_) | Divergence::Calls | Divergence::Frames => None,
+        }
+    }
+}
+
+fn words(logs: &[Log]) -> impl Iterator<Item = U256> {
+    let chunks =
+        logs.iter().flat_map(|log| log.topics().iter().map(|it| &it[..]).chain(log.data.data.chunks_exact(32)));
+    chunks.map(U256::from_be_slice)
+}

@@ -1,0 +1,184 @@
+//! Changes the senders of a sequence, to see whether every unprivileged account can trigger the violation.
+
+use crate::{
+    evm::Snapshot,
+    experiment::{Intervention, Run, Scenario, Select, map_accounts},
+    harness::Harness,
+    input::{CallTable, Origin, Transaction},
+    oracle::{
+        trial::{Trial, Witness},
+        violation::Violation,
+    },
+    world::{STRANGERS_CONTRACT, World, is_deployer, users},
+};
+use alloy_primitives::{Address, address};
+
+/// What unprivileged accounts can do.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum StrangerPower {
+    /// Not all of them can trigger the violation.
+    #[default]
+    None,
+    /// Each of them can trigger it.
+    Reach,
+    /// Each of them can also choose the recipient or the callee.
+    Choose,
+}
+
+/// What unprivileged accounts can do, and how.
+#[derive(Debug, Clone, Default)]
+pub struct Strangers {
+    /// What they can do.
+    pub power: StrangerPower,
+    /// The transactions in which one of them does it.
+    pub attack: Vec<Transaction>,
+}
+
+/// Whose calls the attacker makes.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Role {
+    Everyone,
+    LastSender,
+    LastCall,
+    /// All calls without value. The deployer makes the others.
+    Callers,
+    /// Those of the last sender, who makes the attacker's calls in return, so that a victim remains.
+    Swapped,
+}
+
+pub(super) const ROLES: [Role; 5] = [Role::Everyone, Role::LastSender, Role::LastCall, Role::Callers, Role::Swapped];
+/// Other accounts that are tried as the recipient or callee. Heuristic.
+const MAX_TARGETS: usize = 4;
+/// An unused address without code.
+const NOBODY: Address = address!("0xb16b00b59d2f4e71c3085a66e7129c407df32895");
+
+/// What every user can do in the place of the senders.
+pub(in crate::oracle) fn unprivileged(trial: &mut Trial<'_>, violation: &Violation) -> Strangers {
+    in_roles(trial, &trial.sequence.transactions, &ROLES[..4], violation)
+}
+
+/// The same where the attack may need another user's calls.
+pub(in crate::oracle) fn unprivileged_with_victims(trial: &mut Trial<'_>, violation: &Violation) -> Strangers {
+    in_roles(trial, &trial.sequence.transactions, &ROLES, violation)
+}
+
+/// The most that every user can do in one of these roles.
+pub(super) fn in_roles(
+    trial: &mut Trial<'_>,
+    calls: &[Transaction],
+    roles: &[Role],
+    violation: &Violation,
+) -> Strangers {
+    let mut best = Strangers::default();
+    for start in trial.starts() {
+        let scenario = Scenario::new(start, calls.to_vec());
+        for role in roles {
+            best = in_role(trial, &scenario, *role, violation).filter(|it| it.power > best.power).unwrap_or(best);
+            if best.power == StrangerPower::Choose {
+                return best;
+            }
+        }
+    }
+    best
+}
+
+/// Whether another sender passes the attacker's address, which may be a gift or an approval.
+pub(super) fn is_named(table: &CallTable, scenario: &Scenario, attacker: Address) -> bool {
+    scenario.calls.iter().any(|call| call.sender != attacker && call.names(attacker, table))
+}
+
+/// The users that send none of these calls.
+pub(super) fn bystanders(calls: &[Transaction]) -> impl Iterator<Item = Address> {
+    users().filter(|user| calls.iter().all(|call| call.sender != *user))
+}
+
+/// A call as another account makes it for itself.
+pub(super) fn sent_by(table: &CallTable, call: &Transaction, sender: Address) -> Transaction {
+    let mut copy = call.clone();
+    map_accounts(table, &mut copy, &|account| if account == call.sender { sender } else { account });
+    copy
+}
+
+/// The scenario with `user` in a role.
+pub(super) fn recast(table: &CallTable, scenario: &Scenario, role: Role, user: Address) -> Scenario {
+    let mut recast = scenario.clone();
+    let Some(last) = scenario.calls.last().map(|call| call.sender) else { return recast };
+    let map = |account: Address| match role {
+        Role::LastSender | Role::Swapped if account == last => user,
+        Role::Swapped if account == user && users().any(|it| it == last) => last,
+        Role::Everyone | Role::Callers | Role::LastCall if scenario.calls.iter().any(|it| it.sender == account) => user,
+        _ => account,
+    };
+    for (at, call) in recast.calls.iter_mut().enumerate() {
+        let is_recast = match role {
+            Role::Everyone => true,
+            Role::LastSender => call.sender == last,
+            Role::LastCall => at == scenario.last(),
+            Role::Callers => call.value.is_zero() || !is_deployer(call.sender),
+            Role::Swapped => [last, user].contains(&call.sender) || !call.names(last, table),
+        };
+        if is_recast {
+            map_accounts(table, call, &map);
+            if role == Role::Callers && !call.value.is_zero() {
+                call.sender = World::owner();
+            }
+        }
+    }
+    recast
+}
+
+fn in_role(trial: &mut Trial<'_>, scenario: &Scenario, role: Role, violation: &Violation) -> Option<Strangers> {
+    let table = &trial.harness.calls;
+    let mut attacks = Vec::new();
+    for user in users() {
+        let attack = recast(table, scenario, role, user);
+        attacks.push((user, target(trial, &attack, violation)?, attack));
+    }
+    // An attacker that passes its own address does not choose it if another account allowed that address.
+    let is_attacker = attacks.iter().all(|(user, target, attack)| {
+        let passes_itself = attack.calls.iter().any(|call| call.sender == *user && call.names(*user, table));
+        *target == Some(*user) && !(passes_itself && is_named(table, attack, *user))
+    });
+    let chooses = is_attacker
+        || attacks
+            .iter()
+            .all(|(user, target, attack)| target.is_some_and(|it| is_chosen(trial, attack, *user, it, violation)));
+    let (.., attack) = attacks.into_iter().min_by_key(|(user, _, attack)| is_named(table, attack, *user))?;
+    Some(Strangers { power: if chooses { StrangerPower::Choose } else { StrangerPower::Reach }, attack: attack.calls })
+}
+
+/// Whether the target follows the attacker's arguments to an address that no other sender listed.
+fn is_chosen(trial: &mut Trial<'_>, attack: &Scenario, user: Address, current: Address, violation: &Violation) -> bool {
+    let table = &trial.harness.calls;
+    let is_listed = |other| attack.calls.iter().any(|call| call.sender != user && call.names(other, table));
+    let others = [NOBODY, STRANGERS_CONTRACT].into_iter().chain(table.instances().iter().map(|it| it.address));
+    others.filter(|other| *other != current && !is_listed(*other)).take(MAX_TARGETS).any(|other| {
+        let mut changed = trial.vary(attack, &[Intervention::Impersonate(Select::SentBy(user), current, other)]);
+        changed.calls.iter_mut().zip(&attack.calls).for_each(|(call, original)| call.sender = original.sender);
+        changed.calls != attack.calls && target(trial, &changed, violation) == Some(Some(other))
+    })
+}
+
+/// The recipient or callee, if there is one. `None` unless the violation is shown and others have something at stake.
+fn target(trial: &mut Trial<'_>, attack: &Scenario, violation: &Violation) -> Option<Option<Address>> {
+    let Witness { run, failure } = trial.witness(attack, violation)?;
+    let (attacker, target) = (run.last().transaction.sender, failure.kind.decisive());
+    let is_at_stake = failure.kind.affected().is_none_or(|contract| {
+        if attack.start.has_code(contract) {
+            return !is_stateless_proxy(trial.harness, &attack.start, contract);
+        }
+        let creator =
+            |run: Run| run.records.iter().find(|it| it.after.has_code(contract)).map(|it| it.transaction.sender);
+        let by_others = trial.vary(attack, &[Intervention::Drop(Select::SentBy(attacker))]);
+        target == Some(attacker)
+            && creator(run).is_some_and(|creator| creator != attacker)
+            && trial.runner.run(&by_others).and_then(creator).is_some()
+    });
+    is_at_stake.then_some(target)
+}
+
+/// Whether the contract is a planned proxy that stores nothing but its implementation.
+fn is_stateless_proxy(harness: &Harness, start: &Snapshot, contract: Address) -> bool {
+    harness.calls.at(contract).is_some_and(|id| matches!(harness.calls.instance(id).origin, Origin::Proxy(_)))
+        && harness.world.genesis.changes(start).iter().filter(|change| change.0 == contract).count() <= 1
+}

@@ -1,0 +1,205 @@
+//! Shifts a call to other blocks that a proposer or the sender can choose.
+
+use super::books::has_part;
+use crate::{
+    code::{BlockId, Program},
+    compile::SourceRange,
+    evm::{Call, Executor, FailureKind, Moment, Status, block_hash},
+    experiment::{Asset, Intervention, Override, Record, Run, Runner, magnitude},
+    input::Transaction,
+    oracle::{
+        trial::{Trial, Witness},
+        violation::Violation,
+    },
+    world::{ACTORS, World, is_actor},
+};
+use alloy_primitives::{Address, B256, U256};
+use revm::bytecode::opcode;
+use std::{
+    cmp::Ordering,
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
+
+/// Earlier calls that are tried as the draw which decides a later payout. Heuristic.
+const MAX_DRAWS: usize = 2;
+/// Blocks after which `blockhash` returns zero.
+const HASH_WINDOW: i64 = 256;
+/// Seconds that a block may be earlier or later, and blocks that a call may wait; chosen by hand. A proposer chooses within one
+/// slot, and whoever sends a transaction chooses when.
+const MOST: i64 = 15;
+
+/// What is moved.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Mover {
+    /// The time of the block.
+    Seconds,
+    /// Its number, and with it what it says of randomness.
+    Blocks,
+}
+
+/// Another block in which the last call pays others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Moved {
+    /// The block.
+    pub moment: Moment,
+    /// Seconds or blocks between the two; negative if the other one is earlier.
+    pub by: i64,
+    /// Somebody who is paid in one of the two only.
+    pub who: Address,
+    /// Whether they are paid in the block of the sequence.
+    pub is_paid: bool,
+    /// The token that they are paid in; none for ether.
+    pub token: Option<Address>,
+}
+
+/// A block in which the last call pays other accounts, and the transactions that show it. The recipient must alternate
+/// from block to block, or depend on a hash of block values: a deadline changes it only once.
+pub(in crate::oracle) fn payout(
+    trial: &mut Trial<'_>,
+    mover: Mover,
+    violation: &Violation,
+) -> Option<(Moved, Vec<Transaction>)> {
+    let scenario = trial.scenario().filter(|it| it.calls[it.last()].reaction.is_none())?;
+    // Equal deposits come from different accounts, so that there are several possible winners.
+    let (senders, mut spread) = (World::senders(), scenario.clone());
+    for (at, call) in spread.calls.iter_mut().enumerate().filter(|(_, call)| !call.value.is_zero()) {
+        call.sender = senders[scenario.calls[..at].iter().filter(|it| it.call == call.call).count() % senders.len()];
+    }
+    let spread = (spread.calls != scenario.calls).then_some(spread);
+    [scenario].into_iter().chain(spread).find_map(|scenario| {
+        let Witness { run, failure } = trial.witness(&scenario, violation)?;
+        let token = if let FailureKind::TokenMove { token, .. } = failure.kind { Some(token) } else { None };
+        let reads: Vec<_> = trial.runner.executor.observation().reads.iter().map(|it| (it.address, it.slot)).collect();
+        let writes = |at: &usize| run.records[*at].before.differs_at(&run.records[*at].after, reads.iter().copied());
+        let mut deciding =
+            [scenario.last()].into_iter().chain((0..scenario.last()).rev().filter(writes).take(MAX_DRAWS));
+        let moved = deciding.find_map(|at| sweep(trial, mover, token, &run.records[at..]))?;
+        Some((moved, scenario.calls))
+    })
+}
+
+/// Whether the executor's last call stores a pseudo-random word: one that rises and falls over the next blocks.
+pub(in crate::oracle) fn stores_random_word(executor: &mut Executor, mover: Mover) -> bool {
+    let (Some(call), before) = (executor.call().cloned(), executor.before().clone()) else { return false };
+    let slots = before.changes(executor.after());
+    let ends = (0..=MOST).filter_map(|by| {
+        let outcome = executor.run(&before, &Call { moment: mover.moved(call.moment, by), ..call.clone() });
+        (outcome.status == Status::Success).then(|| slots.iter().map(|it| executor.slot_after(it.0, it.1)).collect())
+    });
+    let ends: Vec<Vec<U256>> = ends.collect();
+    (0..slots.len()).any(|slot| {
+        let count = |way| ends.windows(2).filter(|pair| pair[0][slot].cmp(&pair[1][slot]) == way).count();
+        count(Ordering::Less) > 1 && count(Ordering::Greater) > 1
+    })
+}
+
+/// The instructions of a basic block that read what the mover changes, each with its opcode.
+pub(in crate::oracle) fn reads(
+    program: &Program,
+    block: BlockId,
+    mover: Mover,
+) -> impl Iterator<Item = (u8, SourceRange)> {
+    let opcodes: &[u8] = match mover {
+        Mover::Seconds => &[opcode::TIMESTAMP],
+        Mover::Blocks => &[opcode::NUMBER, opcode::BLOCKHASH, opcode::DIFFICULTY],
+    };
+    let instructions = program.instructions_of(program.block(block)).iter().filter(|it| opcodes.contains(&it.opcode));
+    instructions.filter_map(|it| Some((it.opcode, program.range(it.pc)?)))
+}
+
+/// Shifts the block of the first of these calls, and looks at the recipients of the last.
+fn sweep(trial: &mut Trial<'_>, mover: Mover, token: Option<Address>, records: &[Rc<Record>]) -> Option<Moved> {
+    let (shifted, mut scenario) = (&records[0], records[0].scenario());
+    let run = trial.runner.run(&scenario)?;
+    let visits = trial.runner.executor.observation().blocks.iter();
+    let sources: BTreeSet<_> =
+        visits.flat_map(|it| reads(trial.harness.programs.get(it.program), it.block, mover)).collect();
+    let is_draw = records.len() > 1;
+    if sources.is_empty() || is_draw && !stores_random_word(&mut trial.runner.executor, mover) {
+        return None;
+    }
+    scenario.calls.extend(records[1..].iter().map(|record| record.transaction.clone()));
+    let now = shifted.after.moment();
+    let mut paid = BTreeMap::new();
+    for (by, moment) in mover.others(now, shifted.before.moment()).chain([(0, now)]) {
+        let run = trial.runner.run(&trial.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]))?;
+        // The claim of a prize may revert for the loser.
+        if run.records[0].succeeded() {
+            paid.insert(by, (moment, recipients(&mut trial.runner, run.last(), token)));
+        }
+    }
+    let changes = |account| {
+        paid.values()
+            .zip(paid.values().skip(1))
+            .filter(|(one, next)| one.1.contains(account) != next.1.contains(account))
+            .count()
+    };
+    let is_hashed = sources.iter().any(|it| it.0 == opcode::BLOCKHASH) || hashes_block(mover, &run, now);
+    // A claim by a hashed id works in one block only, which makes two changes.
+    let needed = if is_draw { 3 } else { 2 - usize::from(is_hashed) };
+    let (_, here) = paid.get(&0).filter(|_| ACTORS.iter().any(|actor| changes(&actor.address) >= needed))?;
+    let (by, (moment, there)) =
+        paid.iter().filter(|(_, it)| it.1 != *here).min_by_key(|(by, _)| (by.abs(), **by < 0))?;
+    let who = *here.symmetric_difference(there).next()?;
+    trial.notes.related =
+        sources.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect();
+    Some(Moved { moment: *moment, by: *by, who, is_paid: here.contains(&who), token })
+}
+
+/// The actors that a transaction pays in ether or in a token. The sender's `msg.value` is left aside.
+pub(in crate::oracle) fn recipients(
+    runner: &mut Runner<'_>,
+    record: &Record,
+    token: Option<Address>,
+) -> BTreeSet<Address> {
+    let (Transaction { sender, value, .. }, ledger) = (&record.transaction, runner.ledger(record));
+    let gains = ledger.entries().filter(|(asset, _, change)| asset.token() == token && change.is_positive());
+    let is_refunded = token.is_none() && record.succeeded() && magnitude(ledger.change(Asset::Ether, *sender)) < *value;
+    gains.map(|(_, account, _)| account).chain(is_refunded.then_some(*sender)).filter(|it| is_actor(*it)).collect()
+}
+
+/// Whether the last call hashes a block value other than as a mapping key.
+fn hashes_block(mover: Mover, run: &Run, now: Moment) -> bool {
+    let words = mover.words(now);
+    let has = |bytes: &[u8]| words.iter().any(|word| has_part(bytes, word.as_slice()));
+    let is_key = |bytes: &[u8]| bytes.len() == 64 && bytes[32..56] == [0; 24] && !has(&bytes[32..]);
+    run.preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes))
+}
+
+impl Mover {
+    /// Other blocks, each with how much later it is than `now`, the nearest first: none is earlier than the one before it.
+    pub(in crate::oracle) fn others(self, now: Moment, before: Moment) -> impl Iterator<Item = (i64, Moment)> {
+        // After a long wait, also a block in which the hashes had not expired yet.
+        let waited = i64::try_from(now.number.saturating_sub(before.number)).unwrap_or(i64::MAX);
+        let in_time = (self == Self::Blocks && waited > HASH_WINDOW).then(|| HASH_WINDOW / 2 - waited);
+        let others = (1..=MOST).flat_map(|by| [by, -by]).chain(in_time).map(move |by| (by, self.moved(now, by)));
+        others.filter(move |(_, other)| other.timestamp >= before.timestamp && other.number >= before.number)
+    }
+
+    /// What a block says of it, as words of 32 bytes: contracts hash those.
+    fn words(self, now: Moment) -> Vec<B256> {
+        let word = |number: u64| B256::from(U256::from(number));
+        match self {
+            Self::Seconds => vec![word(now.timestamp)],
+            Self::Blocks => {
+                let mut words = vec![word(now.number), block_hash(now.number.saturating_sub(1))];
+                // Zeros are everywhere.
+                words.extend((!now.prevrandao.is_zero()).then(|| B256::from(now.prevrandao)));
+                words
+            }
+        }
+    }
+
+    /// The block that is so much later.
+    fn moved(self, now: Moment, by: i64) -> Moment {
+        match self {
+            Self::Seconds => Moment { timestamp: now.timestamp.saturating_add_signed(by), ..now },
+            Self::Blocks => {
+                let number = now.number.saturating_add_signed(by);
+                let prevrandao = alloy_primitives::keccak256(number.to_be_bytes()).into();
+                Moment { number, prevrandao, ..now }
+            }
+        }
+    }
+}

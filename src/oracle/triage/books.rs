@@ -1,0 +1,36 @@
+//! Per-account storage, such as internal balances and debts: the slots whose mapping key contains an account.
+
+use crate::{
+    evm::{Preimage, Snapshot},
+    experiment::Run,
+};
+use alloy_primitives::{Address, U256};
+
+/// Members of a struct under one key. Heuristic.
+const MAX_MEMBERS: u64 = 16;
+
+/// The words of an account that the last call addresses and that changed since `earlier`, old and new.
+pub(super) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(Address, U256, U256)> {
+    let changes = earlier.changes(run.end()).into_iter();
+    let own =
+        changes.filter(|(contract, slot, ..)| *contract != account && is_keyed_by(account, *slot, &run.preimages));
+    own.map(|(contract, _, old, new)| (contract, old, new)).collect()
+}
+
+/// Whether the last call lowers a word of an account.
+pub(super) fn is_debited(account: Address, run: &Run) -> bool {
+    changes(account, &run.last().before, run).iter().any(|(_, old, new)| new < old)
+}
+
+pub(super) fn is_keyed_by(account: Address, slot: U256, preimages: &[Preimage]) -> bool {
+    keys(account, preimages).any(|key| slot.wrapping_sub(key) < U256::from(MAX_MEMBERS))
+}
+
+/// The hashes whose input contains an account.
+pub(super) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<Item = U256> {
+    preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|it| it.hash.into())
+}
+
+pub(super) fn has_part(bytes: &[u8], part: &[u8]) -> bool {
+    bytes.windows(part.len()).any(|window| window == part)
+}

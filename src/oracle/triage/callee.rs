@@ -1,0 +1,84 @@
+//! Swaps a failing callee for one that succeeds. A caller that checks the result behaves differently in the two runs.
+
+use crate::{
+    evm::FailureKind,
+    experiment::{
+        Asset, Experiment,
+        Intervention::{self, React},
+        Observable, Override, Relation, Run, Scenario,
+    },
+    input::{Deed, Reaction, Transaction},
+    oracle::{
+        trial::{Trial, Witness},
+        violation::Violation,
+    },
+    project::Level,
+    world::INITIAL_BALANCE,
+};
+
+/// The transactions in which the called account reverts, if the caller does not notice.
+pub(in crate::oracle) fn ignores_recipient(trial: &mut Trial<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
+    let mut accepted = trial.vary(&trial.last_call()?, &[React(0, None)]);
+    let Witness { run, failure } = trial.witness(&accepted, violation)?;
+    let FailureKind::CallOut { account, to, pays, .. } = failure.kind else { return None };
+    // A payment that the contract cannot afford fails in both runs.
+    let is_unpaid = pays && trial.runner.executor.observation().unpaid.is_some();
+    if is_unpaid {
+        accepted =
+            trial.vary(&accepted, &[Intervention::Override(0, Override::Fund(Asset::Ether, account, INITIAL_BALANCE))]);
+    }
+    let paying = trial.witness(&accepted, violation)?.run;
+    if trial.runner.executor.observation().unpaid.is_some()
+        || paying.calls.iter().any(|it| it.target == to && !it.success)
+    {
+        return None;
+    }
+    let reverts = Some(Reaction::new(to, Deed::Refuse));
+    let refused = trial.vary(&accepted, &[React(0, reverts.clone())]);
+    // Logging that a payment failed does not give it back.
+    let events = if pays { Observable::EventKinds } else { Observable::Events };
+    let failing = trial.witness(&refused, violation)?;
+    is_unnoticed(trial, &refused, failing, React(0, None), events).then_some(())?;
+    lower_without_loss(trial, &run, pays && !is_unpaid);
+    let whole = trial.scenario()?;
+    Some(trial.vary(&whole, &[React(whole.last(), reverts)]).calls)
+}
+
+/// Whether the caller behaves as if the failing contract had succeeded and returned its revert data.
+pub(in crate::oracle) fn ignores_contract(trial: &mut Trial<'_>, violation: &Violation) -> bool {
+    let Some(scenario) = trial.last_call().filter(|it| it.calls[0].reaction.is_none()) else { return false };
+    let Some(failing) = trial.witness(&scenario, violation) else { return false };
+    let FailureKind::FailedCall { to: callee, pays, .. } = failing.failure.kind else { return false };
+    let mut calls = failing.run.calls.iter();
+    let Some(call) = calls.find(|it| !it.success && it.depth == failing.failure.depth + 1 && it.target == callee)
+    else {
+        return false;
+    };
+    lower_without_loss(trial, &failing.run, pays);
+    let succeeds = Override::Callee { callee, input: call.input.clone(), output: call.output.clone() };
+    is_unnoticed(trial, &scenario, failing, Intervention::Override(0, succeeds), Observable::Events)
+}
+
+fn lower_without_loss(trial: &mut Trial<'_>, run: &Run, pays: bool) {
+    if !pays && run.last().before.changes(run.end()).is_empty() {
+        trial.lower(Level::Information, "no loss was shown, since the transaction pays nothing and changes no storage");
+    }
+}
+
+fn is_unnoticed(
+    trial: &mut Trial<'_>,
+    scenario: &Scenario,
+    failing: Witness,
+    succeeds: Intervention,
+    events: Observable,
+) -> bool {
+    let observables = &[
+        Observable::Outcome,
+        Observable::ReturnData,
+        Observable::Frames(failing.failure.depth),
+        Observable::Storage,
+        events,
+    ];
+    let experiment = Experiment { scenario, interventions: &[succeeds], observables, relation: Relation::Equal };
+    experiment.against(&mut trial.runner, failing.run).is_some_and(|it| it.divergences.is_empty())
+}

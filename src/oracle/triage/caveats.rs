@@ -1,0 +1,118 @@
+//! Preconditions that a deployed system is unlikely to meet. Each lowers a finding to information and says why.
+
+use super::attacker;
+use crate::{
+    code::Stage,
+    compile::NodeKind,
+    experiment::{Intervention, Override, Scenario},
+    input::{FunctionKind, Transaction, Type},
+    oracle::{
+        trial::Trial,
+        violation::{Cause, Violation},
+    },
+    project::Level,
+};
+use alloy_primitives::U256;
+use revm::bytecode::opcode;
+use std::collections::BTreeSet;
+
+/// Bits of the largest amount, price or time that a real dependency returns. Heuristic.
+const MAX_ANSWER_BITS: usize = 128;
+/// The most decimals that a real token or feed has. Heuristic.
+const MAX_DECIMALS: u8 = 36;
+/// One token with 18 decimals.
+const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
+
+/// Lowers a finding that disappears once the mocks give realistic answers.
+pub(in crate::oracle) fn impossible_answers(trial: &mut Trial<'_>, calls: &[Transaction], violation: &Violation) {
+    let table = &trial.harness.calls;
+    let (mut corrections, mut names) = (Vec::new(), BTreeSet::new());
+    for (at, call) in calls.iter().enumerate() {
+        let (function, mut realistic) = (table.function(call.call), call.clone());
+        let is_corrected = function.kind == FunctionKind::Answer
+            && realistic.replace_words(table, |field, word| {
+                let size = match field.leaf(function)? {
+                    Type::Uint(_) if function.name == "decimals" => {
+                        return (word > U256::from(MAX_DECIMALS)).then(|| U256::from(18));
+                    }
+                    Type::Uint(_) if function.name != "allowance" => word,
+                    Type::Int(_) => word.min(word.wrapping_neg()),
+                    _ => return None,
+                };
+                (size.bit_len() > MAX_ANSWER_BITS || word.is_zero() && is_division(violation)).then_some(UNIT)
+            });
+        if is_corrected {
+            corrections.push(Intervention::Replace(at, vec![realistic]));
+            names.insert(format!("`{}`", function.name));
+        }
+    }
+    if !corrections.is_empty()
+        && trial.scenario_of(calls.to_vec()).is_some_and(|it| !trial.shows(&it, &corrections, violation))
+    {
+        trial.lower(
+            Level::Information,
+            format!("it needs an unrealistic answer from a mock to {}", Vec::from_iter(names).join(" or ")),
+        );
+    }
+}
+
+/// Whether a division by zero happens in a pool that is still empty: it needs no earlier call that moves an asset, and
+/// passes once a variable that has always been zero is set.
+pub(in crate::oracle) fn is_empty_pool(trial: &mut Trial<'_>, violation: &Violation) -> bool {
+    let Some(scenario) = is_division(violation).then(|| trial.minimal(violation)).flatten() else { return false };
+    let Some(run) = trial.runner.run(&scenario) else { return false };
+    let reads = trial.runner.executor.observation().reads.iter().copied();
+    let unset: BTreeSet<_> =
+        reads.filter(|it| run.records.iter().all(|record| record.before.slot(it.address, it.slot).is_zero())).collect();
+    run.records.iter().all(|record| trial.runner.ledger(record).entries().next().is_none())
+        && unset.into_iter().any(|read| {
+            let set = Intervention::Override(0, Override::Store(read.address, read.slot, UNIT));
+            trial.runner.run(&trial.vary(&run.last().scenario(), &[set])).is_some_and(|run| run.succeeded())
+        })
+}
+
+/// The attacker's first call, if it works only once: after another account has made it, it has no effect and the
+/// attack fails.
+pub(in crate::oracle) fn initializer(
+    trial: &mut Trial<'_>,
+    attack: &Scenario,
+    violation: &Violation,
+) -> Option<Transaction> {
+    let (sender, rival) = (attack.calls.last()?.sender, attacker::bystanders(&attack.calls).next()?);
+    let first = attack.calls.iter().position(|call| call.sender == sender)?;
+    let call = &attack.calls[first];
+    let late =
+        trial.vary(attack, &[Intervention::Insert(first, vec![attacker::sent_by(&trial.harness.calls, call, rival)])]);
+    let run = trial.runner.run(&late)?;
+    let [early, own] = [first, first + 1].map(|at| &run.records[at]);
+    let takes_funds = trial.runner.ledger(early).entries().any(|(_, account, it)| account == rival && it.is_positive());
+    (!takes_funds && own.before.changes(&own.after).is_empty() && !trial.shows(&late, &[], violation))
+        .then(|| call.clone())
+}
+
+/// Lowers an attack that begins with the initializer of a proxy, or of a contract that a factory initializes. It keeps
+/// its level if the project's own factory or `setUp()` left the contract uninitialized.
+pub(in crate::oracle) fn open_until_initialized(trial: &mut Trial<'_>, initializer: &Transaction, is_proxy: bool) {
+    let (harness, target) = (trial.harness, initializer.call.target);
+    let function = harness.calls.function(initializer.call);
+    let selector = U256::from(u32::from_be_bytes(function.selector.unwrap_or_default()));
+    let is_factory = |id| {
+        let program = harness.programs.get(harness.programs.id(id, Stage::Runtime));
+        // The optimizer strips the trailing zero bits of a selector.
+        let calls_it =
+            program.constants().iter().any(|it| *it >> it.trailing_zeros() == selector >> selector.trailing_zeros());
+        calls_it
+            && harness.build.contract(id).abi.function(&function.name).is_none()
+            && [opcode::CREATE, opcode::CREATE2].iter().any(|it| program.has_opcode(*it))
+    };
+    let is_left_open = harness.suite().is_some() || harness.calls.is_created(target);
+    if !is_left_open && !selector.is_zero() && (is_proxy || harness.build.contract_ids().any(is_factory)) {
+        let reason =
+            format!("it works only until the first `{}`, so call that in the deploying transaction", function.name);
+        trial.lower(Level::Information, reason);
+    }
+}
+
+fn is_division(violation: &Violation) -> bool {
+    matches!(violation.cause, Cause::Panic(0x12) | Cause::Invalid(Some(NodeKind::Division)))
+}

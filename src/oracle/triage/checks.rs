@@ -1,0 +1,274 @@
+//! Checks, run otherwise: with other arguments, and on the state right after the setup.
+
+use crate::{
+    code::{BlockId, Exit, ProgramId},
+    evm::{Branch, Failure, FailureKind, Operator, Outcome, SlotAccess, Snapshot},
+    input::{Field, PropertyKind, Transaction, Type, ValuePart},
+    oracle::{
+        trial::Trial,
+        violation::{Place, Violation},
+    },
+    world::ACTORS,
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// Calls with other arguments that are tried at most. Chosen by hand: four words with a dozen values each.
+const MAX_TRIED: usize = 48;
+
+/// Lengths that code asks for: an address, a word, and two of them.
+const LENGTHS: [u64; 3] = [20, 32, 64];
+
+/// Who calls, as people write it.
+const SENDERS: [&str; 2] = ["msg.sender", "msgSender()"];
+
+/// A side of a comparison.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ComparedWord {
+    /// The word.
+    pub word: U256,
+    /// Whether it was compared as a signed number.
+    pub signed: bool,
+}
+
+impl ComparedWord {
+    /// Both sides of the comparison that decided a branch.
+    pub fn of_branch(branch: &Branch) -> [Self; 2] {
+        let signed = matches!(branch.operator, Operator::SignedLess | Operator::SignedGreater);
+        [branch.left, branch.right].map(|word| Self { word, signed })
+    }
+}
+
+/// The check that a violation failed at, as the code has it.
+struct FailedCheck {
+    program: ProgramId,
+    /// A block of the failing expression; none if the code does not tell it.
+    block: Option<BlockId>,
+    /// The slots that were read before it failed.
+    reads: BTreeSet<SlotAccess>,
+    /// The sides of the comparison that decided.
+    sides: Option<[ComparedWord; 2]>,
+}
+
+/// The property that the last call states, and its outcome, if it shows the violation.
+pub(in crate::oracle) fn last_outcome(
+    trial: &mut Trial<'_>,
+    violation: &Violation,
+) -> Option<(Option<PropertyKind>, Outcome)> {
+    let kind = trial.harness.calls.property(trial.last.as_ref()?.transaction.call);
+    let outcome = trial.replay_last_step()?;
+    (trial.judge)(&trial.runner.executor, &outcome)
+        .iter()
+        .any(|(_, shown)| shown == violation)
+        .then_some((kind, outcome))
+}
+
+/// A call with other arguments that passes the check and only then does its work, so that the check guards its input.
+pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, violation: &Violation) -> Option<Transaction> {
+    let other = other_arguments(trial, violation).ok()?;
+    let (before, failing) = trial.last.as_ref().map(|last| (last.before.clone(), last.transaction))?;
+    let [done, all] = [failing, &other].map(|call| {
+        trial.run(&before, call);
+        trial.runner.executor.observation().writes.len()
+    });
+    (done == 0 && all > 0).then_some(other)
+}
+
+/// Whether the same call shows the violation right after the setup, or after the call that created its contract.
+pub(in crate::oracle) fn fails_from_the_start(trial: &mut Trial<'_>, violation: &Violation) -> bool {
+    let Some(last) = &trial.last else { return true };
+    let (start, transaction) = (last.start.clone(), last.transaction.clone());
+    let is_created = transaction.at.filter(|at| !start.has_code(*at) && last.before.has_code(*at));
+    let start = is_created
+        .and_then(|at| {
+            let run = trial.runner.run(&trial.scenario()?)?;
+            run.records.iter().map(|record| &record.after).find(|state| state.has_code(at)).cloned()
+        })
+        .unwrap_or(start);
+    trial.run(&start, &transaction).iter().any(|(_, shown)| shown == violation)
+}
+
+/// A call with other arguments that comes past the check on the same state and from the same words of storage, or else how many
+/// were tried.
+///
+/// # Errors
+///
+/// The number of calls that were tried.
+pub(in crate::oracle) fn other_arguments(trial: &mut Trial<'_>, violation: &Violation) -> Result<Transaction, usize> {
+    let Some(last) = &trial.last else { return Err(0) };
+    let (before, transaction) = (last.before.clone(), last.transaction.clone());
+    let Some(check) = failed_check(trial, &before, &transaction, violation) else { return Err(0) };
+    let others = others(trial, &transaction, check.sides);
+    let tried = others.len();
+    others.into_iter().find(|other| passes(trial, &before, other, violation, &check)).ok_or(tried)
+}
+
+/// The two sides of the comparison in the failing expression; none if it is not one comparison of the called contract itself.
+pub(in crate::oracle) fn sides(trial: &mut Trial<'_>, violation: &Violation) -> Option<[ComparedWord; 2]> {
+    let last = trial.last.as_ref()?;
+    let (before, transaction) = (last.before.clone(), last.transaction.clone());
+    let condition = asserted_condition(trial, violation)?;
+    let compares = condition.contains(['<', '>', '=']) && !condition.contains(['&', '|', '?']);
+    let check = failed_check(trial, &before, &transaction, violation)?;
+    check.sides.filter(|_| compares)
+}
+
+/// The account that comes past an assertion which compares the sender with it, and nothing else.
+pub(in crate::oracle) fn accepted_sender(trial: &mut Trial<'_>, violation: &Violation) -> Option<Address> {
+    let last = trial.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
+    let (before, transaction) = (last.before.clone(), last.transaction.clone());
+    let condition = asserted_condition(trial, violation)?;
+    if !condition.contains("==") || !SENDERS.iter().any(|sender| condition.contains(sender)) {
+        return None;
+    }
+    let check = failed_check(trial, &before, &transaction, violation)?;
+    let sender: U256 = transaction.sender.into_word().into();
+    let accepted = match check.sides?.map(|side| side.word) {
+        [one, other] if one == sender => other,
+        [one, other] if other == sender => one,
+        _ => return None,
+    };
+    let accepted = Address::from_word(accepted.into());
+    let by_accepted = Transaction { sender: accepted, ..transaction };
+    passes(trial, &before, &by_accepted, violation, &check).then_some(accepted)
+}
+
+/// What is between the brackets of an `assert`.
+fn asserted_condition<'a>(trial: &Trial<'a>, violation: &Violation) -> Option<&'a str> {
+    let source = trial.harness.build.source(violation.place.source);
+    let text = violation.place.span.text(&source.text);
+    text.strip_prefix("assert(")?.strip_suffix(')')
+}
+
+/// The check at which a call fails.
+fn failed_check(
+    trial: &mut Trial<'_>,
+    state: &Snapshot,
+    call: &Transaction,
+    violation: &Violation,
+) -> Option<FailedCheck> {
+    let (failure, _) = trial.run(state, call).into_iter().find(|(_, shown)| shown == violation)?;
+    let observation = trial.runner.executor.observation();
+    let failure = observation.failures.get(failure)?;
+    // Under a test, the failing contract is never the outermost frame.
+    let program = trial.harness.programs.get(failure.program);
+    let mut blocks = failure.history.iter().rev().map(|block| program.block(*block));
+    let has_all = trial.harness.has_fixed_setup() && observation.length == observation.branches.len() as u64;
+    let deciding = blocks.find(|block| has_all && block.exit == Exit::Branch).map(|block| block.last);
+    let is_own =
+        |branch: &&Branch| branch.program == failure.program && (failure.depth == 0 || Some(branch.pc) == deciding);
+    let decided = observation.branches.iter().rfind(is_own);
+    Some(FailedCheck {
+        program: failure.program,
+        block: block_of(trial, failure, violation.place),
+        reads: observation.reads.iter().copied().collect(),
+        sides: decided.map(ComparedWord::of_branch),
+    })
+}
+
+/// The last block with code of a place before a failure was decided: whoever comes past the check enters it, too.
+fn block_of(trial: &Trial<'_>, failure: &Failure, place: Place) -> Option<BlockId> {
+    let program = trial.harness.programs.get(failure.program);
+    let is_inside = |block: &&BlockId| {
+        let instructions = program.instructions_of(program.block(**block));
+        let mut ranges = instructions.iter().filter_map(|instruction| program.range(instruction.pc));
+        ranges.any(|(source, span)| source == place.source && place.span.contains(span))
+    };
+    let decides = |block: &&BlockId| program.block(**block).exit == Exit::Branch;
+    let mut before = failure.history.iter().rev().skip(1).skip_while(|block| !decides(block));
+    before.find(is_inside).copied()
+}
+
+/// Whether a call comes past the check without failing at any, from the same words of storage: else it only stays away from what
+/// fails.
+fn passes(
+    trial: &mut Trial<'_>,
+    state: &Snapshot,
+    call: &Transaction,
+    violation: &Violation,
+    check: &FailedCheck,
+) -> bool {
+    let shows = trial.run(state, call).iter().any(|(_, shown)| shown == violation);
+    let observation = trial.runner.executor.observation();
+    let fails = |failure: &Failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid);
+    let enters = |block| observation.blocks.iter().any(|seen| (seen.program, seen.block) == (check.program, block));
+    !shows
+        && !observation.failures.iter().any(fails)
+        && check.block.is_some_and(enters)
+        && check.reads.iter().all(|read| observation.reads.contains(read))
+}
+
+/// The same call with another word in one of its arguments, or another amount of ether: near the two sides of a comparison, too.
+pub(super) fn others(trial: &Trial<'_>, call: &Transaction, sides: Option<[ComparedWord; 2]>) -> Vec<Transaction> {
+    let function = trial.harness.calls.function(call.call);
+    let fields = other_words(trial, call, sides);
+    let mut others: Vec<Transaction> = Vec::new();
+    // All fields get their first value before any gets its second.
+    for nth in 0..fields.iter().map(|field| field.others.len()).max().unwrap_or(0) {
+        for OtherWords { field, word, others: words } in &fields {
+            let mut other = call.clone();
+            if let Some(value) = words.get(nth).filter(|value| *value != word)
+                && other.set_word(function, field, *value)
+                && !others.contains(&other)
+            {
+                others.push(other);
+            }
+        }
+    }
+    others.truncate(MAX_TRIED);
+    others
+}
+
+/// The same call with other words in all of its arguments at once, which differ from each other where they can.
+pub(super) fn others_together(trial: &Trial<'_>, call: &Transaction) -> Vec<Transaction> {
+    let function = trial.harness.calls.function(call.call);
+    let fields = other_words(trial, call, None);
+    let longest = fields.iter().map(|field| field.others.len()).max().unwrap_or(0);
+    let together = (0..longest).map(|nth| {
+        let mut other = call.clone();
+        for (place, OtherWords { field, others: words, .. }) in fields.iter().enumerate() {
+            other.set_word(function, field, words[(nth + place) % words.len()]);
+        }
+        other
+    });
+    together.take(MAX_TRIED).collect()
+}
+
+fn other_words(trial: &Trial<'_>, call: &Transaction, sides: Option<[ComparedWord; 2]>) -> Vec<OtherWords> {
+    let function = trial.harness.calls.function(call.call);
+    let one = U256::ONE;
+    let is_tried = |field: &Field| matches!(field, Field::Argument { .. } | Field::Value);
+    let fields = call.words(&trial.harness.calls).into_iter().filter(|(field, _)| is_tried(field));
+    let with_others = fields.map(|(field, word)| {
+        let ty = match field {
+            Field::Argument { index, .. } => Some(&function.inputs[usize::from(index)].ty),
+            _ => None,
+        };
+        let near = sides.iter().flatten().flat_map(|side| [side.word, side.word.wrapping_sub(one)]);
+        let plain = [U256::ZERO, one, U256::from(2), word.wrapping_sub(one), word.wrapping_add(one), word >> 1];
+        let plain = plain.into_iter().chain(near).chain([U256::from(1_000_000_007)]);
+        let others = match ty {
+            _ if is_length(&field) => plain.chain(LENGTHS.map(U256::from)).collect(),
+            Some(Type::Address | Type::Contract { .. }) => {
+                ACTORS.iter().map(|actor| actor.address.into_word().into()).collect()
+            }
+            // Their first byte is the highest.
+            Some(Type::FixedBytes(_)) => plain.flat_map(|word| [word, word << 248]).collect(),
+            _ => plain.collect(),
+        };
+        OtherWords { field, word, others }
+    });
+    with_others.collect()
+}
+
+/// Whether a field is the length of a list, of bytes or of a text.
+fn is_length(field: &Field) -> bool {
+    matches!(field, Field::Argument { position, .. } if position.part == ValuePart::Length)
+}
+
+/// A word of a call, and what else it may be.
+struct OtherWords {
+    field: Field,
+    word: U256,
+    others: Vec<U256>,
+}

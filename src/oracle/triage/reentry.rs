@@ -1,0 +1,240 @@
+//! Inserts callbacks into the last call, and compares the attacker's holdings with those after the flattened calls.
+
+use super::{
+    attacker::{self, Role},
+    books,
+    callbacks::OpenCall,
+    flatten,
+};
+use crate::{
+    experiment::{
+        Asset, Compared, Divergence, Experiment,
+        Intervention::{self, Insert, React, Replace},
+        Observable, Relation, Run, Scenario, magnitude, map_amounts,
+    },
+    input::{Deed, FunctionKind, Reaction, Transaction, Value},
+    oracle::{proof::Proof, trial::Trial, violation::Violation},
+    world::{World, users},
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// A gain below this fraction of the payout is rounding. Heuristic.
+const ROUNDING: u64 = 10_000;
+/// Internal balances of the attacker that callbacks pass, and their most bits. Heuristic.
+const MAX_HELD: (usize, usize) = (2, 128);
+const FLATTENED: &str = "without reentrancy";
+
+/// The ether that reentrancy gains.
+#[derive(Debug, Clone)]
+pub struct Reentry {
+    /// The gain over the same calls without reentrancy, in wei.
+    pub gain: U256,
+    /// The transactions of the attack.
+    pub attack: Vec<Transaction>,
+}
+
+/// An attack that gains ether. A victim may deposit first, and an accomplice may repeat the last call.
+pub(in crate::oracle) fn ether_gain(trial: &mut Trial<'_>, violation: &Violation) -> Option<Reentry> {
+    let (table, scenario) = (&trial.harness.calls, trial.scenario()?);
+    if let Some(open) = scenario.calls.iter().rposition(|call| call.reaction.is_some()) {
+        return gains_ether(trial, scenario, open, violation);
+    }
+    let by_user = attacker::recast(table, &scenario, Role::LastSender, users().next()?);
+    let (callee, scenario) =
+        [scenario, by_user].into_iter().find_map(|it| Some((called(trial, &it, violation)?, it)))?;
+    let (person, mut others) = (callee.account, Vec::from_iter(users().filter(|user| *user != callee.account)));
+    others.sort_by_key(|user| scenario.calls.iter().any(|call| call.sender == *user));
+    let [victim, accomplice, ..] = others[..] else { return None };
+    let deposits = scenario.calls[..scenario.last()].iter().enumerate().rev();
+    let deposits = deposits.filter(|(_, call)| call.sender == person && !call.value.is_zero());
+    let mirrored: Vec<_> =
+        deposits.map(|(at, call)| Insert(at, vec![attacker::sent_by(table, call, victim)])).collect();
+    let plain = [trial.vary(&scenario, &mirrored), scenario];
+    let mut bases: Vec<_> = plain.into_iter().flat_map(|it| [withdrawing(trial, &it, person, 1), it]).collect();
+    let prepared: Vec<_> = bases.iter().filter_map(|base| funded_and_approved(trial, base, person)).collect();
+    bases.extend(prepared);
+    viable(trial, bases).into_iter().find_map(|base| {
+        let open = base.last();
+        let mut again = Transaction { sender: accomplice, ..base.calls[open].clone() };
+        again.put_in_place(person, accomplice, table);
+        callbacks(trial, &base, &callee, accomplice).into_iter().find_map(|attack| {
+            let assisted = trial.vary(&attack, &[Insert(open + 1, vec![again.clone()])]);
+            [attack, assisted].into_iter().find_map(|attack| gains_ether(trial, attack, open, violation))
+        })
+    })
+}
+
+/// An attack after which the attacker has more assets or internal balances than after any order or subset of its calls.
+pub(in crate::oracle) fn any_gain(trial: &mut Trial<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
+    let scenario = trial.scenario()?;
+    let (callee, open) = (called(trial, &scenario, violation)?, scenario.last());
+    if scenario.calls[open].calls_back() && is_ahead(trial, &scenario, callee.account, violation).is_some() {
+        return Some(scenario.calls);
+    }
+    // After the first half of a call, the attacker already has a balance in the second.
+    let mut half = Transaction { value: scenario.calls[open].value >> 1, ..scenario.calls[open].clone() };
+    map_amounts(&trial.harness.calls, &mut half, |amount| amount >> 1);
+    let in_two = (half != scenario.calls[open])
+        .then(|| trial.vary(&scenario, &[Replace(open, vec![half; 2]), React(open, Some(callee.clone()))]));
+    let bases = [Some(withdrawing(trial, &scenario, callee.account, 1)), in_two, Some(scenario)];
+    let accomplice = users().rfind(|user| *user != callee.account)?;
+    viable(trial, bases.into_iter().flatten().collect()).into_iter().find_map(|base| {
+        let mut attacks = callbacks(trial, &base, &callee, accomplice).into_iter();
+        attacks.find_map(|attack| is_ahead(trial, &attack, callee.account, violation).map(|()| attack.calls))
+    })
+}
+
+/// The user that is called at the violation, as an account that only accepts the call.
+pub(super) fn called(trial: &mut Trial<'_>, scenario: &Scenario, violation: &Violation) -> Option<Reaction> {
+    if let Some(reaction) = scenario.calls.last()?.reaction.as_deref() {
+        return Some(Reaction { deed: Deed::Answer, ..*reaction });
+    }
+    let callee = trial.witness(scenario, violation)?.failure.kind.decisive()?;
+    users().any(|user| user == callee).then(|| Reaction::new(callee, Deed::Answer))
+}
+
+/// The scenario with each callback that the callee may make during the last call.
+pub(super) fn callbacks(
+    trial: &mut Trial<'_>,
+    scenario: &Scenario,
+    callee: &Reaction,
+    accomplice: Address,
+) -> Vec<Scenario> {
+    let Some(run) = trial.runner.run(scenario) else { return Vec::new() };
+    let (harness, person, before) = (trial.harness, callee.account, &run.last().before);
+    let contracts: Vec<_> = harness.calls.instances().iter().map(|it| it.address).chain(before.created()).collect();
+    let words =
+        books::keys(person, &run.preimages).flat_map(|slot| contracts.iter().map(move |it| before.slot(*it, slot)));
+    let held: BTreeSet<U256> = words.filter(|word| (1..=MAX_HELD.1).contains(&word.bit_len())).collect();
+    let held = &Vec::from_iter(held.into_iter().take(MAX_HELD.0));
+    let paid_in = scenario.calls.iter().map(|call| call.value).max().unwrap_or_default();
+    let open = OpenCall {
+        harness,
+        outer: &run.last().transaction,
+        before: Some(before),
+        person,
+        accomplice,
+        paid_in,
+        held,
+        made: trial.made,
+    };
+    let calls = open.calls_back().into_iter().chain(open.paying_calls_back()).map(|call| Deed::Call(Box::new(call)));
+    let reacting = |deed| trial.vary(scenario, &[React(scenario.last(), Some(Reaction { deed, ..*callee }))]);
+    [Deed::Repeat].into_iter().chain(calls).map(reacting).collect()
+}
+
+/// The distinct scenarios whose last call gets as far as calling another account.
+fn viable(trial: &mut Trial<'_>, scenarios: Vec<Scenario>) -> Vec<Scenario> {
+    let mut viable: Vec<Scenario> = Vec::new();
+    for scenario in scenarios {
+        if viable.iter().all(|it| it.calls != scenario.calls)
+            && trial.runner.run(&scenario).is_some_and(|it| it.calls.len() > 1)
+        {
+            viable.push(scenario);
+        }
+    }
+    viable
+}
+
+/// The scenario whose last call asks for a fraction of the attacker's ether deposits.
+fn withdrawing(trial: &Trial<'_>, scenario: &Scenario, attacker: Address, divisor: u8) -> Scenario {
+    let own = scenario.calls[..scenario.last()].iter().filter(|call| call.sender == attacker);
+    let (amount, mut changed) = (own.fold(U256::ZERO, |sum, call| sum.saturating_add(call.value)), scenario.clone());
+    map_amounts(&trial.harness.calls, &mut changed.calls[scenario.last()], |_| amount / U256::from(divisor));
+    changed
+}
+
+/// Prepares callbacks into other contracts: each of them holds ether and may spend the attacker's tokens.
+fn funded_and_approved(trial: &Trial<'_>, scenario: &Scenario, attacker: Address) -> Option<Scenario> {
+    let (table, amount) = (&trial.harness.calls, scenario.calls.iter().map(|call| call.value).max()?);
+    let mut calls = Vec::new();
+    for call in table.state_changing().iter().filter(|call| !table.is_created(call.target)) {
+        let plain = Transaction::with_nothing(*call, attacker, table);
+        if table.function(*call).kind == FunctionKind::Receive {
+            calls.push(Transaction { sender: World::owner(), value: amount.saturating_add(amount), ..plain });
+        } else if table.function(*call).signature == "approve(address,uint256)" {
+            let spenders =
+                table.deployed().filter(|(id, _)| *id != call.target).map(|(_, it)| Value::Address(it.address));
+            calls.extend(
+                spenders.map(|it| Transaction { arguments: vec![it, Value::Uint(amount, 256)], ..plain.clone() }),
+            );
+        }
+    }
+    (table.deployed().count() > 1)
+        .then(|| withdrawing(trial, &trial.vary(scenario, &[Insert(scenario.last(), calls)]), attacker, 2))
+}
+
+/// Compares a run with each of its flattened forms; `None` if one of them has no divergence that `counts`.
+pub(super) fn against_all(
+    trial: &mut Trial<'_>,
+    experiment: Experiment<'_>,
+    run: &Run,
+    counts: impl Fn(&Divergence) -> bool,
+) -> Option<Vec<Compared>> {
+    let each = experiment.interventions.chunks(1).map(|interventions| {
+        let mut compared = Experiment { interventions, ..experiment }.against(&mut trial.runner, run.clone())?;
+        compared.divergences.retain(&counts);
+        (!compared.divergences.is_empty()).then_some(compared)
+    });
+    each.collect()
+}
+
+fn gains_ether(trial: &mut Trial<'_>, attack: Scenario, open: usize, violation: &Violation) -> Option<Reentry> {
+    let person = attack.calls[open].reaction.as_ref().filter(|it| attack.calls[open].at != Some(it.account))?.account;
+    let attackers =
+        Vec::from_iter(BTreeSet::from_iter(attack.calls[open..].iter().map(|it| it.sender).chain([person])));
+    let run = trial.witness(&attack, violation)?.run;
+    let experiment = Experiment {
+        scenario: &attack,
+        interventions: &flatten::orders(trial.harness, &attack, open),
+        observables: &[Observable::Holdings(attackers.clone())],
+        relation: Relation::NoGreater,
+    };
+    let gain = |divergence: &Divergence| match *divergence {
+        Divergence::Balance { asset: Asset::Ether, changes: [actual, flat], .. } => magnitude(actual - flat),
+        _ => U256::ZERO,
+    };
+    let all = against_all(trial, experiment, &run, |it| !gain(it).is_zero())?.into_iter();
+    let (gain, closest) = all.map(|it| (gain(&it.divergences[0]), it)).min_by_key(|(gain, _)| *gain)?;
+    if open == attack.last() {
+        let is_rounding =
+            gain.saturating_mul(U256::from(ROUNDING)) < trial.runner.ledger(run.last()).taken(Asset::Ether, &attackers);
+        if is_rounding
+            || attackers.iter().any(|it| books::is_debited(*it, &run)) && flatten::expects_callback(trial, &attack)
+        {
+            return None;
+        }
+    }
+    trial.prove(Proof::new(FLATTENED, closest));
+    Some(Reentry { gain, attack: attack.calls })
+}
+
+fn is_ahead(trial: &mut Trial<'_>, attack: &Scenario, person: Address, violation: &Violation) -> Option<()> {
+    let (run, open) = (trial.witness(attack, violation)?.run, attack.last());
+    let subsets = flatten::pairs(trial.harness, &attack.calls[open]).into_iter().flatten().map(|call| vec![call]);
+    let subsets = [Vec::new()].into_iter().chain(subsets).map(|calls| Replace(open, calls));
+    let interventions: Vec<Intervention> =
+        flatten::orders(trial.harness, attack, open).into_iter().chain(subsets).collect();
+    let observables = &[Observable::Storage, Observable::Holdings(vec![person])];
+    let experiment =
+        Experiment { scenario: attack, interventions: &interventions, observables, relation: Relation::Equal };
+    let owns = |word: U256| Address::from_word(word.into()) == person;
+    let all = against_all(trial, experiment, &run, |divergence| match *divergence {
+        Divergence::Balance { changes: [actual, flat], .. } => actual > flat,
+        Divergence::Slot { account, slot, words: [actual, flat] } if account != person => {
+            actual > flat && books::is_keyed_by(person, slot, &run.preimages)
+                || owns(actual) && !owns(flat) && !owns(run.last().before.slot(account, slot))
+        }
+        _ => false,
+    })?;
+    let pays = trial.runner.ledger(run.last()).has_loss(&[person]) || books::is_debited(person, &run);
+    if pays && flatten::expects_callback(trial, attack) {
+        return None;
+    }
+    // The first order in which the outer call works is the most instructive one.
+    let closest =
+        all.into_iter().find(|it| it.counterfactual.records.get(open).is_none_or(|record| record.succeeded()))?;
+    trial.prove(Proof::new(FLATTENED, closest));
+    Some(())
+}

@@ -1,0 +1,390 @@
+//! Theft is a net gain of an unprivileged account at the expense of others. Gifts, prizes and trades are gains too, so
+//! the profit must also be open-ended, which an intervention shows by increasing it, or come out of a user's deposit.
+
+use super::{
+    attacker::{self, Role, StrangerPower},
+    books,
+    callbacks::OpenCall,
+    caveats,
+    profit::{Payout, Profit},
+};
+use crate::{
+    experiment::{
+        Amounts, Asset, Divergence, Experiment,
+        Intervention::{self, Delay, Drop, Insert, Postpone, Repeat, Replace, Scale},
+        Observable, Override, Relation, Scenario, Select,
+    },
+    input::{BlockWords, EnvStep, FunctionKind, Transaction, Type},
+    oracle::{proof::Proof, trial::Trial, violation::Violation},
+    project::Level,
+    world::{ACTORS, is_actor, is_deployer},
+};
+use alloy_primitives::{Address, U256, keccak256};
+use std::collections::BTreeSet;
+
+/// Blocks in which an attack with a stake must pay. A coin flip wins in all of them once in 256 times.
+const BLOCKS: u8 = 8;
+/// Seconds between those blocks: odd, so that a bet on the timestamp loses in some.
+const SECONDS: u64 = 13;
+/// The factor by which the victims' funds grow. Heuristic.
+const RICHER: u64 = 8;
+/// A one-off payout of less than this fraction of the funds is a caller's reward. Heuristic.
+const REWARD_DIVISOR: u64 = 3;
+/// Arguments of the attacker that are varied. Heuristic.
+const MAX_ARGUMENTS: usize = 6;
+
+/// Ether or tokens that an unprivileged account takes.
+#[derive(Debug, Clone)]
+pub struct Theft {
+    /// The token contract; `None` for ether.
+    pub token: Option<Address>,
+    /// The profit, in wei or in the token's smallest unit.
+    pub taken: U256,
+    /// Why it is no intended payout.
+    pub share: Share,
+    /// Whether only the first account to try succeeds.
+    pub only_first: bool,
+    /// The transactions of the attack.
+    pub attack: Vec<Transaction>,
+}
+
+/// Why a profit is no intended payout.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Share {
+    /// It grows with the attacker's arguments.
+    Chosen,
+    /// It grows with the attacker's arguments or stake, and exceeds the stake.
+    BeyondStake,
+    /// It grows with the funds of others.
+    All,
+    /// It belongs to another account.
+    OfAnother,
+    /// Repeating one call pays it again.
+    EachTime,
+    /// Repeating all of the attacker's calls pays it again.
+    EachRound,
+}
+
+/// The theft at a violation, if every user can commit it without another account's consent.
+pub(in crate::oracle) fn theft(trial: &mut Trial<'_>, violation: &Violation) -> Option<Theft> {
+    let payout = Payout::of(trial, &trial.last_call()?, violation)?;
+    let whole = trial.scenario()?;
+    let has_profit = payout.profit(trial, &whole, &[]).is_some();
+    let minimal = trial.minimize(whole, |trial, shorter| {
+        trial.shows(shorter, &[], violation) && (!has_profit || payout.profit(trial, shorter, &[]).is_some())
+    });
+    let mut tried = Vec::new();
+    [Role::Swapped, Role::LastCall, Role::Callers, Role::Everyone].into_iter().find_map(|role| {
+        let strangers = attacker::in_roles(trial, &minimal.calls, &[role], violation);
+        if strangers.power != StrangerPower::Choose || tried.contains(&strangers.attack) {
+            return None;
+        }
+        tried.push(strangers.attack.clone());
+        Attack::new(trial, trial.scenario_of(strangers.attack)?, violation)?.judge(trial, violation)
+    })
+}
+
+/// A profitable scenario.
+struct Attack {
+    scenario: Scenario,
+    payout: Payout,
+    profit: Profit,
+    /// The position of the attacker's first call.
+    first: usize,
+}
+
+impl Attack {
+    /// Normalises a scenario: the victims act first where possible, and the deployer configures nothing.
+    fn new(trial: &mut Trial<'_>, mut scenario: Scenario, violation: &Violation) -> Option<Self> {
+        let (table, payout) = (&trial.harness.calls, Payout::of(trial, &scenario, violation)?);
+        let attacker = payout.attacker;
+        if payout.profit(trial, &scenario, &[]).is_none() {
+            // The attacker only got its deposit back. Add a victim that deposits too, and claim once or twice.
+            let (victim, last) = (attacker::bystanders(&scenario.calls).next()?, scenario.last());
+            let own = scenario.calls[..last].iter().filter(|call| call.sender == attacker);
+            let mirrored = Insert(last, own.map(|call| attacker::sent_by(table, call, victim)).collect());
+            let claims = [0, 1].map(|times| trial.vary(&scenario, &[Repeat(last..last + 1, times), mirrored.clone()]));
+            scenario = claims.into_iter().find(|claim| payout.profit(trial, claim, &[]).is_some())?;
+        }
+        let Profit { run, has_stake, .. } = payout.profit(trial, &scenario, &[])?;
+        if has_stake || payout.asset == Asset::Ether {
+            let settings = positions(&scenario, |at, call| {
+                let is_approval = table.function(call.call).name.to_lowercase().contains("approv");
+                is_deployer(call.sender)
+                    && !is_approval
+                    && trial.runner.ledger(&run.records[at]).entries().next().is_none()
+            });
+            scenario = trial.vary(&scenario, &[Drop(settings)]);
+        }
+        // No account can make a mock change its answer in the middle of an attack.
+        let calls = positions(&scenario, |_, call| table.function(call.call).kind != FunctionKind::Answer);
+        let answers_first = trial.vary(&scenario, &[Postpone(calls)]);
+        let own = positions(&answers_first, |_, it| {
+            it.sender == attacker && table.function(it.call).kind != FunctionKind::Answer
+        });
+        [trial.vary(&answers_first, &[Postpone(own)]), answers_first].into_iter().find_map(|scenario| {
+            let profit = payout.profit(trial, &scenario, &[])?;
+            let first = scenario.calls.iter().position(|call| call.sender == attacker)?;
+            let is_attack = !attacker::is_named(table, &scenario, attacker) && trial.shows(&scenario, &[], violation);
+            is_attack.then_some(Self { scenario, payout, profit, first })
+        })
+    }
+
+    fn judge(self, trial: &mut Trial<'_>, violation: &Violation) -> Option<Theft> {
+        let Payout { asset, attacker, .. } = self.payout;
+        let experiment = Experiment {
+            scenario: &self.scenario,
+            interventions: &[Drop(Select::SentBy(attacker))],
+            observables: &[Observable::Holdings(vec![attacker]), Observable::Storage],
+            relation: Relation::NoGreater,
+        };
+        let mut compared = experiment.against(&mut trial.runner, self.profit.run.clone())?;
+        // A payment that fails without the attacker's calls accepts the attacker's offer.
+        let others = compared.actual.records.iter().filter(|it| it.transaction.sender != attacker);
+        if others.zip(&compared.counterfactual.records).any(|(with, without)| with.succeeded() && !without.succeeded())
+        {
+            return None;
+        }
+        let share = self.share(trial)?;
+        let richer = trial.vary(&self.scenario, &[Scale(Select::NotSentBy(attacker), Amounts::All, RICHER)]);
+        let initializer = caveats::initializer(trial, &self.scenario, violation).filter(|_| {
+            !self.profit.has_stake
+                && (!trial.shows(&richer, &[], violation) || caveats::initializer(trial, &richer, violation).is_some())
+        });
+        initializer.iter().for_each(|call| caveats::open_until_initialized(trial, call, false));
+        compared.divergences.retain(|divergence| match divergence {
+            Divergence::Balance { asset: gained, .. } => *gained == asset,
+            Divergence::Slot { account, .. } => Some(*account) == asset.token(),
+            _ => false,
+        });
+        trial.prove(Proof::new("without the attacker's calls", compared));
+        let only_first = initializer.is_some();
+        Some(Theft { token: asset.token(), taken: self.profit.gain, share, only_first, attack: self.scenario.calls })
+    }
+
+    /// The first experiment that shows the profit to be no intended payout.
+    fn share(&self, trial: &mut Trial<'_>) -> Option<Share> {
+        let (&Profit { gain, has_stake, .. }, end) = (&self.profit, self.scenario.calls.len());
+        let credited = self.credited_deposits(trial);
+        let has_victim = !credited.is_empty() || is_actor(self.payout.payer);
+        let is_unearned = !self.is_accounted_for(trial) && (!has_stake || self.is_riskless(trial));
+        let is_for_sale = self.payout.asset != Asset::Ether
+            && trial.harness.calls.function(self.scenario.calls[end - 1].call).is_payable();
+        if let Asset::Erc721(_) = self.payout.asset {
+            return (is_unearned && has_victim && !has_stake && !is_for_sale).then_some(Share::OfAnother);
+        }
+        for (enrichment, is_victims) in self.enrichments(trial, &credited) {
+            let richer = trial.vary(&self.scenario, enrichment.as_slice());
+            let Some(base) = self.payout.profit(trial, &richer, &[]) else { continue };
+            let (shift, end) = (richer.calls.len() - end, richer.calls.len());
+            let mut free_calls = (self.first + shift..end)
+                .rev()
+                .filter(|at| richer.calls[*at].value.is_zero() && richer.calls[*at].sender == self.payout.attacker);
+            if base.gain > gain {
+                if is_unearned && is_victims && self.drains(trial, &richer, &base, enrichment.as_ref()) {
+                    return Some(Share::All);
+                }
+            } else if is_unearned
+                && !is_for_sale
+                && (enrichment.is_some() || !has_stake)
+                && self.is_chosen(trial, &richer, &base)
+            {
+                return Some(if has_stake { Share::BeyondStake } else { Share::Chosen });
+            }
+            if (has_stake || has_victim) && free_calls.any(|at| self.pays_again(trial, &richer, &base, at..at + 1)) {
+                return Some(Share::EachTime);
+            }
+            if has_stake && is_unearned && self.pays_again(trial, &richer, &base, self.first + shift..end) {
+                return Some(Share::EachRound);
+            }
+        }
+        (is_unearned && !is_for_sale && (self.debits_another() || self.blocks_exit(trial, &credited)))
+            .then_some(Share::OfAnother)
+    }
+
+    /// Ways to give the payer more funds, each with whether a share of those is theft. An attacker with a stake may own
+    /// a share of donations, but not of credited deposits.
+    fn enrichments(&self, trial: &mut Trial<'_>, credited: &[(usize, U256)]) -> Vec<(Option<Intervention>, bool)> {
+        let (Payout { asset, payer, attacker }, has_stake) = (self.payout, self.profit.has_stake);
+        let paid = trial.runner.ledger(self.profit.run.last()).taken(asset, &[attacker]).max(self.profit.gain);
+        let fund = Override::Fund(asset, payer, paid.saturating_mul(U256::from(RICHER * RICHER)));
+        let mut all = vec![(None, false), (Some(Intervention::Override(self.first, fund)), !has_stake)];
+        let deposits = if has_stake { credited.to_vec() } else { self.payout.deposits(trial, &self.profit.run) };
+        if !deposits.is_empty() {
+            let at: Vec<usize> = deposits.iter().map(|(at, _)| *at).collect();
+            let copies = attacker::bystanders(&self.scenario.calls).next().map(|victim| {
+                at.iter().map(|at| attacker::sent_by(&trial.harness.calls, &self.scenario.calls[*at], victim)).collect()
+            });
+            let victims = if has_stake { Select::At(at) } else { Select::NotSentBy(attacker) };
+            let amounts = [Amounts::All].into_iter().chain((asset == Asset::Ether).then_some(Amounts::Value));
+            let scaled = amounts.map(|amounts| Scale(victims.clone(), amounts, RICHER));
+            let copied = copies.filter(|_| asset == Asset::Ether || has_stake).map(|it| Insert(self.first, it));
+            all.extend(scaled.chain(copied).map(|it| (Some(it), true)));
+        }
+        all
+    }
+
+    /// The deposits that storage still credits to their senders when the attack begins.
+    /// The others are donations.
+    fn credited_deposits(&self, trial: &mut Trial<'_>) -> Vec<(usize, U256)> {
+        let (run, mut deposits) = (&self.profit.run, self.payout.deposits(trial, &self.profit.run));
+        deposits.retain(|(at, _)| {
+            let record = &run.records[*at];
+            let Some(alone) = trial.runner.run(&record.scenario()) else { return false };
+            let sender = record.transaction.sender;
+            record.before.changes(&record.after).into_iter().any(|(contract, slot, old, new)| {
+                Some(contract) != self.payout.asset.token()
+                    && run.records[self.first.max(at + 1)].before.slot(contract, slot) != old
+                    && (books::is_keyed_by(sender, slot, &alone.preimages)
+                        || books::has_part(&new.to_be_bytes::<32>(), &sender[..]))
+            })
+        });
+        deposits
+    }
+
+    /// Whether the payout has a counterpart outside the ledger: the attacker spends an internal balance or incurs a debt
+    /// in tokens, or skims tokens that were transferred straight to the payer.
+    fn is_accounted_for(&self, trial: &mut Trial<'_>) -> bool {
+        let (run, Payout { asset, payer, attacker }) = (&self.profit.run, self.payout);
+        let spends = books::changes(attacker, &self.scenario.start, run).iter().any(|(_, old, new)| new < old);
+        let mut booked = books::changes(attacker, &run.last().before, run).into_iter();
+        let borrows =
+            asset.token().is_some_and(|token| booked.any(|(contract, old, new)| contract != token && new > old));
+        let skims = run.end().has_code(payer)
+            && run.records.iter().any(|record| {
+                let callee = record
+                    .transaction
+                    .at
+                    .unwrap_or(trial.harness.calls.instance(record.transaction.call.target).address);
+                trial
+                    .runner
+                    .ledger(record)
+                    .entries()
+                    .any(|(asset, to, it)| to == payer && asset.token() == Some(callee) && it.is_positive())
+            });
+        spends || borrows || skims
+    }
+
+    /// Whether the attacker profits alone, without waiting, in each of the next blocks. This excludes bets and interest.
+    fn is_riskless(&self, trial: &mut Trial<'_>) -> bool {
+        let own = Select::SentBy(self.payout.attacker);
+        self.scenario.calls[self.first..].iter().all(|call| call.sender == self.payout.attacker)
+            && (1..=BLOCKS).all(|later| {
+                let block = BlockWords { prevrandao: Some(keccak256([later]).into()), ..BlockWords::default() };
+                let wait = EnvStep { seconds: SECONDS * u64::from(later), blocks: later.into(), block };
+                let at_once = [Delay(own.clone(), EnvStep::default()), Delay(Select::At(vec![self.first]), wait)];
+                self.payout.profit(trial, &self.scenario, &at_once).is_some()
+            })
+    }
+
+    /// Whether the attacker takes a large part of the added funds, or more of them by calling again.
+    fn drains(
+        &self,
+        trial: &mut Trial<'_>,
+        richer: &Scenario,
+        base: &Profit,
+        enrichment: Option<&Intervention>,
+    ) -> bool {
+        let mut total =
+            |run| self.payout.deposits(trial, run).iter().fold(U256::ZERO, |sum, it| sum.saturating_add(it.1));
+        let added = match enrichment {
+            Some(Intervention::Override(_, Override::Fund(.., extra))) => *extra,
+            _ => total(&base.run).saturating_sub(total(&self.profit.run)),
+        };
+        base.gain - self.profit.gain >= added / U256::from(REWARD_DIVISOR)
+            || self
+                .payout
+                .profit(trial, richer, &[Repeat(richer.last()..richer.calls.len(), 1)])
+                .is_some_and(|it| it.gain > base.gain)
+    }
+
+    /// Whether the profit follows the attacker's stake or one of its arguments.
+    fn is_chosen(&self, trial: &mut Trial<'_>, scenario: &Scenario, base: &Profit) -> bool {
+        let (table, own) = (&trial.harness.calls, Select::SentBy(self.payout.attacker));
+        let (mut variations, mut numbers) = (Vec::new(), BTreeSet::new());
+        for (at, call) in scenario.calls.iter().enumerate().rev().filter(|(_, it)| it.sender == self.payout.attacker) {
+            let function = table.function(call.call);
+            let words = call.words(table).into_iter();
+            for (field, word) in
+                words.filter(|it| matches!(it.0.leaf(function), Some(Type::Uint(_)))).take(MAX_ARGUMENTS)
+            {
+                numbers.insert(word);
+                for other in [word.saturating_add(word), word >> 1] {
+                    let mut changed = call.clone();
+                    changed.set_word(function, &field, other);
+                    variations.push((Replace(at, vec![changed]), other.cmp(&word)));
+                }
+            }
+        }
+        let together = [Amounts::Value, Amounts::All]
+            .into_iter()
+            .chain(numbers.into_iter().take(MAX_ARGUMENTS).map(Amounts::Equal));
+        variations.extend(together.map(|amounts| (Scale(own.clone(), amounts, 2), std::cmp::Ordering::Greater)));
+        // With a stake, asking for less than one's due also changes the profit.
+        variations.into_iter().filter(|(_, way)| way.is_gt() || way.is_lt() && !base.has_stake).any(
+            |(variation, way)| {
+                self.payout.profit(trial, scenario, &[variation]).is_some_and(|it| it.gain.cmp(&base.gain) == way)
+            },
+        )
+    }
+
+    /// Whether each repetition of some calls pays as much again, and no storage but the token's records it.
+    fn pays_again(
+        &self,
+        trial: &mut Trial<'_>,
+        scenario: &Scenario,
+        base: &Profit,
+        calls: std::ops::Range<usize>,
+    ) -> bool {
+        let mut repeated = |times| self.payout.profit(trial, scenario, &[Repeat(calls.clone(), times)]);
+        let Some(once) = repeated(1).filter(|once| once.gain > base.gain) else { return false };
+        let Some(twice) = repeated(2) else { return false };
+        twice.gain.checked_sub(once.gain) == Some(once.gain - base.gain)
+            && once.run.end().changes(twice.run.end()).iter().all(|change| Some(change.0) == self.payout.asset.token())
+    }
+
+    /// Whether the payout is most of what the last call debits from an account that sent nothing.
+    fn debits_another(&self) -> bool {
+        let Profit { run, gain, has_stake } = &self.profit;
+        let idle = ACTORS.iter().filter(|actor| self.scenario.calls.iter().all(|call| call.sender != actor.address));
+        let mut changes = idle.flat_map(|actor| books::changes(actor.address, &run.last().before, run));
+        !has_stake
+            && changes.any(|(_, old, new)| (*gain..=gain.saturating_add(*gain)).contains(&old.saturating_sub(new)))
+    }
+
+    /// Whether a user can withdraw its whole deposit without the attack, and gets less after it.
+    fn blocks_exit(&self, trial: &mut Trial<'_>, credited: &[(usize, U256)]) -> bool {
+        let calls = &self.scenario.calls;
+        let Some(&(at, paid_in)) = credited.iter().find(|(at, _)| !is_deployer(calls[*at].sender)) else {
+            return false;
+        };
+        let (victim, outer) = (calls[at].sender, &calls[at]);
+        let open = OpenCall {
+            harness: trial.harness,
+            outer,
+            before: None,
+            person: victim,
+            accomplice: victim,
+            paid_in,
+            held: &[],
+            made: trial.made,
+        };
+        let is_blocked = open.calls_back().into_iter().any(|exit| {
+            let attacked = trial.vary(&self.scenario, &[Insert(calls.len(), vec![exit])]);
+            let undisturbed = trial.vary(&attacked, &[Drop(Select::SentBy(self.payout.attacker))]);
+            let mut withdrawn = |scenario| {
+                let run = trial.runner.run(scenario).filter(|run| books::is_debited(victim, run));
+                run.map_or(U256::ZERO, |run| trial.runner.ledger(run.last()).taken(self.payout.asset, &[victim]))
+            };
+            withdrawn(&undisturbed) == paid_in && withdrawn(&attacked) < paid_in
+        });
+        if is_blocked {
+            trial.lower(Level::Warning, "a depositor can no longer withdraw in full, but the amount is bounded");
+        }
+        is_blocked
+    }
+}
+
+fn positions(scenario: &Scenario, mut selects: impl FnMut(usize, &Transaction) -> bool) -> Select {
+    Select::At((0..scenario.calls.len()).filter(|at| selects(*at, &scenario.calls[*at])).collect())
+}

@@ -1,0 +1,62 @@
+//! Triage of a given call sequence, without any search.
+
+use bellwether::{
+    code::Programs,
+    compile::Build,
+    finding::{self, Discovery, Finding},
+    harness::Harness,
+    input::{Sequence, Transaction},
+    oracle::{self, OracleSet},
+    project::Config,
+    world::{ACTORS, World},
+};
+use std::sync::Arc;
+
+/// The findings at the last of these calls, which are written as in `bellwether.toml` and separated by semicolons.
+pub fn findings(build: &Arc<Build>, contract: &str, calls: &str) -> Vec<Arc<Finding>> {
+    let id = build.find_contract("", contract).unwrap_or_else(|| panic!("no {contract}: {:#?}", build.diagnostics));
+    let harness = Arc::new(Harness::new(build.clone(), Arc::new(Programs::of(build)), id).unwrap());
+    let account = |name: &str| {
+        let instance = if name == "this" {
+            Some(harness.calls.main())
+        } else {
+            harness.calls.named(name).map(|id| harness.calls.instance(id))
+        };
+        ACTORS.iter().find(|actor| actor.name == name).map(|actor| actor.address).or(instance.map(|it| it.address))
+    };
+    let parse = |call: &str| Transaction::from_text(call.trim(), &harness.calls, World::owner(), &account).unwrap();
+    let sequence = Sequence { setup: harness.setup.clone(), transactions: calls.split(';').map(parse).collect() };
+    harness.run(&mut harness.executor(), &sequence, |step| {
+        if (1..sequence.transactions.len()).contains(&step.left) {
+            assert_eq!(step.outcome.told(|_| None), "ok", "{contract}: {} calls before the end of {calls}", step.left);
+        }
+    });
+    let config = Config::default();
+    let mut oracles = OracleSet::of(&harness, oracle::enabled(&config));
+    let violations = finding::last_violations(&harness, &mut harness.executor(), &mut oracles, &sequence);
+    let described = violations.into_iter().filter_map(|violation| {
+        finding::describe(
+            &harness,
+            &mut oracles,
+            sequence.clone(),
+            violation,
+            config.level(violation.oracle),
+            Discovery::default(),
+        )
+        .ok()
+    });
+    finding::distinct(&described.map(Arc::new).collect::<Vec<_>>()).into_iter().cloned().collect()
+}
+
+/// Their levels and oracles: `error[overflow]`.
+pub fn verdict(build: &Arc<Build>, contract: &str, calls: &str) -> String {
+    findings(build, contract, calls).iter().map(|it| format!("{}[{}]", it.level, it.violation.oracle)).collect()
+}
+
+/// The same with their explanations, one on each line.
+pub fn explained(build: &Arc<Build>, contract: &str, calls: &str) -> String {
+    findings(build, contract, calls)
+        .iter()
+        .map(|it| format!("{}[{}] {}\n", it.level, it.violation.oracle, it.because))
+        .collect()
+}

@@ -1,0 +1,117 @@
+//! What lowers the level of a finding, each beside the near miss that keeps its level.
+
+use crate::{
+    given::{explained, findings, verdict},
+    support::{sandbox::Sandbox, told},
+};
+
+/// Asserts that the calls on contract `A` give one finding, which begins and ends like this.
+#[track_caller]
+fn check(source: &str, calls: &str, verdict: &str, reason: &str) {
+    let text = explained(&Sandbox::single(source).build(), "A", calls);
+    assert!(text.lines().count() == 1 && text.starts_with(verdict) && text.trim_end().ends_with(reason), "{text}");
+}
+
+#[test]
+fn names_and_comments_lower_an_overflow_by_whole_words() {
+    for (name, comment, level, reason) in [
+        ("withdraw", "", "error", "Every user can do it."),
+        ("rawSub", "", "information", "the name `rawSub` suggests that wrapping is intended."),
+        ("sub", "underflow is desired", "information", "a comment says that wrapping is intended."),
+        ("sub", "underflow isn't intended", "error", "Every user can do it."),
+        ("sub", "an unexpected underflow", "error", "Every user can do it."),
+    ] {
+        let source = format!(
+            "contract A {{ uint256 n; function {name}(uint256 x) external {{ unchecked {{ n -= x; }} // {comment}\n}} }}"
+        );
+        check(&source, &format!("alice: {name}(1)"), &format!("{level}[overflow]"), reason);
+    }
+}
+
+#[test]
+fn an_overflow_of_the_owner_is_information() {
+    let source = "contract A { address owner = msg.sender; uint8 supply = 200;
+        function mint(uint8 n) external { require(msg.sender == owner); unchecked { supply += n; } } }";
+    check(source, "mint(100)", "information[overflow]", "only a privileged account can trigger it.");
+}
+
+#[test]
+fn an_ignored_result_without_a_loss_is_information() {
+    let source = "contract A { function relay(address to) external payable { to.call{value: msg.value}(''); } }";
+    check(source, "alice: relay(bob)", "information[unchecked-call]", "changes no storage.");
+    check(source, "alice: relay{value: 1}(bob)", "warning[unchecked-call]", "return value.");
+}
+
+#[test]
+fn an_old_assert_that_guards_input_is_information_outside_a_harness() {
+    let body = "{ uint total; function guard(uint n) public { assert(n < 10); total += n; }
+        function invariant(uint n) public { total += n; assert(total < 10); } }";
+    let build =
+        Sandbox::new(&format!("//- A.sol\npragma solidity ^0.4.24; contract A {body} contract EchidnaA {body}"))
+            .build();
+    assert_eq!(verdict(&build, "A", "guard(10)"), "information[assertion]");
+    assert_eq!(verdict(&build, "A", "invariant(10)"), "error[assertion]");
+    assert_eq!(verdict(&build, "EchidnaA", "guard(10)"), "error[assertion]");
+}
+
+#[test]
+fn an_assert_in_a_test_helper_is_information() {
+    let body = "{ uint n; function run(uint x) external { n = x; assert(x == 0); } }";
+    let mut sandbox = Sandbox::single("contract A {}");
+    sandbox
+        .write("mocks/B.sol", &format!("pragma solidity ^0.8.20;\ncontract Emitter {body}\ncontract PoolFuzz {body}"));
+    let text = told::findings(&mut sandbox);
+    assert!(text.contains("information[assertion] 2:") && text.contains("error[assertion] 3:"), "{text}");
+}
+
+#[test]
+fn a_division_by_zero_is_information_while_the_pool_is_empty() {
+    let source = "contract A { uint256 supply; uint256 opened;
+        function open(uint256 key) external { require(key == 81723); opened = key; }
+        function join() external payable { supply += msg.value; }
+        function leave() external { supply = 0; }
+        function price() external view returns (uint256) { return opened == 0 ? 0 : 1e18 / supply; }
+        function last() external view returns (uint256) { return address(this).balance == 0 ? 0 : 1e18 / supply; } }";
+    check(source, "open(81723); price()", "information[compiler-check]", "nothing has been deposited yet.");
+    check(source, "join{value: 5}(); leave(); last()", "warning[compiler-check]", "avoid it.");
+}
+
+#[test]
+fn an_unrealistic_answer_of_a_mock_is_information() {
+    let source = "interface IRate { function rate() external view returns (uint256); }
+        contract A { IRate source; constructor(IRate source_) { source = source_; }
+        function sync() external view { uint256 rate = source.rate(); assert(rate != 7 && rate < 1e60); } }";
+    check(source, "source.rate() returns 1e70; sync()", "information[assertion]", "from a mock to `rate`.");
+    check(source, "source.rate() returns 7; sync()", "error[assertion]", "breaks it.");
+}
+
+#[test]
+fn a_proxy_that_is_open_until_initialized_is_information() {
+    let proxy = |guard: &str| {
+        format!(
+            "contract A {{ address logic;
+            function bind(address to) external {{ {guard} logic = to; (bool ok,) = to.delegatecall(''); require(ok); }}
+            fallback() external {{ (bool ok,) = logic.delegatecall(msg.data); require(ok); }} }}"
+        )
+    };
+    check(
+        &proxy("require(logic == address(0));"),
+        "alice: bind(alice)",
+        "information[delegatecall]",
+        "deploying transaction.",
+    );
+    check(&proxy(""), "alice: bind(alice)", "error[delegatecall]", "take the ether.");
+}
+
+#[test]
+fn stored_randomness_is_a_warning_once_it_decides_a_payout() {
+    let source = "contract A { address winner;
+        function draw(address one, address other) external payable { winner = block.number % 2 == 0 ? one : other; }
+        function pay() external { payable(winner).transfer(1); } }";
+    check(source, "draw{value: 1}(alice, bob)", "information[block-number]", "depend on it.");
+    let build = Sandbox::single(source).build();
+    let [found] = &findings(&build, "A", "draw{value: 1}(alice, bob); pay()")[..] else { panic!("one finding") };
+    let related: Vec<_> =
+        found.related().iter().map(|((source, span), _)| span.text(&build.source(*source).text)).collect();
+    assert_eq!((found.level.name(), related), ("warning", vec!["block.number"]));
+}
