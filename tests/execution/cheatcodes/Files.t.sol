@@ -111,7 +111,7 @@ contract FilesTest {
         same(vm.getArtifactPathByCode(type(Located).creationCode), path);
         same(vm.getArtifactPathByDeployedCode(type(Located).runtimeCode), path);
         same(vm.currentFilePath(), "src/Files.sol");
-        same(vm.getEvmVersion(), "prague");
+        same(vm.getEvmVersion(), "osaka");
     }
 
     function test_allocs_and_bindings() public {

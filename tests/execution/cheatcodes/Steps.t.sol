@@ -96,6 +96,7 @@ contract Store {
     function scribble(uint256 offset) external pure { assembly { mstore(offset, 1) } }
 }
 
+/// Exact gas and random values are those of forge 1.7.1.
 contract StepsTest {
     Store store = new Store();
 
@@ -117,7 +118,7 @@ contract StepsTest {
         store.put(1, 2);
         uint256 section = vm.stopSnapshotGas();
         require(vm.lastCallGas().gasTotalUsed == vm.snapshotGasLastCall("call"), "last call");
-        same(string.concat(vm.toString(section), " ", vm.toString(vm.snapshotGasLastCall("call"))), "@GAS");
+        same(string.concat(vm.toString(section), " ", vm.toString(vm.snapshotGasLastCall("call"))), "51069 45664");
         vm.accessList(new Vm.AccessListItem[](1));
         store.put(1, 2);
         require(vm.lastCallGas().gasTotalUsed < 2_400, "only isolated calls pay for an access list");
@@ -155,7 +156,7 @@ contract StepsTest {
     function test_arbitrary_storage() public {
         vm.setSeed(1);
         vm.setArbitraryStorage(address(store));
-        same(vm.toString(store.total() % 1e9), "@RND");
+        same(vm.toString(store.total() % 1e9), "833887813");
         store.put(1, 0);
         require(store.total() == 0 && store.values(2) == store.values(2), "stable");
     }
