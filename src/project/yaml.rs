@@ -112,3 +112,19 @@ fn scalar(text: &str) -> Value {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn aliases_are_expanded_within_a_budget() {
+        let node = DocumentNode::from_yaml("a: &a { b: no, c: 1.5e3 }\n<<: *a").unwrap();
+        assert_eq!((node.get("b").unwrap().boolean(), node.get("c").unwrap().u64()), (Some(false), Some(1500)));
+        let doubling: String = (0..40).map(|n| format!("- &a{} [*a{n}, *a{n}]\n", n + 1)).collect();
+        assert_eq!(
+            DocumentNode::from_yaml(&format!("- &a0 x\n{doubling}")).unwrap_err().1,
+            "it expands to more than 32 MiB"
+        );
+    }
+}

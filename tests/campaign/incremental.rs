@@ -114,6 +114,15 @@ fn tests_run_the_edited_body_without_being_recompiled() {
 }
 
 #[test]
+fn a_comment_changes_no_byte_of_contracts_or_linked_tests() {
+    let mut editor = Editor::open(PROJECT);
+    let before = editor.complete();
+    let after = editor.save("src/Vault.sol", "contract Vault", "/// Holds funds.\ncontract Vault");
+    let code = |build: &Build| Vec::from_iter(build.contracts.iter().map(|it| it.creation.code.clone()));
+    assert_eq!((later(&after), code(&after)), (vec![], code(&before)));
+}
+
+#[test]
 fn only_tests_that_inline_the_edit_are_recompiled() {
     let mut editor = Editor::open(&format!(
         "{PROJECT}//- test/Inherits.t.sol

@@ -7,6 +7,7 @@ mod client;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod bad_input;
 mod changed;
 mod ci;
 mod compatibility;

@@ -243,3 +243,69 @@ fn the_seed_of_forges_fuzzing_serves_where_there_is_no_other() {
         ["foundry.toml:3: `seed` of `[fuzz]` is not used: write a number, such as `7` or `\"0x7\"`"]
     );
 }
+
+#[test]
+fn layers_have_forges_precedence() {
+    let tree = Tree::new(
+        "//- src/A.sol
+//- home/.foundry/foundry.toml\n[default]\ngas_price = 1\nblock_number = 1
+//- base.toml\n[profile.default]\nblock_number = 2\nblock_timestamp = 2\nlibs = ['a']
+//- foundry.toml\n[profile.default]\nextends = 'base.toml'\nblock_timestamp = 3\nchain_id = 3\nlibs = ['b']
+//- .env\nFOUNDRY_CHAIN_ID=4\nFOUNDRY_GAS_LIMIT=4\nFOUNDRY_INVARIANT_FAIL_ON_REVERT=true",
+    );
+    let project = tree.load_with(&[("FOUNDRY_GAS_LIMIT", "5"), ("HOME", tree.path("home").to_str().unwrap())]);
+    let chain = &project.tools.chain;
+    assert_eq!([chain.gas_price, chain.number, chain.timestamp, chain.chain_id, chain.call_gas], [1, 2, 3, 4, 5]);
+    assert_eq!(tree.show(&project.libraries), ["a", "b"]);
+    assert_eq!((project.test_config.fail_on_revert, project.warnings), (true, vec![]));
+}
+
+#[test]
+fn ignored_keys_are_named() {
+    let (tree, project) = with(
+        "[profile.default]\nisolat = true\nsender = 'me'\ncode_size_limit = 9\nffi = false\n//- .env\nFOUNDRY_ISOLATE=maybe",
+    );
+    assert_eq!(
+        tree.show_warnings(&project),
+        [
+            "FOUNDRY_ISOLATE: `isolate` must be `true` or `false`, not \"maybe\"; it is ignored",
+            "foundry.toml:2: `isolat` is not a known Foundry key and is ignored; did you mean `isolate`?",
+            "foundry.toml:3: `sender` must be an address, not \"me\"; it is ignored",
+            "foundry.toml:4: `code_size_limit` is not supported, so results can differ from Foundry's: code size is not limited",
+        ]
+    );
+}
+
+#[test]
+fn only_trusted_tests_see_the_environment() {
+    let (_, mut project) = with("//- .env\nOUR_KEY=hunter2\nOUR_URL=a/${OUR_KEY}\nFOUNDRY_SRC=${OUR_KEY}");
+    assert!(!format!("{project:?}").contains("hunter2"));
+    assert_eq!(project.tool_settings(true).chain.host.unwrap().variables["OUR_URL"], "a/hunter2");
+    assert_eq!(project.tool_settings(false).chain.host, None);
+    project.distrust("");
+    assert_eq!(project.tool_settings(true).chain.host, None);
+}
+
+#[test]
+fn tests_run_by_the_configured_version_whatever_solc_knows() {
+    for (toml, run) in [
+        ("", EvmVersion::Osaka),
+        ("solc = '0.8.24'", EvmVersion::Cancun),
+        ("solc = '0.8.24'\nevm_version = 'osaka'", EvmVersion::Osaka),
+    ] {
+        let (_, project) = with(&format!("[profile.default]\n{toml}"));
+        assert_eq!(project.tool_settings(false).chain.evm_version, Some(run), "{toml}");
+    }
+}
+
+#[test]
+fn the_reference_lists_every_key() {
+    use crate::project::{foundry_keys, hardhat};
+    let page = format!(
+        "# Foundry and Hardhat keys\n\nThis page is generated from the key tables. [Foundry and Hardhat projects](projects.md) explains the statuses.\n\n\
+         ## Foundry 1.7.1\n\n{}\n## Hardhat 3.18\n\n`solidity.*` also stands for each entry of `compilers` and `overrides`.\n\n{}",
+        foundry_keys::KEYS.markdown(),
+        hardhat::keys::KEYS.markdown()
+    );
+    expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/docs/project-keys.md")].assert_eq(&page);
+}

@@ -134,3 +134,17 @@ fn a_missing_source_folder_is_told() {
             .map(|warning| warning.replace(&format!("{}/", tree.path("").display()), "")),
     );
 }
+
+#[test]
+fn solidity_tests_have_their_own_settings() {
+    let (tree, project) = with(
+        "export default { solidity: '0.8.30', paths: { sources: { solidity: ['contracts'] } }, test: { solidity: {
+            blockTimestamp: 1_700n, initialBalance: 0xffn, isolate: ci(), invariant: { failOnRevert: true } } } }",
+    );
+    let chain = &project.tools.chain;
+    assert_eq!(
+        (chain.timestamp, chain.initial_balance.to::<u8>(), project.test_config.fail_on_revert),
+        (1700, 255, true)
+    );
+    assert!(matches!(&tree.show_warnings(&project)[..], [only] if only.contains("`test.solidity.isolate`")));
+}
