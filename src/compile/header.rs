@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 /// The deepest nesting of brackets.
 const MAX_NESTING: usize = 256;
-/// The most operator characters in one expression. Parsers recurse once for each operator.
-const MAX_OPERATORS: usize = 2000;
+/// The most operators in one expression. Longer chains take solc minutes.
+const MAX_OPERATORS: usize = 500;
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Header {
@@ -84,19 +84,23 @@ fn artifact_name(artifact: &str) -> Option<String> {
 #[derive(Default)]
 struct Nesting {
     operators: usize,
+    /// The lexer gives each character of `||` as a token of its own.
+    in_operator: bool,
     /// The count at each open bracket.
     outer: Vec<usize>,
 }
 
 impl Nesting {
     fn add(&mut self, token: &str) -> Result<(), String> {
+        let is_operator = token.starts_with(|c| "+-*/%&|^~!<>?".contains(c));
+        let continues = std::mem::replace(&mut self.in_operator, is_operator);
         match token {
             "{" => self.outer.push(std::mem::take(&mut self.operators)),
             "(" | "[" => self.outer.push(self.operators),
             ")" | "]" => self.operators = self.outer.pop().unwrap_or(0),
             "}" => self.operators = self.outer.pop().map_or(0, |_| 0),
             "," | ";" | ":=" => self.operators = 0,
-            _ => self.operators += usize::from(token.starts_with(|c| "+-*/%&|^~!<>?".contains(c))),
+            _ => self.operators += usize::from(is_operator && !continues),
         }
         if self.outer.len() > MAX_NESTING {
             Err(format!("is nested more than {MAX_NESTING} brackets deep; simplify it, or add the file to `exclude`"))
@@ -134,7 +138,7 @@ mod tests {
         for (piece, is_read) in [
             ("(", false),
             ("a + ", false),
-            ("!", false),
+            ("a || ", false),
             ("a + 1;", true),
             ("-1, ", true),
             ("function f() -> x {}", true),

@@ -67,7 +67,11 @@ pub(super) fn resolve(
         let written = import.to_string_lossy();
         let remapped = apply_remappings(remappings, &source_name(&project.root, importer), &written);
         let in_package = remapped.strip_prefix("node_modules/").or((remapped == written).then_some(&remapped));
-        let by_node = || project.resolve_in_packages(importer, in_package?);
+        let by_node = || {
+            project
+                .resolve_by_package_remappings(importer, &written)
+                .or_else(|| project.resolve_in_packages(importer, in_package?))
+        };
         // forge and Hardhat 2 look in the root's packages, whichever file imports.
         let nearest = (project.layout == Layout::Hardhat && !project.is_hardhat_2).then(by_node).flatten();
         nearest

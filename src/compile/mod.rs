@@ -82,11 +82,6 @@ pub fn cache_folder(project: &Project) -> PathBuf {
     project.config.cache.as_ref().map_or_else(default_cache, |cache| project.root.join(cache))
 }
 
-/// Whether a source stays within the limits on nesting. A recursive parser must not be given one that does not.
-pub fn is_within_limits(text: &str) -> bool {
-    header::Header::read(text).is_ok()
-}
-
 /// The compilers that the project's own files want, and where they are. It is looked up only: nothing is started, fetched or compiled.
 pub fn needed_compilers(project: &Project, trusted: bool, cache: &Path) -> Vec<NeededCompiler> {
     let graph = Graph::read(project, trusted);

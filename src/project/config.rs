@@ -17,7 +17,7 @@ use super::{
     rules::{IgnoreRule, LevelRule},
     settings::{LEVELS, Scope, Setting, Settings, WITHOUT_EFFECT},
     solc::SolcChoice,
-    warning::ProjectWarning,
+    warning::{MAX_WARNINGS, ProjectWarning, capped},
     world::{WorldConfig, Written},
 };
 
@@ -81,7 +81,7 @@ impl Config {
                 reading.warn(Some(line), message);
             }
         }
-        (reading.config, reading.warnings)
+        (reading.config, capped(reading.warnings))
     }
 
     /// Takes an editor's settings: nested (`{"budget": {"seconds": 5}}`), flat (`{"budget.seconds": 5}`), with or without the
@@ -176,6 +176,9 @@ impl<'a> Reading<'a> {
     }
 
     fn unknown(&mut self, key: &str, line: Option<usize>) {
+        if self.warnings.len() > MAX_WARNINGS {
+            return;
+        }
         let message = match key.strip_prefix(LEVELS) {
             Some(oracle) => self.no_oracle(oracle, &format!(" (`{key}`)")),
             None if WITHOUT_EFFECT.contains(&key) => {

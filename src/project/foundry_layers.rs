@@ -10,7 +10,10 @@ use super::{
     warning::ProjectWarning,
 };
 use heck::ToSnakeCase;
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
 
 /// Tables that may stand outside of all profiles, and that matter here.
 const SECTIONS: [&str; 3] = ["fuzz", "invariant", "vyper"];
@@ -152,7 +155,8 @@ fn snake_cased(node: &DocumentNode) -> DocumentNode {
 
 fn extend_arrays(own: &mut DocumentNode, inherited: &DocumentNode) {
     let Value::Table(entries) = &mut own.value else { return };
-    for (key, node) in entries.iter_mut().filter(|(key, _)| KEYS.names().any(|name| name == key)) {
+    let known: BTreeSet<_> = KEYS.names().collect();
+    for (key, node) in entries.iter_mut().filter(|(key, _)| known.contains(key.as_str())) {
         if let (Value::List(items), Some(first)) = (&mut node.value, inherited.get(key)) {
             items.splice(..0, first.items().iter().map(|item| DocumentNode { line: node.line, ..item.clone() }));
         }

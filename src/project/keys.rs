@@ -4,12 +4,19 @@
 use super::{
     document::{DocumentNode, Value},
     nearest::suggestion,
-    warning::ProjectWarning,
+    warning::{MAX_WARNINGS, ProjectWarning, capped},
 };
 use std::path::Path;
 
-/// The most warnings for one file.
-const MAX_WARNINGS: usize = 20;
+const UNSUPPORTED: &str = "is not supported, so results can differ from";
+const UNKNOWN: &str = "is not a known";
+
+impl ProjectWarning {
+    /// Whether it concerns a key of another tool that Bellwether does not follow, which need not be a mistake.
+    pub fn is_advisory(&self) -> bool {
+        [UNSUPPORTED, UNKNOWN].iter().any(|words| self.message.contains(words))
+    }
+}
 
 /// The keys of one tool.
 #[derive(Debug)]
@@ -70,13 +77,12 @@ impl KeyTable {
     pub(super) fn check(&self, document: &DocumentNode, file: &Path) -> Vec<ProjectWarning> {
         let mut problems = Vec::new();
         self.check_table(document, "", &mut problems);
-        if let Some((_, message)) = problems.get_mut(MAX_WARNINGS) {
-            *message = format!("more than {MAX_WARNINGS} keys are ignored; correct those above to see the others");
-        }
-        problems
-            .into_iter()
-            .map(|(line, message)| ProjectWarning { file: Some(file.to_owned()), line, message })
-            .collect()
+        capped(
+            problems
+                .into_iter()
+                .map(|(line, message)| ProjectWarning { file: Some(file.to_owned()), line, message })
+                .collect(),
+        )
     }
 
     /// The dotted paths of all keys.
@@ -101,7 +107,7 @@ impl KeyTable {
                     format!("`{key}` must be {}, not {}; it is ignored", kind.describe(), wrong.describe())
                 }
                 Some(Support::Unsupported { default, instead }) if !is_default(node, default) => {
-                    format!("`{key}` is not supported, so results can differ from {}'s: {instead}", self.tool)
+                    format!("`{key}` {UNSUPPORTED} {}'s: {instead}", self.tool)
                 }
                 Some(_) => continue,
                 None if self.names().any(|name| name.starts_with(&below)) => {
@@ -110,7 +116,7 @@ impl KeyTable {
                 }
                 None => {
                     let near = suggestion(name, self.names().filter_map(|name| name.strip_prefix(prefix)));
-                    format!("`{key}` is not a known {} key and is ignored{near}", self.tool)
+                    format!("`{key}` {UNKNOWN} {} key and is ignored{near}", self.tool)
                 }
             };
             problems.push((node.line, message));

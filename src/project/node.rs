@@ -1,7 +1,13 @@
 //! Finds a file of an npm package as Node does: in the nearest `node_modules` above the importer's real location, and through
 //! the package's `exports`.
 
-use super::{model::Project, paths::resolve, regular_file::read_bytes};
+use super::{
+    document,
+    model::Project,
+    paths::{is_in_node_modules, resolve},
+    regular_file::read_bytes,
+};
+use foundry_compilers::artifacts::remappings::Remapping;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -14,6 +20,24 @@ impl Project {
         let package = self.package(importer, name)?;
         let exported = manifest(&package).and_then(|it| exported(it.get("exports")?, &format!("./{subpath}")));
         exported.as_deref().into_iter().chain([subpath]).map(|path| resolve(&package, path)).find(|file| file.is_file())
+    }
+
+    /// The file of an import that the `remappings.txt` of the importer's own package rewrites, as in Hardhat 3.
+    pub(crate) fn resolve_by_package_remappings(&self, importer: &Path, import: &str) -> Option<PathBuf> {
+        let mut folders = importer.ancestors().skip(1).take_while(|folder| is_in_node_modules(folder));
+        let package = folders.find(|folder| folder.join("package.json").is_file())?;
+        let text = document::read(&package.join("remappings.txt")).ok()?;
+        let remappings = text.lines().filter_map(|line| line.trim().parse::<Remapping>().ok());
+        let applies = |it: &Remapping| {
+            import.starts_with(&it.name) && it.context.iter().all(|context| importer.starts_with(package.join(context)))
+        };
+        let Remapping { name, path, .. } =
+            remappings.filter(applies).max_by_key(|it| (it.context.is_some(), it.name.len()))?;
+        let target = path + &import[name.len()..];
+        match target.strip_prefix("node_modules/") {
+            Some(in_package) => self.resolve_in_packages(importer, in_package),
+            None => Some(resolve(package, target)).filter(|file| file.is_file()),
+        }
     }
 
     /// The folder of a package. It has one spelling however it is reached, or solc would see its declarations twice.

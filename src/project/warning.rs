@@ -3,6 +3,9 @@
 
 use std::{fmt, path::PathBuf};
 
+/// The most warnings for one file.
+pub(super) const MAX_WARNINGS: usize = 20;
+
 /// A part of the configuration that could not be used as written. The project works without it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProjectWarning {
@@ -12,6 +15,15 @@ pub struct ProjectWarning {
     pub line: Option<usize>,
     /// The mistake and what to do, in one sentence that names the key.
     pub message: String,
+}
+
+/// The first warnings of a file, and one that stands for the rest.
+pub(super) fn capped(mut warnings: Vec<ProjectWarning>) -> Vec<ProjectWarning> {
+    warnings.truncate(MAX_WARNINGS + 1);
+    if let Some(last) = warnings.get_mut(MAX_WARNINGS) {
+        last.message = format!("more than {MAX_WARNINGS} keys are ignored; correct those above to see the others");
+    }
+    warnings
 }
 
 /// `file:line: message`, as compilers write it; only the message for an editor's settings.

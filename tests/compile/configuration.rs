@@ -159,7 +159,9 @@ fn packages_resolve_from_their_importer() {
         //- node_modules/.pnpm/kit@1/node_modules/kit/package.json
         { "exports": { "./*": "./js/*", "./*.sol": { "default": "./sol/*.sol" } } }
         //- node_modules/.pnpm/kit@1/node_modules/kit/sol/Kit.sol
-        import "base/Base.sol"; import "both/Both.sol"; contract Kit is Both, One {}"#,
+        import "base/Base.sol"; import "alias/Both.sol"; contract Kit is Both, One {}
+        //- node_modules/.pnpm/kit@1/node_modules/kit/remappings.txt
+        alias/=node_modules/both/"#,
     );
     for name in ["kit", "both"] {
         std::os::unix::fs::symlink(

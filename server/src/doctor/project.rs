@@ -32,7 +32,11 @@ pub(super) fn checks(mut project: Project, trusted: bool, checks: &mut Vec<Check
         files => Check::ok("project", format!("{root} ({layout}), {files} files")),
     });
     for warning in &project.warnings {
-        checks.push(Check::problem("settings", warning.to_string(), "correct it; until then the default is used"));
+        checks.push(if warning.is_advisory() {
+            Check::warning("settings", warning.to_string(), "")
+        } else {
+            Check::problem("settings", warning.to_string(), "correct it; until then the default is used")
+        });
     }
     trust(&mut project, trusted, checks);
     project

@@ -35,6 +35,7 @@ fn files_beyond_the_limits_stop_nothing_else() {
             ),
             ("Deep.sol", format!("contract D {{ {}", "mapping(uint => ".repeat(50_000))),
             ("Long.sol", format!("uint constant N = {}1;", "1 + ".repeat(50_000))),
+            ("bellwether.toml", keys.clone()),
             ("echidna.yaml", "- ".repeat(100_000)),
             ("medusa.json", format!("[{}0]", "0,".repeat(3 << 20))),
             ("foundry.toml", format!("[profile.default]\nsrc = '.'\n{keys}")),
@@ -44,10 +45,11 @@ fn files_beyond_the_limits_stop_nothing_else() {
     for (file, words) in [
         ("Ladder.sol:2", "-->"),
         ("Deep.sol", "more than 256 brackets"),
-        ("Long.sol", "more than 2000 operators"),
+        ("Long.sol", "more than 500 operators"),
         ("echidna.yaml", "more than 64 levels"),
         ("medusa.json", "larger than 4 MiB"),
         ("foundry.toml", "more than 20 keys"),
+        ("bellwether.toml", "more than 20 keys"),
     ] {
         assert!(text.lines().any(|line| line.contains(file) && line.contains(words)), "{file}: {text}");
     }

@@ -265,6 +265,7 @@ fn ignored_keys_are_named() {
     let (tree, project) = with(
         "[profile.default]\nisolat = true\nsender = 'me'\ncode_size_limit = 9\nffi = false\n//- .env\nFOUNDRY_ISOLATE=maybe",
     );
+    assert_eq!(Vec::from_iter(project.warnings.iter().map(ProjectWarning::is_advisory)), [false, true, false, true]);
     assert_eq!(
         tree.show_warnings(&project),
         [
