@@ -5,6 +5,7 @@ pub mod code;
 pub mod compile;
 pub mod corpus;
 mod deprecated;
+pub mod diff;
 pub mod evm;
 mod experiment;
 pub mod finding;

@@ -25,6 +25,7 @@ pub use crate::deprecated::code::*;
 
 pub use arithmetic::{Arithmetic, ArithmeticSite, ProgramArithmetic};
 pub use block::{Block, BlockId, Exit};
+pub(crate) use change::without_comments;
 pub use change::{CodeChange, ContractLineage};
 pub use claims::{
     Contests, HashedSlot, Namespace, OwnerKind, ProgramClaims, RawSlot, SlotOwner, SlotWatch, StatedSlot, derivation_of,

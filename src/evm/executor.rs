@@ -4,6 +4,7 @@ use super::{
     call_tree::{CallKind, CallNode},
     cheatcodes::{self, Ending, MissingCheatcode, Opened},
     cheats::Artifacts,
+    creation::Substitute,
     hooks::{Hooks, Machine},
     instrument,
     instruments::Instruments,
@@ -133,7 +134,7 @@ impl Executor {
             precompiles: EthPrecompiles::new(spec),
             frame_stack: FrameStack::new_prealloc(8),
         };
-        let evm = Observed { inner, instruments, creates_at: Address::ZERO };
+        let evm = Observed { inner, substitute: None, instruments, creates_at: Address::ZERO };
         Self {
             evm,
             tape: None,
@@ -170,6 +171,11 @@ impl Executor {
     /// all as they are again. It has to be among those that the instruments look at.
     pub fn saturate(&mut self, instruction: Option<(ProgramId, u32)>) {
         self.evm.inner.ctx.chain.recorder.saturates = instruction;
+    }
+
+    /// Creates other code in place of the init code that runs ask for.
+    pub(crate) fn substitute(&mut self, substitute: Substitute) {
+        self.evm.substitute = Some(substitute);
     }
 
     /// Switches cheatcodes on or off. With them, a run begins with what its state keeps of them ([`Snapshot::with_cheatcodes`]), and the
@@ -385,6 +391,7 @@ fn spec(version: EvmVersion) -> SpecId {
 /// The EVM, with hooks where frames begin and end.
 struct Observed {
     inner: Inner,
+    substitute: Option<Substitute>,
     instruments: bool,
     /// The address at which a transaction that creates a contract creates it.
     creates_at: Address,
@@ -503,6 +510,10 @@ impl EvmTr for Observed {
         }
         let cheats = self.inner.ctx.chain.cheats.is_some();
         let answer = if cheats { self.open(&mut init) } else { None };
+        // After a prank has set the creator.
+        if let (FrameInput::Create(create), Some(substitute)) = (&mut init.frame_input, &self.substitute) {
+            substitute(create.init_code()).apply(create);
+        }
         let ending = cheats.then(|| Ending::of(&init.frame_input, init.depth));
         if !self.instruments {
             return self.start(init, answer, ending);

@@ -7,6 +7,7 @@ mod block_history;
 mod call_tree;
 mod cheatcodes;
 mod cheats;
+mod creation;
 mod decide;
 mod edge;
 mod executor;
@@ -37,6 +38,7 @@ pub use cheats::{
     ASSUME, Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER,
     FAILED_SLOT, SKIP, TEST_ADDRESS, TEST_GAS,
 };
+pub(crate) use creation::Creation;
 pub use edge::Edge;
 pub(crate) use executor::{CALL_GAS, CREATE_GAS};
 pub use executor::{Call, CallTarget, Executor};

@@ -69,6 +69,11 @@ impl Snapshot {
         }
     }
 
+    /// The accounts that have code.
+    pub(crate) fn contracts(&self) -> impl Iterator<Item = Address> {
+        self.accounts.iter().filter(|(_, account)| !account.info.is_empty_code_hash()).map(|(address, _)| *address)
+    }
+
     /// Whether an account has code.
     pub fn has_code(&self, address: Address) -> bool {
         self.accounts.get(&address).is_some_and(|account| !account.info.is_empty_code_hash())

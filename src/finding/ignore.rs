@@ -123,6 +123,17 @@ pub(super) fn ignored(build: &Build, violation: &Violation, rules: &[IgnoreRule]
     Some(Ignored { reason: reason.clone(), by: IgnoredBy::Rule { index, line: *line } })
 }
 
+/// Stands in an ignore comment, in place of an oracle, for the warnings of the behaviour diff.
+pub const BEHAVIOUR: &str = "behaviour";
+
+/// The reason of the comment that ignores changes of behaviour at a span, if there is one.
+pub(crate) fn ignored_change(source: &Source, span: Span) -> Option<String> {
+    let is_it = |comment: &IgnoreComment| {
+        comment.oracles.contains(&BEHAVIOUR) && comment.lines(source).contains(&source.lines.line(span.start))
+    };
+    ignore_comments(source).0.into_iter().find(is_it).map(|comment| comment.reason)
+}
+
 /// The rules of a configuration.
 pub(super) fn rules(config: &Config) -> &[IgnoreRule] {
     config.ignore.as_deref().unwrap_or_default()
@@ -210,7 +221,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
     let (names, reason) = written.split_once(':').unwrap_or((written, ""));
     let mut oracles = Vec::new();
     for name in names.split([',', ' ', '\t']).filter(|name| !name.is_empty()) {
-        let Some(meta) = OracleMeta::of(name) else {
+        let Some(id) = OracleMeta::ids().chain([BEHAVIOUR]).find(|id| *id == name) else {
             // Words before a colon that is missing are none of oracles.
             if !oracles.is_empty() && !written.contains(':') {
                 break;
@@ -220,7 +231,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
             let hint = if meant.is_empty() { all() } else { meant };
             return Err(format!("there is no oracle `{name}` to ignore{hint}"));
         };
-        oracles.push(meta.id);
+        oracles.push(id);
     }
     if oracles.is_empty() {
         return Err(format!("this `{MARK}` names no oracle: write {EXAMPLE}"));

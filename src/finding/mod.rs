@@ -31,6 +31,14 @@ mod upgrade;
 mod wrapped;
 mod wrapper;
 
+pub(crate) use self::{
+    ignore::ignored_change,
+    regression::{Assertion, pinning_test, test_path},
+    signatures::Signatures,
+    slots::Slots,
+    story::name as account_name,
+    summary::summarise,
+};
 pub use crate::deprecated::finding::*;
 pub(crate) use compared::Compared;
 
@@ -38,7 +46,9 @@ pub use compared::{ComparedValue, Comparison};
 pub use confirm::{Unproven, describe, last_violations, shows, shows_while};
 pub use distinct::distinct;
 pub use escape::{escape_markdown, escape_terminal};
-pub use ignore::{IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines};
+pub use ignore::{
+    BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
+};
 pub use line_values::LineValues;
 pub(crate) use mock_helpers::MockCalls;
 pub use model::{Discovery, Finding, TextRange};

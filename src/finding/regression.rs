@@ -8,15 +8,17 @@ mod error;
 mod existing;
 mod inheriting;
 mod layout;
+mod pin;
 mod plan;
 mod replay;
 mod verify;
 mod write;
 
 use super::model::Finding;
-use crate::{compile::Compiler, project::Project, syntax::tokens::renamed};
+use crate::{compile::Compiler, harness::Harness, input::Sequence, project::Project, syntax::tokens::renamed};
 pub use error::RegressionError;
 use existing::Existing;
+pub(crate) use pin::Assertion;
 use plan::Plan;
 use std::path::{Path, PathBuf};
 pub use verify::{Verified, VerifyError};
@@ -88,8 +90,13 @@ impl TestChange {
 /// The test file of a finding: `<Contract>.bellwether.t.sol` in the project's test folder, in a subfolder if contracts
 /// share that name; `<Contract>In<TestContract>.bellwether.t.sol` in the world that a test contract sets up.
 pub fn regression_path(finding: &Finding, project: &Project) -> PathBuf {
-    let (build, contract) = (&finding.harness.build, finding.harness.compiled());
-    let suite = finding.harness.suite().map(|suite| format!("In{}", suite.name)).unwrap_or_default();
+    test_path(&finding.harness, project)
+}
+
+/// The file for the generated tests of a world.
+pub(crate) fn test_path(harness: &Harness, project: &Project) -> PathBuf {
+    let (build, contract) = (&harness.build, harness.compiled());
+    let suite = harness.suite().map(|suite| format!("In{}", suite.name)).unwrap_or_default();
     let file = format!("{}{suite}.bellwether.t.sol", contract.name);
     let shares = |other: &&std::sync::Arc<crate::compile::Contract>| {
         let source = build.source(other.source);
@@ -130,10 +137,29 @@ pub fn regression_test_at(
     project: &Project,
     existing: Option<&str>,
 ) -> Result<RegressionTest, RegressionError> {
-    if finding.harness.build.is_wrapper(finding.harness.contract) {
-        return Err(RegressionError::NotVisible { why: "it was found through a wrapper that exists only in memory" });
+    add_test(path, Plan::new(path, finding, project)?, existing)
+}
+
+/// A test that makes the calls of a sequence and checks `assertions` after the last. `titles` are its name and what it expects.
+pub(crate) fn pinning_test(
+    calls: (&Harness, &Sequence),
+    titles: (String, String),
+    assertions: &[Assertion],
+    project: &Project,
+    existing: Option<&str>,
+) -> Result<RegressionTest, RegressionError> {
+    let path = test_path(calls.0, project);
+    if !project.may_write_test(&path) {
+        return Err(RegressionError::Outside { path });
     }
-    let Plan { suite, mut test } = Plan::new(path, finding, project)?;
+    add_test(&path, Plan::pinning(&path, calls, titles, assertions, project)?, existing)
+}
+
+fn add_test(
+    path: &Path,
+    Plan { suite, mut test }: Plan,
+    existing: Option<&str>,
+) -> Result<RegressionTest, RegressionError> {
     let change = match existing.filter(|text| !text.trim().is_empty()) {
         None => TestChange::Create(suite.file(&test)),
         Some(text) => {

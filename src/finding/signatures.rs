@@ -32,7 +32,7 @@ struct Event {
 }
 
 /// What is known by its hash.
-pub(super) struct Signatures {
+pub(crate) struct Signatures {
     functions: HashMap<[u8; 4], Signature>,
     errors: HashMap<[u8; 4], Signature>,
     events: HashMap<B256, Event>,
@@ -40,7 +40,7 @@ pub(super) struct Signatures {
 
 impl Signatures {
     /// Those of all contracts of a build.
-    pub(super) fn of(build: &Build) -> Self {
+    pub(crate) fn of(build: &Build) -> Self {
         let (mut functions, mut errors, mut events) = (HashMap::new(), HashMap::new(), HashMap::new());
         for contract in &build.contracts {
             for function in contract.abi.functions() {
@@ -79,7 +79,7 @@ impl Signatures {
     }
 
     /// What a call returned; none where it returns nothing.
-    pub(super) fn result(&self, data: &[u8], output: &[u8], names: Names<'_>) -> Option<String> {
+    pub(crate) fn result(&self, data: &[u8], output: &[u8], names: Names<'_>) -> Option<String> {
         let function = data.first_chunk::<4>().and_then(|selector| self.functions.get(selector));
         match function {
             Some(function) if function.outputs.is_empty() => None,
@@ -89,14 +89,14 @@ impl Signatures {
     }
 
     /// The error that a call reverted with, with what it carries; none if it is not one of the build.
-    pub(super) fn error(&self, output: &[u8], names: Names<'_>) -> Option<String> {
+    pub(crate) fn error(&self, output: &[u8], names: Names<'_>) -> Option<String> {
         let (selector, rest) = output.split_first_chunk::<4>()?;
         let error = self.errors.get(selector)?;
         Some(format!("{}({})", error.name, values(&error.inputs, rest, names).join(", ")))
     }
 
     /// A log in readable form: `Transfer(from: alice, to: bob, value: 5)`.
-    pub(super) fn log(&self, log: &LogData, names: Names<'_>) -> String {
+    pub(crate) fn log(&self, log: &LogData, names: Names<'_>) -> String {
         let known = log.topics().split_first().and_then(|(topic, rest)| Some((self.events.get(topic)?, rest)));
         let Some((event, topics)) = known else {
             let topics = log.topics().iter().map(|topic| short(&topic.to_string()));

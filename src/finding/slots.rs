@@ -12,11 +12,11 @@ const MAX_SPREAD: u64 = 1 << 20;
 const MAX_DEPTH: usize = 12;
 
 /// A layout, and the hashes that a run computed.
-pub(super) struct Slots<'a> {
-    pub(super) layout: Option<&'a StorageLayout>,
-    pub(super) preimages: &'a [Preimage],
+pub(crate) struct Slots<'a> {
+    pub(crate) layout: Option<&'a StorageLayout>,
+    pub(crate) preimages: &'a [Preimage],
     /// Names of accounts.
-    pub(super) name: &'a dyn Fn(Address) -> Option<String>,
+    pub(crate) name: &'a dyn Fn(Address) -> Option<String>,
 }
 
 /// A variable or a part of one, in one slot.
@@ -29,7 +29,7 @@ struct Variable {
 
 impl Slots<'_> {
     /// The meaning of a change of a slot from one word to another: `(name, before, after)` for each variable that changed.
-    pub(super) fn describe(&self, slot: U256, before: U256, after: U256) -> Vec<(String, String, String)> {
+    pub(crate) fn describe(&self, slot: U256, before: U256, after: U256) -> Vec<(String, String, String)> {
         let mut changes = Vec::new();
         for variable in self.variables(slot, 0) {
             let (Some(old), Some(new)) = (self.show(&variable, before), self.show(&variable, after)) else { continue };
@@ -53,6 +53,16 @@ impl Slots<'_> {
         };
         let held: Vec<_> = self.variables(slot, 0).into_iter().filter_map(shown).collect();
         if held.is_empty() { vec![(format!("slot {slot:#x}"), short(&number(word)))] } else { held }
+    }
+
+    /// Each variable in a slot, with its exact value and its value in words.
+    pub(crate) fn values(&self, slot: U256, word: U256) -> Vec<(String, (U256, String))> {
+        let value = |variable: Variable| {
+            let mask = U256::MAX >> (256 - 8 * self.bytes_of(&variable.ty).min(32));
+            let value = ((word >> (8 * variable.offset)) & mask, self.show(&variable, word)?);
+            Some((variable.name, value))
+        };
+        self.variables(slot, 0).into_iter().filter_map(value).collect()
     }
 
     fn variables(&self, slot: U256, depth: usize) -> Vec<Variable> {

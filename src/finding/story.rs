@@ -410,7 +410,7 @@ fn time(call: &Transaction) -> String {
 }
 
 /// The name of an account of the world. The main instance is named like its contract, in lower case, unless a test names it.
-pub(super) fn name(harness: &Harness, address: Address) -> Option<String> {
+pub(crate) fn name(harness: &Harness, address: Address) -> Option<String> {
     match World::account(address, &harness.calls) {
         Account::Actor(actor) => Some(actor.name.to_owned()),
         Account::Instance(InstanceId::MAIN) if !harness.has_fixed_setup() || harness.crytic().is_some() => {

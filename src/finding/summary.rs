@@ -21,6 +21,15 @@ const MIN_REPEATS: usize = 3;
 /// Characters of a logged failure that are shown.
 const MAX_MESSAGE: usize = 200;
 
+/// Replays a sequence and summarises it.
+pub(crate) fn summarise(harness: &Harness, sequence: &Sequence) -> Story {
+    let mut summary = Summary::default();
+    let story = super::story::tell_each(harness, sequence, &mut harness.executor(), |step, slots, names| {
+        summary.record(harness, step, slots, names)
+    });
+    summary.of(harness, sequence, &story)
+}
+
 /// What a replay records for the summary.
 #[derive(Debug, Default)]
 pub(super) struct Summary {

@@ -21,6 +21,38 @@ use super::{
     world::{WorldConfig, Written},
 };
 
+/// The settings of the behaviour diff. Reading a [`Config`] reports the mistakes in them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DiffSettings {
+    /// `diff.enabled`; unset means on.
+    pub enabled: Option<bool>,
+    /// `diff.base`; unset means `HEAD`.
+    pub base: Option<String>,
+}
+
+impl DiffSettings {
+    /// Reads an editor's settings.
+    pub fn from_json(json: &serde_json::Value) -> Self {
+        Self::read(&DocumentNode::from_json(json))
+    }
+
+    /// These settings over those of a `bellwether.toml`.
+    #[must_use]
+    pub fn over_file(self, file: &Path) -> Self {
+        let node = super::document::read(file).ok().and_then(|text| DocumentNode::from_toml(&text).ok());
+        let weaker = node.as_ref().map(Self::read).unwrap_or_default();
+        Self { enabled: self.enabled.or(weaker.enabled), base: self.base.or(weaker.base) }
+    }
+
+    fn read(node: &DocumentNode) -> Self {
+        let settings = Settings::with_levels([]);
+        let mut reading = Reading::new(None, &settings);
+        reading.table(node, "");
+        reading.diff
+    }
+}
+
 /// Settings; `None` and missing entries are unset.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Config {
@@ -146,12 +178,13 @@ struct Reading<'a> {
     file: Option<&'a Path>,
     settings: &'a Settings,
     config: Config,
+    diff: DiffSettings,
     warnings: Vec<ProjectWarning>,
 }
 
 impl<'a> Reading<'a> {
     fn new(file: Option<&'a Path>, settings: &'a Settings) -> Self {
-        Self { file, settings, config: Config::default(), warnings: Vec::new() }
+        Self { file, settings, config: Config::default(), diff: DiffSettings::default(), warnings: Vec::new() }
     }
 
     /// Goes through a table whose keys stand below `prefix` (empty, or ending in a dot).
@@ -254,6 +287,8 @@ impl<'a> Reading<'a> {
             "exclude" => self.config.exclude = Some(self.globs(key, node)),
             "include" => self.config.include = Some(self.globs(key, node)),
             "codeLens" => self.config.code_lens = node.boolean(),
+            "diff.enabled" => self.diff.enabled = node.boolean(),
+            "diff.base" => self.diff.base = text.map(str::to_owned),
             "inlayValues" => self.config.inlay_values = node.boolean(),
             "coverage" => self.config.coverage = node.boolean(),
             "compilerDiagnostics" => {

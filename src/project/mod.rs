@@ -72,7 +72,7 @@ use self::{
 };
 pub use self::{
     choices::{CompilerDiagnostics, Run},
-    config::Config,
+    config::{Config, DiffSettings},
     error::ProjectError,
     exclude::check as check_glob,
     level::Level,

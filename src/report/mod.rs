@@ -5,6 +5,7 @@
 mod contract;
 mod count;
 mod coverage;
+mod diff;
 mod html;
 mod json;
 mod junit;
@@ -22,6 +23,7 @@ mod verdicts;
 pub use contract::{ContractResult, TargetResult};
 pub use count::{counted, rate};
 pub use coverage::{BranchCoverage, FileCoverage, FunctionCoverage};
+pub use diff::DiffOutput;
 pub use known::Known;
 pub use problem::{Problem, ProblemKind};
 

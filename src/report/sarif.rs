@@ -9,13 +9,15 @@ mod rule;
 
 use super::Report;
 use crate::oracle::OracleMeta;
+pub(super) use location::of_line;
 use notification::{descriptors, notifications};
 use result::results;
 use rule::rule;
 use serde_json::{Value, json};
 
 /// The schema, at the place where its committee keeps it.
-const SCHEMA: &str = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
+pub(super) const SCHEMA: &str =
+    "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
 
 impl Report {
     /// The SARIF form: a log with one run.

@@ -4,6 +4,7 @@
 mod support;
 
 mod archive;
+mod behaviour;
 mod exchange;
 mod findings;
 mod fixtures;

@@ -8,7 +8,7 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
-const LAYERS: [&str; 18] = [
+const LAYERS: [&str; 19] = [
     "tuning",
     "syntax",
     "project",
@@ -25,6 +25,7 @@ const LAYERS: [&str; 18] = [
     "finding",
     "corpus",
     "search",
+    "diff",
     "fuzz",
     "report",
 ];

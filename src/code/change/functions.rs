@@ -153,7 +153,7 @@ impl<'a> Functions<'a> {
 }
 
 /// A text without comments, with spaces only where they separate words.
-fn words(text: &str) -> String {
+pub(crate) fn words(text: &str) -> String {
     let mut words = String::with_capacity(text.len());
     let mut rest = text;
     let mut parted = false;

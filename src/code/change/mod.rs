@@ -12,6 +12,8 @@ mod functions;
 mod pushed_word;
 mod sense;
 
+pub(crate) use functions::words as without_comments;
+
 use super::{
     block::BlockId,
     program::ProgramId,

@@ -7,6 +7,7 @@ use super::{
     error::RegressionError,
     inheriting,
     layout::Data,
+    pin::{Assertion, Pin},
     replay::Replayed,
     write::{
         Account, Call, Code, Creation, Does, Expect, Given, Import, Other, Place, Preparation, QUESTION, Suite, Test,
@@ -18,10 +19,10 @@ use crate::{
     finding::model::Finding,
     harness::{Harness, HarnessKind},
     input::{
-        CallId, Deployment, FunctionKind, InstanceId, Origin, SetupStep, Transaction,
+        CallId, Deployment, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
         print::{on_one_line, solidity_string},
     },
-    oracle::{Cause, Evidence, Getter, is_stated},
+    oracle::{Cause, Evidence, Expected, Getter, is_stated},
     project::{Layout, Project, SolcChoice},
     syntax::tokens::pragmas,
     world::{ACTORS, Actor, World},
@@ -41,18 +42,72 @@ pub(super) struct Plan {
     pub(super) test: Test,
 }
 
+/// What a test is for.
+struct Purpose<'a> {
+    name: String,
+    comment: Vec<String>,
+    message: String,
+    evidence: Evidence,
+    /// The finding that it reproduces, or else what it pins.
+    finding: Option<&'a Finding>,
+    assertions: &'a [Assertion],
+}
+
 impl Plan {
     /// Plans the test of a finding for the file at `path`.
     pub(super) fn new(path: &Path, finding: &Finding, project: &Project) -> Result<Self, RegressionError> {
-        let harness = &*finding.harness;
-        let contract = &**harness.compiled();
-        let source = &**harness.build.source(contract.source);
         let sequence = inheriting::sequence(finding);
-        let replay = Replayed::of(finding, &sequence).ok_or(RegressionError::Gone)?;
+        let replay =
+            Replayed::of(&finding.harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
         let evidence = match finding.stored {
             Some(stored) => Evidence::Reads(stored),
-            None => replay.evidence()?,
+            None => replay.evidence(finding)?,
         };
+        let title = format!("Finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
+        let comment = std::iter::once(title).chain(finding.summary().to_text().lines().map(str::to_owned)).collect();
+        let (name, message) = (name(finding), message(finding));
+        let purpose = Purpose { name, comment, message, evidence, finding: Some(finding), assertions: &[] };
+        Self::of(path, &sequence, &replay, purpose, project)
+    }
+
+    /// Plans a test that pins what the last call of a sequence does.
+    pub(super) fn pinning(
+        path: &Path,
+        (harness, sequence): (&Harness, &Sequence),
+        (name, expected): (String, String),
+        assertions: &[Assertion],
+        project: &Project,
+    ) -> Result<Self, RegressionError> {
+        let replay = Replayed::of(harness, None, sequence).ok_or(RegressionError::Gone)?;
+        let (comment, message) =
+            (vec![format!("Pins this behaviour: {expected}.")], "the pinned behaviour changed".to_owned());
+        // As for a property, the last call is a low-level one that keeps its result.
+        let evidence = Evidence::Broken(Expected::True);
+        Self::of(
+            path,
+            sequence,
+            &replay,
+            Purpose { name, comment, message, evidence, finding: None, assertions },
+            project,
+        )
+    }
+
+    fn of(
+        path: &Path,
+        sequence: &Sequence,
+        replay: &Replayed<'_>,
+        purpose: Purpose<'_>,
+        project: &Project,
+    ) -> Result<Self, RegressionError> {
+        let Purpose { name, comment, message, evidence, finding, assertions } = purpose;
+        let harness = replay.last.harness;
+        if harness.build.is_wrapper(harness.contract) {
+            return Err(RegressionError::NotVisible {
+                why: "it was found through a wrapper that exists only in memory",
+            });
+        }
+        let contract = &**harness.compiled();
+        let source = &**harness.build.source(contract.source);
         let is_old = contract.solc < Version::new(0, 8, 0);
         let mut suite = match inheriting::parent(harness) {
             Some(parent) => inheriting(path, harness, parent),
@@ -71,9 +126,7 @@ impl Plan {
             suite.artifacts = sources.map(|id| import_path(path, &harness.build.source(id).path)).collect();
         }
         let alias = alias(&contract.name, &suite.accounts);
-        let place = format!("{}:{}", finding.file, finding.lines.line);
-        let what = &finding.what;
-        let comment = std::iter::once(format!("Finding {}: {what}, {place}.", finding.id));
+
         let mut writer = Writer::new(harness, &suite);
         let (mut before, mut creation, mut after) = (Vec::new(), None, Vec::new());
         let is_created = harness.calls.main().origin == Origin::Created;
@@ -117,8 +170,8 @@ impl Plan {
             harness.kind() == HarnessKind::Test && transactions.iter().any(|call| call.sender == TEST_ADDRESS);
         let reads_origin = reads_origin && !is_unpranked;
         let test = Test {
-            name: name(finding),
-            comment: comment.chain(finding.summary().to_text().lines().map(str::to_owned)).collect(),
+            name,
+            comment,
             before,
             creation,
             given,
@@ -127,7 +180,8 @@ impl Plan {
             subject: subject(&writer, evidence, calls.last())?,
             question,
             calls,
-            message: message(finding),
+            pin: finding.is_none().then(|| Pin::new(assertions, &message, |account| writer.address(account))),
+            message,
             variables: writer.variables,
             abi: writer.abi.into_inner(),
             origin: reads_origin || harness.calls.calls().iter().any(|call| answers(*call)),
@@ -195,8 +249,12 @@ pub(super) fn message(finding: &Finding) -> String {
 }
 
 /// How each call must end. Preparing calls must succeed, except the attacker's calls in an exploit: rejecting one of those is a fix.
-fn expectations(finding: &Finding, transactions: &[Transaction], evidence: Evidence) -> Vec<Expect> {
+fn expectations(finding: Option<&Finding>, transactions: &[Transaction], evidence: Evidence) -> Vec<Expect> {
     let Some((last, preparing)) = transactions.split_last() else { return Vec::new() };
+    let Some(finding) = finding else {
+        // A pinned call may follow calls that only one build accepts.
+        return preparing.iter().map(|_| Expect::Any).chain([Expect::Finding(evidence)]).collect();
+    };
     let is_exploit = matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle);
     let expect = |call: &Transaction| {
         let is_test = finding.harness.calls.instance(call.call.target).address == TEST_ADDRESS;

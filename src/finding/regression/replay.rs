@@ -5,6 +5,7 @@ use crate::{
     code::ProgramId,
     evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status},
     finding::model::Finding,
+    harness::Harness,
     input::{InstanceId, Sequence},
     oracle::{self, Evidence, Replay},
 };
@@ -13,7 +14,6 @@ use std::collections::BTreeSet;
 
 /// A finding, replayed in detail.
 pub(super) struct Replayed<'a> {
-    finding: &'a Finding,
     /// The programs that ran.
     pub(super) programs: BTreeSet<ProgramId>,
     /// Each step, those of the setup first.
@@ -39,21 +39,21 @@ pub(super) struct CreatedContract {
 
 impl<'a> Replayed<'a> {
     /// Replays the finding's sequence from a clean world; none if its last call is not reached.
-    pub(super) fn of(finding: &'a Finding, sequence: &Sequence) -> Option<Self> {
-        let mut executor = finding.harness.executor();
+    pub(super) fn of(harness: &'a Harness, oracle: Option<&str>, sequence: &Sequence) -> Option<Self> {
+        let mut executor = harness.executor();
         executor.set_detailed(true);
-        let (build, programs) = (&finding.harness.build, &finding.harness.programs);
+        let (build, programs) = (&harness.build, &harness.programs);
         let arithmetic = Some(programs.arithmetic(build).clone());
         let mut instruments = Instruments { arithmetic, ..Instruments::ALL };
-        if let Some(oracle) = oracle::find(finding.violation.oracle) {
+        if let Some(oracle) = oracle.and_then(oracle::find) {
             instruments.add(oracle.needs_on(build, programs).instruments);
         }
         executor.set_instruments(&instruments);
         let (mut programs, mut steps, mut last) = (BTreeSet::new(), Vec::new(), None);
         let mut own_slots = BTreeSet::new();
         // What `setUp()` of a test contract does is done before a test records anything.
-        let recorded = finding.harness.suite().map_or(usize::MAX, |_| sequence.transactions.len());
-        finding.harness.run(&mut executor, sequence, |step| {
+        let recorded = harness.suite().map_or(usize::MAX, |_| sequence.transactions.len());
+        harness.run(&mut executor, sequence, |step| {
             let observation = step.executor.observation();
             programs.extend(observation.blocks.iter().map(|visit| visit.program));
             if step.left < recorded {
@@ -62,10 +62,8 @@ impl<'a> Replayed<'a> {
             let returned = step.outcome.output.first_chunk::<32>().map(|word| Address::from_word((*word).into()));
             let is_new = |at: &Address| step.after.created().any(|new| new == *at) && !step.before.has_code(*at);
             let returned = returned.filter(|at| step.action.transaction().is_some() && is_new(at));
-            let created = returned.map(|address| CreatedContract {
-                address,
-                kind: finding.harness.created_kind(&step.after.code(address)),
-            });
+            let created = returned
+                .map(|address| CreatedContract { address, kind: harness.created_kind(&step.after.code(address)) });
             steps.push(ReplayedStep {
                 before: step.before.clone(),
                 succeeded: step.outcome.status == Status::Success,
@@ -73,7 +71,7 @@ impl<'a> Replayed<'a> {
             });
             if step.left == 0 {
                 last = Some(Replay {
-                    harness: &finding.harness,
+                    harness,
                     is_deployment: step.action.transaction().is_none(),
                     outcome: step.outcome.clone(),
                     calls: observation.calls.nodes().to_vec(),
@@ -81,13 +79,13 @@ impl<'a> Replayed<'a> {
                     writes: observation.writes.clone(),
                     before: step.before.clone(),
                     after: step.after.clone(),
-                    call: finding.harness.call(step.action, step.before.moment()),
+                    call: harness.call(step.action, step.before.moment()),
                     transaction: step.action.transaction().cloned(),
                     own_slots: std::mem::take(&mut own_slots),
                 });
             }
         });
-        Some(Self { finding, programs, steps, last: last? })
+        Some(Self { programs, steps, last: last? })
     }
 
     /// The way in which a test detects the defect.
@@ -95,11 +93,11 @@ impl<'a> Replayed<'a> {
     /// # Errors
     ///
     /// If no test can detect it.
-    pub(super) fn evidence(&self) -> Result<Evidence, RegressionError> {
-        if let Some(evidence) = self.finding.notes.proof.as_ref().and_then(|proof| proof.evidence(&self.last)) {
+    pub(super) fn evidence(&self, finding: &Finding) -> Result<Evidence, RegressionError> {
+        if let Some(evidence) = finding.notes.proof.as_ref().and_then(|proof| proof.evidence(&self.last)) {
             return Ok(evidence);
         }
-        let violation = &self.finding.violation;
+        let violation = &finding.violation;
         let oracle = oracle::find(violation.oracle).ok_or(RegressionError::Gone)?;
         oracle.evidence(violation, &self.last).map_err(|why| RegressionError::NotVisible { why })
     }

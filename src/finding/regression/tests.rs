@@ -53,6 +53,7 @@ fn test(function: &str, line: u32) -> Test {
         evidence: Evidence::Reverts(1),
         subject: "target".to_owned(),
         question: None,
+        pin: None,
         message: format!("assertion can fail: src/Vault.sol:{line}"),
         origin: false,
         variables: vec!["target".to_owned()],

@@ -155,7 +155,7 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome) -> bool {
             && expected.output.get(..36) == outcome.output.get(..36)
     };
     String::from_utf8_lossy(&outcome.output).contains(&message(finding))
-        || Replayed::of(finding, &inheriting::sequence(finding)).is_some_and(ends_alike)
+        || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
 }
 
 /// The artifacts of the test's build, or else those of the finding's.

@@ -7,6 +7,7 @@ mod evidence;
 use super::{
     abi::{Abi, TypedCall},
     layout::{Data, Lines, comment_line, grouped, path_string},
+    pin::Pin,
 };
 use crate::{
     evm::{CHEATCODE_ADDRESS, Moment},
@@ -85,6 +86,8 @@ pub(super) struct Test {
     pub(super) question: Option<(String, Data)>,
     /// The message of a failure.
     pub(super) message: String,
+    /// The checks that replace those of the evidence.
+    pub(super) pin: Option<Pin>,
     /// Whether `tx.origin` matters.
     pub(super) origin: bool,
     /// State variables for the contracts that it deploys. As locals, those of a large world would not fit the stack.
@@ -309,6 +312,8 @@ impl Suite {
         members.push(self.function(test));
         let support = test.support().into_iter().filter(|it| !declares(it.name()));
         members.extend(support.map(|it| self.with_own_cheatcodes(it.text().to_owned())));
+        let support = test.pin.iter().flat_map(Pin::support).filter(|(name, _)| !declares(name));
+        members.extend(support.map(|(_, text)| self.with_own_cheatcodes(text.to_owned())));
         members.extend(test.abi.helpers.iter().filter(|(name, _)| !declares(name)).map(|(_, text)| text.clone()));
         members.retain(|text| !text.is_empty());
         members.join("\n")

@@ -1,6 +1,7 @@
 //! A project's sessions, carried from build to build.
 
 mod baseline;
+mod behaviour;
 pub(super) mod branch_survey;
 pub(super) mod idle_ignores;
 mod model;

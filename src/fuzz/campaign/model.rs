@@ -5,6 +5,7 @@ use super::baseline::Baseline;
 use crate::{
     code::Numbering,
     corpus::memory,
+    diff::Diff,
     finding::{Finding, distinct},
     fuzz::{
         coverage::{outlines::Outlines, survey::Survey},
@@ -42,6 +43,8 @@ pub struct Campaign {
     pub(super) plans: Plans,
     /// The builds that storage layouts are compared with.
     pub(super) baseline: Mutex<Baseline>,
+    /// The last behaviour diff, and what keeps its tasks running.
+    pub(super) diff: Mutex<Option<(Arc<Diff>, Arc<()>)>>,
     pub(super) queue: Queue,
     outlines: Outlines,
     pool: Pool,
@@ -85,6 +88,7 @@ impl Campaign {
             numbering: Mutex::default(),
             plans: Plans::default(),
             baseline: Mutex::default(),
+            diff: Mutex::default(),
             queue,
             outlines: Outlines::default(),
             pool: pool.clone(),

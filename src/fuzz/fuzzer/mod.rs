@@ -21,3 +21,4 @@ mod wanted_keys;
 mod withdrawals;
 
 pub use model::Fuzzer;
+pub(super) use model::dictionary;

@@ -103,7 +103,7 @@ pub struct Fuzzer {
     /// Whether the contract falls to other machines, with which this one shares.
     pub(super) falls_elsewhere: bool,
     /// The setup or call that is being run, reported if it panics.
-    pub(crate) in_flight: InFlight,
+    pub(super) in_flight: InFlight,
 }
 
 impl std::fmt::Debug for Fuzzer {
@@ -266,7 +266,7 @@ fn packed(harness: &Harness) -> PackedSlots {
 }
 
 /// The words that the code of the subjects mentions, the strings of their sources, and the account of somebody's contract.
-fn dictionary(session: &Session) -> Dictionary {
+pub(crate) fn dictionary(session: &Session) -> Dictionary {
     let harness = &session.harness;
     let (build, programs) = (&harness.build, &harness.programs);
     let (mut words, mut strings) = (BTreeSet::new(), Vec::new());

@@ -1,5 +1,6 @@
 //! The threads, and the scheduling of sessions on them.
 
+pub(super) mod differ;
 mod dispatcher;
 mod membership;
 mod model;

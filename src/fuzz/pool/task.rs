@@ -1,7 +1,7 @@
 //! A [`Task`] is a unit of work for the workers of a pool: a fuzzer, or the shrinking of a session's findings. Between slices
 //! it waits in the [`Queue`](super::queue::Queue) of its campaign. It moves to the next build if its session does.
 
-use super::turns::Rank;
+use super::{differ::Differ, turns::Rank};
 use crate::{
     evm::Executor,
     fuzz::{
@@ -23,6 +23,7 @@ pub(super) const OVERTIME: u64 = 512;
 pub(crate) enum Work {
     Fuzz(Box<Fuzzer>),
     Shrink(Box<Shrinks>),
+    Diff(Box<Differ>),
 }
 
 /// Work of a session, in the generation of a build.
@@ -56,15 +57,24 @@ impl Task {
         Self { work: Work::Shrink(Box::new(shrinks)), index: 0, generation, rank: Cell::new(None) }
     }
 
+    pub(crate) fn diff(differ: Differ, generation: u64) -> Self {
+        Self { work: Work::Diff(Box::new(differ)), index: 0, generation, rank: Cell::new(None) }
+    }
+
     pub(crate) fn session(&self) -> &Arc<Session> {
         match &self.work {
             Work::Fuzz(fuzzer) => fuzzer.session(),
             Work::Shrink(shrinks) => shrinks.session(),
+            Work::Diff(differ) => &differ.session,
         }
     }
 
     pub(super) fn fuzzes(&self) -> bool {
-        matches!(self.work, Work::Fuzz(_))
+        match &self.work {
+            Work::Fuzz(_) => true,
+            Work::Shrink(_) => false,
+            Work::Diff(differ) => !differ.search.is_shrinking(),
+        }
     }
 
     /// The rounds until its next turn: the longer a contract has shown nothing new, the more.
@@ -72,6 +82,7 @@ impl Task {
         match &self.work {
             Work::Fuzz(fuzzer) => fuzzer.rounds(),
             Work::Shrink(_) => 1,
+            Work::Diff(differ) => differ.rounds(),
         }
     }
 
@@ -82,6 +93,10 @@ impl Task {
                 let slice = (SLICE_GAS / (fuzzer.test_gas / fuzzer.clock.max(1)).max(1)).clamp(1, SLICE);
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
                 Spent { transactions, all: transactions, ..Spent::default() }
+            }
+            Work::Diff(differ) => {
+                let (all, gas) = differ.run(stop);
+                Spent { transactions: all.min(most), all, gas, done: false }
             }
             Work::Shrink(shrinks) => {
                 let slice = shrinks.run(executor, stop);
@@ -111,6 +126,9 @@ impl Task {
 
     /// Whether its session has no work left for it.
     pub(super) fn is_done(&self, until_quiet: bool) -> bool {
+        if let Work::Diff(differ) = &self.work {
+            return differ.is_done(until_quiet);
+        }
         let session = self.session();
         let nothing_new = || session.is_over() || (until_quiet && session.is_quiet() && !session.has_received());
         session.is_left_alone() || (self.fuzzes() && nothing_new())

@@ -144,6 +144,7 @@ fn replace(membership: &Membership, task: Task, panic: &(dyn std::any::Any + Sen
             format!("fuzzer {}, sequence {calls}", task.index)
         }
         Work::Shrink(_) => "shrinking a finding".to_owned(),
+        Work::Diff(_) => "comparing with the baseline".to_owned(),
     };
     let panics = session.count_panic();
     let follows =
@@ -160,5 +161,6 @@ fn replace(membership: &Membership, task: Task, panic: &(dyn std::any::Any + Sen
     Some(match task.work {
         Work::Fuzz(_) => Task::fuzz(Fuzzer::new(session, index), index, generation),
         Work::Shrink(_) => Task::shrink(Shrinks::new(session), generation),
+        Work::Diff(_) => return None,
     })
 }

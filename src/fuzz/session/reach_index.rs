@@ -59,6 +59,13 @@ impl ReachIndex {
         }
     }
 
+    /// The sequences that reach these lines, counted from 1, each once.
+    pub(crate) fn at(&self, lines: &[(&str, u32)]) -> Vec<Sequence> {
+        let mut seen = HashSet::new();
+        let sequences = lines.iter().filter_map(|(file, line)| self.files.get(*file)?.lines.get(&(line - 1)));
+        sequences.filter(|it| seen.insert(Arc::as_ptr(it))).map(|it| Sequence::clone(it)).collect()
+    }
+
     /// The index for a changed build, and the sequences that reached the lines around its edits.
     pub(crate) fn rebased(&self, harness: &Harness, adaptation: &Adaptation) -> (Self, Vec<Sequence>) {
         let (mut files, mut near, mut adapted) = (BTreeMap::new(), Vec::new(), HashMap::new());

@@ -17,7 +17,7 @@ pub(super) fn artifact(project: &str, file: &str) -> Value {
 }
 
 /// A file, or a line of it where that is known: from 1, and 0 if it is not.
-pub(super) fn of_line(project: &str, file: &str, line: u32) -> Value {
+pub(crate) fn of_line(project: &str, file: &str, line: u32) -> Value {
     let mut physical = json!({ "artifactLocation": artifact(project, file) });
     if line > 0 {
         physical["region"] = json!({ "startLine": line });

@@ -153,6 +153,11 @@ impl Test {
         if !matches!(call.expect, Expect::Finding(_)) || matches!(call.form, Form::Internal(..)) {
             return self.one_call(call, body);
         }
+        if let Some(pin) = &self.pin {
+            body.text += &pin.before;
+            self.one_call(call, body);
+            return body.text.push_str(&pin.after);
+        }
         self.before(body);
         self.one_call(call, body);
         if self.stores_again(body) {

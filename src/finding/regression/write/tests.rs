@@ -61,6 +61,7 @@ fn test(code: Code, mut calls: Vec<Call>, evidence: Evidence) -> Test {
         evidence,
         subject: "target".to_owned(),
         question: None,
+        pin: None,
         message: "assertion can fail: src/Vault.sol:7".to_owned(),
         origin: false,
         variables: vec!["target".to_owned()],

@@ -1,0 +1,142 @@
+//! A [`Change`] is a difference in behaviour, with a sequence that shows it.
+
+use super::{builds::EditId, edits::Edit};
+use crate::{
+    finding::{Assertion, RegressionError, RegressionTest, Story, pinning_test, test_path},
+    harness::Harness,
+    input::Sequence,
+    project::{Level, Project},
+};
+use std::{path::PathBuf, sync::Arc};
+
+/// One of the two builds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Version {
+    /// The baseline.
+    Before,
+    /// The current build.
+    After,
+}
+
+/// What differs, the most serious first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum ChangeKind {
+    /// A call that only a privileged account could make succeeds for anyone.
+    AccessOpened,
+    /// An unprivileged account ends with more assets.
+    AssetGain,
+    /// The call succeeds where it reverted.
+    NowSucceeds,
+    /// The call reverts where it succeeded.
+    NowReverts,
+    /// Ether or tokens move differently.
+    Assets,
+    /// The return data differs.
+    ReturnData,
+    /// A state variable gets another value.
+    Storage,
+    /// The events differ.
+    Events,
+    /// The call reverts with other data.
+    RevertReason,
+}
+
+impl ChangeKind {
+    /// Its name in reports.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::AccessOpened => "access-opened",
+            Self::AssetGain => "asset-gain",
+            Self::NowSucceeds => "now-succeeds",
+            Self::NowReverts => "now-reverts",
+            Self::Assets => "assets",
+            Self::ReturnData => "return-data",
+            Self::Storage => "storage",
+            Self::Events => "events",
+            Self::RevertReason => "revert-reason",
+        }
+    }
+}
+
+/// A difference between the baseline and the current build.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Change {
+    /// Identifies it within a report.
+    pub id: String,
+    /// What differs.
+    pub kind: ChangeKind,
+    /// A warning or a hint.
+    pub level: Level,
+    /// The reason of the ignore that lowers it to a hint, if any.
+    pub ignored: Option<String>,
+    /// The first edited function that the call runs.
+    pub edit: Edit,
+    /// The contract that is called.
+    pub contract: String,
+    /// The function that is called.
+    pub function: String,
+    /// The difference in one line, with code in backticks.
+    pub message: String,
+    /// What the baseline does, one observable a line.
+    pub before: Vec<String>,
+    /// What the current build does.
+    pub after: Vec<String>,
+    /// The calls, as they run on the current build.
+    pub story: Story,
+    /// The same calls as data.
+    pub sequence: Sequence,
+    /// Their world.
+    pub harness: Arc<Harness>,
+    pub(super) edits: Vec<EditId>,
+    /// Whether it shows in a test or in `setUp()`. A direct call replaces it.
+    pub(super) is_indirect: bool,
+    pub(super) assertions: [Vec<Assertion>; 2],
+}
+
+impl Change {
+    /// What both builds do, and the calls, as indented lines.
+    pub fn details(&self) -> String {
+        let [before, after] = [&self.before, &self.after].map(|lines| lines.join("\n          "));
+        let ignored = self.ignored.as_ref().map(|reason| format!("  ignored: {reason}\n")).unwrap_or_default();
+        format!("  before: {before}\n  after:  {after}\n{}{ignored}", self.story.to_text())
+    }
+
+    /// The same as a Markdown code block.
+    pub fn details_as_markdown(&self) -> String {
+        format!("```text\n{}```\n", self.details().replace('`', "'"))
+    }
+
+    /// The file that its tests go in.
+    pub fn test_path(&self, project: &Project) -> PathBuf {
+        test_path(&self.harness, project)
+    }
+
+    /// A Foundry test that passes on this version and fails on the other. `existing` is the text of the file, if there is one.
+    ///
+    /// # Errors
+    ///
+    /// If no test can tell the two apart, or the file cannot take one.
+    pub fn pin(
+        &self,
+        version: Version,
+        project: &Project,
+        existing: Option<&str>,
+    ) -> Result<RegressionTest, RegressionError> {
+        let why = if self.is_indirect {
+            "an existing test shows this change; add the assertion there"
+        } else if self.sequence.transactions.is_empty() {
+            "the change is in the deployment"
+        } else if self.assertions[0] == self.assertions[1] {
+            "the last call differs only in variables that have moved"
+        } else {
+            let (word, lines) = if version == Version::Before { ("old", &self.before) } else { ("new", &self.after) };
+            let name = format!("test_{}_{word}_behaviour", self.function);
+            let expected = format!("{} {}", self.function, lines.join("; "));
+            let assertions = &self.assertions[version as usize];
+            return pinning_test((&self.harness, &self.sequence), (name, expected), assertions, project, existing);
+        };
+        Err(RegressionError::NotVisible { why })
+    }
+}

@@ -1,0 +1,147 @@
+//! Turns a difference that the search saw into a [`Change`], by a replay from a fresh deployment of each build.
+
+use super::{
+    builds::EditId,
+    change::{Change, ChangeKind},
+    effects::gains,
+    lockstep::{Lockstep, Prefixes, Step},
+    risk,
+};
+use crate::{
+    finding::{ignored_change, summarise},
+    harness::{Action, Harness, HarnessKind},
+    input::{InstanceId, Sequence},
+    project::Level,
+};
+use std::sync::Arc;
+
+/// What changes are grouped by.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Group {
+    pub(super) edit: EditId,
+    pub(super) kind: ChangeKind,
+    /// The function that is called; `None` for all tests.
+    pub(super) function: Option<String>,
+}
+
+impl Group {
+    /// The group of the difference in step number `at`, if it has one.
+    pub(super) fn of(harness: &Harness, sequence: &Sequence, at: usize, step: &Step) -> Option<Self> {
+        let (kind, edit) = (*step.kinds.first()?, *step.edits.first()?);
+        let action = action(sequence, at);
+        let is_test = harness.kind() == HarnessKind::Test
+            || harness.has_fixed_setup() && action.transaction().is_none_or(|it| harness.is_test_call(it.call));
+        Some(Self { edit, kind, function: (!is_test).then(|| callee(harness, action).1) })
+    }
+
+    /// The group of a gain: that of the first call that differs.
+    pub(super) fn of_gain(harness: &Harness, sequence: &Sequence, steps: &[Arc<Step>]) -> Option<(Self, usize)> {
+        let mut calls = steps.iter().enumerate().skip(sequence.setup.steps().len());
+        let (first, at) = calls.find_map(|(at, step)| Some((Self::of(harness, sequence, at, step)?, at)))?;
+        let can_pay = matches!(first.kind, ChangeKind::NowSucceeds | ChangeKind::Assets | ChangeKind::Storage);
+        (can_pay && first.function.is_some() && risk::ends_unprivileged(harness, sequence))
+            .then_some((Self { kind: ChangeKind::AssetGain, ..first }, at))
+    }
+
+    /// The number of the step that shows this group's change, if a sequence with these steps has one.
+    pub(super) fn shown_by(
+        &self,
+        lockstep: &mut Lockstep<'_>,
+        sequence: &Sequence,
+        steps: &[Arc<Step>],
+    ) -> Option<usize> {
+        let (harness, last) = (lockstep.harness, sequence.len() - 1);
+        let group = |at: usize| Self::of(harness, sequence, at, steps.get(at)?);
+        let Some(transaction) = sequence.transactions.last() else {
+            return (0..steps.len()).find(|at| group(*at).as_ref() == Some(self));
+        };
+        let step = steps.get(last)?;
+        match self.kind {
+            ChangeKind::AssetGain => {
+                let (_, at) = Self::of_gain(harness, sequence, steps).filter(|(group, _)| group == self)?;
+                risk::gain(harness, &steps[sequence.setup.steps().len()..]).map(|_| at)
+            }
+            ChangeKind::AccessOpened => {
+                let is_it = Self { kind: self.kind, ..group(last)? } == *self;
+                (is_it && risk::opens_access(lockstep, step, transaction)).then_some(last)
+            }
+            _ => (group(last)? == *self).then_some(last),
+        }
+    }
+}
+
+fn action(sequence: &Sequence, at: usize) -> Action<'_> {
+    let setup = sequence.setup.steps();
+    setup.get(at).map_or_else(|| Action::Call(&sequence.transactions[at - setup.len()]), Action::of)
+}
+
+fn callee(harness: &Harness, action: Action<'_>) -> (InstanceId, String) {
+    match action {
+        Action::Deploy(deployment) => (deployment.instance, "constructor".to_owned()),
+        Action::Call(call) => (call.call.target, harness.calls.function(call.call).name.clone()),
+    }
+}
+
+/// The change, if a replay shows it.
+pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Sequence) -> Option<Change> {
+    let harness = lockstep.harness;
+    lockstep.name_slots(true);
+    let steps = lockstep.run(sequence, &mut Prefixes::default());
+    lockstep.name_slots(false);
+    let at = group.shown_by(lockstep, sequence, &steps)?;
+    let last = if sequence.transactions.is_empty() { &steps[at] } else { steps.last()? };
+    let comparison = lockstep.comparison(&last.call, last.sides.each_ref());
+    let mut described: Vec<[Vec<String>; 2]> = last.kinds.iter().map(|kind| comparison.describe(*kind)).collect();
+    if group.kind == ChangeKind::AssetGain {
+        let [old, new] = risk::gain(harness, &steps[sequence.setup.steps().len()..])?;
+        described.truncate(usize::from(last.kinds == [ChangeKind::NowSucceeds]));
+        described
+            .insert(0, [(&old, &new), (&new, &old)].map(|(own, other)| gains(harness, own, other, last.call.sender)));
+    }
+    let [before, after] = [0, 1].map(|side| described.iter().flat_map(|it| it[side].clone()).collect::<Vec<_>>());
+    let (instance, function) = callee(harness, action(sequence, at));
+    let edit = lockstep.builds.edits[group.edit].clone();
+    let ignored = ignored_change(&edit.source, edit.changed);
+    Some(Change {
+        id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
+        kind: group.kind,
+        level: if group.kind <= ChangeKind::AssetGain && ignored.is_none() { Level::Warning } else { Level::Hint },
+        message: format!("`{function}` {}", message(group.kind, before.first()?, after.first()?)),
+        contract: harness.calls.instance(instance).contract.clone(),
+        story: summarise(harness, sequence),
+        sequence: sequence.clone(),
+        harness: harness.clone(),
+        edits: steps[at].edits.clone(),
+        is_indirect: group.function.is_none(),
+        assertions: comparison.assertions(&last.kinds),
+        ignored,
+        edit,
+        function,
+        before,
+        after,
+    })
+}
+
+/// What follows the function's name in a message, given the first line of each side.
+fn message(kind: ChangeKind, before: &str, after: &str) -> String {
+    let [before, after] = [before, after].map(|line| {
+        let object = ["reverts with ", "returns ", "emits "].iter().find_map(|verb| line.strip_prefix(verb));
+        match object.unwrap_or(line) {
+            words if words.starts_with("no ") => words.to_owned(),
+            code => format!("`{}`", code.replace('`', "'")),
+        }
+    });
+    match kind {
+        ChangeKind::AccessOpened => {
+            format!("now succeeds for anyone; for unprivileged accounts it reverted with {before}")
+        }
+        ChangeKind::AssetGain => format!("now leaves an unprivileged account with more: {after}, was {before}"),
+        ChangeKind::NowSucceeds => format!("now succeeds where it reverted with {before}"),
+        ChangeKind::NowReverts => format!("now reverts with {after} where it succeeded"),
+        ChangeKind::Assets => format!("now moves assets differently: {after}, was {before}"),
+        ChangeKind::ReturnData => format!("now returns {after} where it returned {before}"),
+        ChangeKind::Storage => format!("now leaves {after} where it left {before}"),
+        ChangeKind::Events => format!("now emits {after} where it emitted {before}"),
+        ChangeKind::RevertReason => format!("now reverts with {after} where it reverted with {before}"),
+    }
+}

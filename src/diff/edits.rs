@@ -1,0 +1,192 @@
+//! [`Edits`] are the functions whose source differs between two builds. Comments, spacing and order do not count.
+
+use crate::{
+    code::{Program, without_comments},
+    compile::{Build, Contract, Node, NodeKind, Source, SourceId, SourceRange, Span, wrapped_file},
+};
+use imara_diff::{Algorithm, Diff, InternedInput};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+};
+
+/// An edited function or modifier, or the other declarations of a contract or file.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Edit {
+    /// Its file in the current build.
+    pub source: Arc<Source>,
+    /// The contract that declares it; empty at file level.
+    pub contract: String,
+    /// The name of the function; empty for other declarations.
+    pub function: String,
+    /// The code on its first line.
+    pub head: Span,
+    /// The code on its first changed line, or on the line that follows a deletion.
+    pub changed: Span,
+    pub(super) place: SourceRange,
+    /// The changed lines, from 1.
+    pub(super) lines: Vec<u32>,
+    /// Its definition in the baseline.
+    pub(super) before: Option<SourceRange>,
+}
+
+impl Edit {
+    /// `Contract.function`.
+    pub fn name(&self) -> String {
+        match (self.contract.as_str(), self.function.as_str()) {
+            ("", "") => self.source.name.clone(),
+            ("", name) | (name, "") => name.to_owned(),
+            (contract, function) => format!("{contract}.{function}"),
+        }
+    }
+
+    /// Its first changed line, from 1.
+    pub fn line(&self) -> u32 {
+        self.source.lines.line(self.changed.start)
+    }
+
+    /// Whether it can change calls that run none of its own code, as a constant or a constructor can.
+    pub(super) fn is_global(&self) -> bool {
+        matches!(self.function.as_str(), "" | "constructor")
+    }
+}
+
+/// The edits between two builds.
+#[derive(Debug)]
+pub(super) struct Edits {
+    pub(super) list: Vec<Edit>,
+    /// The baseline's file for each current one.
+    pub(super) files: BTreeMap<SourceId, SourceId>,
+}
+
+impl Edits {
+    pub(super) fn between(before: &Build, after: &Build) -> Self {
+        let (mut list, mut files) = (Vec::new(), BTreeMap::new());
+        for (id, source) in (0..).map(SourceId).zip(&after.sources) {
+            let Some(old_id) = before.source_at(&source.path).or_else(|| renamed(before, after, source)) else {
+                continue;
+            };
+            let old = before.source(old_id);
+            if old.text == source.text || !source.is_test {
+                files.insert(id, old_id);
+            }
+            if old.text != source.text && !source.foreign && wrapped_file(&source.name) == source.name {
+                list.extend(in_file((old_id, old), (id, source)));
+            }
+        }
+        Self { list, files }
+    }
+}
+
+/// The files that a baseline must hold, besides the `edited` ones, for a comparison with `build`: those whose contracts may
+/// have edited code in them.
+pub fn files_with_edited_code(build: &Build, edited: &BTreeSet<SourceId>) -> BTreeSet<SourceId> {
+    let dependents: Vec<Vec<bool>> = edited.iter().map(|id| build.dependents_of(*id)).collect();
+    let is_affected = |contract: &&Arc<Contract>| {
+        let imports = dependents.iter().any(|of| of[contract.source.0 as usize]);
+        imports && (!build.source(contract.source).foreign || has_code_of(contract, edited))
+    };
+    build.contracts.iter().filter(is_affected).map(|contract| contract.source).collect()
+}
+
+/// What to fuzz for a comparison: the contracts that import an edit, as `FILE:NAME`, and the changed lines.
+pub fn focus_on_edits(before: &Build, after: &Build) -> (Vec<String>, Vec<(PathBuf, usize)>) {
+    let edits = Edits::between(before, after).list;
+    let dependents: Vec<Vec<bool>> = edits.iter().map(|edit| after.dependents_of(edit.place.0)).collect();
+    let contracts = after.contracts.iter().filter(|it| dependents.iter().any(|of| of[it.source.0 as usize]));
+    let lines = edits.iter().flat_map(|edit| edit.lines.iter().map(|line| (edit.source.path.clone(), *line as usize)));
+    (contracts.map(|it| format!("{}:{}", after.source(it.source).name, it.name)).collect(), lines.collect())
+}
+
+pub(super) fn has_code_of(contract: &Contract, files: &BTreeSet<SourceId>) -> bool {
+    let mut elements = contract.runtime.map.iter().chain(&contract.creation.map);
+    elements.any(|element| element.source.is_some_and(|source| files.contains(&source)))
+}
+
+/// Whether an instruction comes from a definition.
+pub(super) fn is_in(program: &Program, pc: u32, (source, span): SourceRange) -> bool {
+    program.range(pc).is_some_and(|(of, inner)| of == source && span.contains(inner))
+}
+
+/// The removed file that declared one of this file's contracts.
+fn renamed(before: &Build, after: &Build, source: &Source) -> Option<SourceId> {
+    let is_it = |old: &Arc<Source>| {
+        old.ast.contract_kinds.iter().any(|contract| source.ast.contract_kinds.contains(contract))
+            && after.source_at(&old.path).is_none()
+    };
+    before.sources.iter().position(is_it).map(|at| SourceId(at as u32))
+}
+
+fn functions(source: &Source) -> impl Iterator<Item = (&str, &Node)> {
+    let nodes = source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+    nodes.map(|node| (source.ast.contract_at(node.span).map_or("", |contract| &contract.name), node))
+}
+
+fn in_file((old_id, old): (SourceId, &Source), (id, source): (SourceId, &Arc<Source>)) -> Vec<Edit> {
+    let code = |source: &Source, span: Span| without_comments(span.text(&source.text));
+    let edit = |contract: &str, function: &str, span: Span, before: Option<Span>| {
+        let first = source.lines.line(span.start);
+        let lines = changed_lines(before.map_or("", |span| span.text(&old.text)), span.text(&source.text), first);
+        let head = source.code_on(first).unwrap_or(span);
+        Edit {
+            source: source.clone(),
+            contract: contract.to_owned(),
+            function: function.to_owned(),
+            head,
+            changed: lines.iter().find_map(|line| source.code_on(*line)).unwrap_or(head),
+            place: (id, span),
+            lines: if function.is_empty() { Vec::new() } else { lines },
+            before: before.map(|span| (old_id, span)),
+        }
+    };
+    let mut left: Vec<_> = functions(old).map(|(contract, node)| (contract, node, code(old, node.span))).collect();
+    let mut changed: Vec<_> = functions(source).collect();
+    changed.retain(|(contract, node)| {
+        let code = code(source, node.span);
+        left.iter().position(|(of, _, old)| of == contract && *old == code).map(|at| left.remove(at)).is_none()
+    });
+    let mut edits = Vec::new();
+    for (contract, node) in changed {
+        let at = left.iter().position(|(of, old, _)| *of == contract && old.name == node.name);
+        let name = if node.name.is_empty() || node.name == contract { "constructor" } else { &node.name };
+        edits.push(edit(contract, name, node.span, at.map(|at| left.remove(at).1.span)));
+    }
+    for (name, span) in scopes(source) {
+        let before = scopes(old).find(|(old, _)| *old == name).map(|(_, span)| span);
+        let lost_function = left.iter().any(|(of, ..)| *of == name);
+        if before.is_some_and(|it| lost_function || declarations(old, name, it) != declarations(source, name, span)) {
+            edits.push(edit(name, "", span, before));
+        }
+    }
+    edits
+}
+
+/// The contracts of a file, and the file itself without a name.
+fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
+    let contracts = source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Contract);
+    contracts.map(|node| (node.name.as_str(), node.span)).chain([("", Span::new(0, source.text.len() as u32))])
+}
+
+/// The code of a scope without its functions and contracts.
+fn declarations(source: &Source, name: &str, scope: Span) -> String {
+    let contracts = scopes(source).filter(|(inner, _)| name.is_empty() && !inner.is_empty()).map(|(_, span)| span);
+    let inner = functions(source).filter(|(of, _)| *of == name).map(|(_, node)| node.span).chain(contracts);
+    let (mut text, mut at) = (String::new(), scope.start);
+    for span in inner.collect::<BTreeSet<Span>>().into_iter().chain([Span::new(scope.end, scope.end)]) {
+        text += source.text.get(at as usize..span.start as usize).unwrap_or_default();
+        at = span.end;
+    }
+    without_comments(&text)
+}
+
+/// The lines of `after` that are new or follow a deletion. Its first line has the number `first`.
+fn changed_lines(before: &str, after: &str, first: u32) -> Vec<u32> {
+    let [before, after] = [before, after].map(|text| text.lines().map(without_comments).collect::<Vec<_>>().join("\n"));
+    let is_code: Vec<bool> = after.lines().map(|line| !line.is_empty()).collect();
+    let diff = Diff::compute(Algorithm::Histogram, &InternedInput::new(&*before, &*after));
+    let lines = diff.hunks().flat_map(|hunk| hunk.after.start..hunk.after.end.max(hunk.after.start + 1));
+    let lines = lines.filter_map(|line| (line as usize..is_code.len()).find(|at| is_code[*at]));
+    lines.map(|line| first + line as u32).collect::<BTreeSet<_>>().into_iter().collect()
+}

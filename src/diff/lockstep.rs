@@ -1,0 +1,248 @@
+//! [`Lockstep`] runs a sequence on both builds, call by call.
+
+use super::{
+    builds::{BuildPair, EditId},
+    change::ChangeKind,
+    effects::{Comparison, Effects},
+};
+use crate::{
+    evm::{Branch, Call, CallTarget, Executor, Snapshot, Status},
+    harness::{Action, Harness},
+    input::{Sequence, Setup, Transaction},
+};
+use alloy_primitives::Address;
+use revm::{bytecode::opcode, context::result::HaltReason};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// Setups whose states are kept.
+const MAX_SETUPS: usize = 8;
+/// A call that uses more gas may have run out of it on one side only.
+const MAX_GAS: u64 = 9_000_000;
+
+/// One call on both builds. Pairs have the baseline first.
+#[derive(Debug)]
+pub(super) struct Step {
+    pub(super) call: Call,
+    pub(super) sides: [Effects; 2],
+    /// The edits that it ran.
+    pub(super) edits: Vec<EditId>,
+    pub(super) kinds: Vec<ChangeKind>,
+    /// The branches in the source, if it ran an edit.
+    pub(super) branches: [Vec<Branch>; 2],
+    /// Identifies the edges taken on both sides.
+    pub(super) path: u64,
+    /// The states that the next call starts from; `None` if nothing can be compared after this one.
+    next: Option<[Snapshot; 2]>,
+}
+
+/// The steps of recent sequences, so that a common prefix runs once.
+#[derive(Debug, Default)]
+pub(super) struct Prefixes {
+    /// Whether the baseline continues from the current build's state after a difference. Then one edit does not hide the next.
+    realigns: bool,
+    /// The latest first.
+    setups: Vec<(Setup, Vec<Arc<Step>>)>,
+    calls: Vec<(Transaction, Arc<Step>)>,
+}
+
+impl Prefixes {
+    pub(super) fn realigning() -> Self {
+        Self { realigns: true, ..Self::default() }
+    }
+}
+
+/// What was compared.
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    /// Calls that ran each edit.
+    pub(super) calls: BTreeMap<EditId, u64>,
+    /// The edits in which a call succeeded.
+    pub(super) succeeded: BTreeSet<EditId>,
+    pub(super) reached: BTreeSet<(EditId, u32)>,
+    pub(super) notes: BTreeSet<String>,
+}
+
+/// The executors of both builds in one world.
+pub(super) struct Lockstep<'a> {
+    pub(super) builds: &'a BuildPair,
+    pub(super) harness: &'a Arc<Harness>,
+    executors: [Executor; 2],
+    genesis: [Snapshot; 2],
+    /// Whether storage has the same layout on both sides.
+    is_aligned: bool,
+    pub(super) tally: Tally,
+    pub(super) gas: u64,
+}
+
+impl<'a> Lockstep<'a> {
+    pub(super) fn new(builds: &'a BuildPair, harness: &'a Arc<Harness>) -> Self {
+        let (executor, genesis) = builds.baseline.prepare(harness);
+        let is_aligned = builds.baseline.contracts.values().all(|it| it.layouts.is_same());
+        let (executors, genesis) = ([executor, harness.executor()], [genesis, harness.world.genesis.clone()]);
+        let mut this = Self { builds, harness, executors, genesis, is_aligned, tally: Tally::default(), gas: 0 };
+        this.name_slots(false);
+        this
+    }
+
+    /// Records the hashes that give the slots of mappings their names, which a comparison by name always needs.
+    pub(super) fn name_slots(&mut self, on: bool) {
+        self.executors.iter_mut().for_each(|executor| executor.set_detailed(on || !self.is_aligned));
+    }
+
+    /// Transactions so far.
+    pub(super) fn runs(&self) -> u64 {
+        self.executors.iter().map(Executor::runs).sum()
+    }
+
+    /// Runs a call on one side.
+    pub(super) fn effects(&mut self, side: usize, state: &Snapshot, call: &Call) -> Effects {
+        let effects = Effects::of(&mut self.executors[side], state, call);
+        self.gas += effects.outcome.gas;
+        effects
+    }
+
+    /// Whether a transaction runs an edit.
+    pub(super) fn runs_an_edit(&mut self, state: &Snapshot, transaction: &Transaction) -> bool {
+        self.gas += self.executors[1].run(state, &self.harness.call(Action::Call(transaction), state.moment())).gas;
+        !self.builds.touched(self.executors[1].observation(), &mut BTreeSet::new()).is_empty()
+    }
+
+    /// The steps of a sequence, its setup first, as far as they can be compared.
+    pub(super) fn run(&mut self, sequence: &Sequence, known: &mut Prefixes) -> Vec<Arc<Step>> {
+        let at = known.setups.iter().position(|(setup, _)| *setup == sequence.setup);
+        if at != Some(0) {
+            let set_up = at.map(|at| known.setups.remove(at));
+            let set_up =
+                set_up.unwrap_or_else(|| (sequence.setup.clone(), self.set_up(&sequence.setup, known.realigns)));
+            known.setups.insert(0, set_up);
+            known.setups.truncate(MAX_SETUPS);
+            known.calls.clear();
+        }
+        let common = known.calls.iter().zip(&sequence.transactions).take_while(|(known, it)| known.0 == **it).count();
+        known.calls.truncate(common);
+        let mut steps = known.setups[0].1.clone();
+        steps.extend(known.calls.iter().map(|(_, step)| step.clone()));
+        for transaction in &sequence.transactions[common..] {
+            let Some(states) = steps.last().and_then(|step| step.next.as_ref()) else { break };
+            if self.has_unshared_selector(transaction) {
+                break;
+            }
+            let step = Arc::new(self.step(Action::Call(transaction), states, known.realigns));
+            known.calls.push((transaction.clone(), step.clone()));
+            steps.push(step);
+        }
+        steps
+    }
+
+    fn set_up(&mut self, setup: &Setup, realigns: bool) -> Vec<Arc<Step>> {
+        let (mut steps, mut states) = (Vec::new(), Some(self.genesis.clone()));
+        for action in setup.steps().iter().map(Action::of) {
+            let Some(before) = &states else { break };
+            let mut step = self.step(action, before, realigns);
+            let is_written = self.harness.has_fixed_setup();
+            if (is_written || action.transaction().is_none()) && !step.sides.iter().all(Effects::succeeded) {
+                step.next = None;
+            }
+            let is_unfit = is_written && !self.builds.baseline.suits_tests() && !step.kinds.is_empty();
+            if is_unfit || action.transaction().is_some_and(|it| self.has_unshared_selector(it)) {
+                let name = &self.harness.suite().unwrap_or(self.harness.compiled()).name;
+                self.tally.notes.insert(format!("the setup of {name} does not run the same way on the baseline"));
+                step.kinds.clear();
+                step.next = None;
+            }
+            states.clone_from(&step.next);
+            steps.push(Arc::new(step));
+        }
+        steps
+    }
+
+    /// Whether a transaction calls a function that only one build has: directly, in a callback or inside its arguments.
+    fn has_unshared_selector(&self, transaction: &Transaction) -> bool {
+        let baseline = &self.builds.baseline;
+        let mut selectors = baseline.contracts.values().flat_map(|it| &it.unshared_selectors);
+        selectors.any(|selector| transaction.calldata(&self.harness.calls).windows(4).any(|it| it == selector))
+            || transaction.call_back().is_some_and(|inner| self.has_unshared_selector(inner))
+            || self.harness.is_test_call(transaction.call) && !baseline.suits_tests()
+    }
+
+    fn step(&mut self, action: Action<'_>, states: &[Snapshot; 2], realigns: bool) -> Step {
+        let call = self.harness.call(action, states[1].moment());
+        let sides = [0, 1].map(|side| self.effects(side, &states[side], &call));
+        let observations = self.executors.each_ref().map(Executor::observation);
+        let mut edits = self.builds.touched(observations[1], &mut self.tally.reached);
+        let runs_baseline = observations[0].blocks.iter().any(|it| self.builds.baseline.is_old_code(it.program));
+        let branches =
+            observations.map(|it| it.branches.iter().filter(|it| it.in_source && !edits.is_empty()).copied().collect());
+        let path = observations[0].edges.rotate_left(1) ^ observations[1].edges;
+        let mut kinds = self.comparison(&call, sides.each_ref()).kinds();
+        let has_diverged = kinds.iter().any(|kind| *kind <= ChangeKind::Assets || *kind == ChangeKind::Storage);
+        let is_void = |Effects { outcome, .. }: &Effects| {
+            let is_invalid = outcome.status == Status::Halt(HaltReason::InvalidFEOpcode);
+            outcome.is_given_up() || outcome.gas > MAX_GAS && !is_invalid && outcome.created.is_none()
+        };
+        if sides.iter().any(is_void) || !runs_baseline && kinds.is_empty() {
+            (edits, kinds) = Default::default();
+        } else if !kinds.is_empty() {
+            self.drop_noise(&mut kinds, &call, &sides, &edits);
+        }
+        edits.iter().for_each(|edit| *self.tally.calls.entry(*edit).or_default() += 1);
+        self.tally.succeeded.extend(edits.iter().filter(|_| sides[1].succeeded()));
+        let [old, new] = sides.each_ref().map(|side| side.after.clone());
+        let next = match realigns && has_diverged {
+            true => self.is_aligned.then(|| [self.with_code_of(&new, &old), new]),
+            false => Some([old, new]),
+        };
+        Step { call, sides, edits, kinds, branches, path, next }
+    }
+
+    pub(super) fn comparison<'s>(&'s self, call: &'s Call, sides: [&'s Effects; 2]) -> Comparison<'s> {
+        Comparison { builds: self.builds, harness: self.harness, call, sides }
+    }
+
+    /// Drops the differences that any edit would cause: those that follow from gas or from the bytecode.
+    fn drop_noise(&mut self, kinds: &mut Vec<ChangeKind>, call: &Call, [old, new]: &[Effects; 2], edits: &[EditId]) {
+        if self.measures_gas() {
+            let is_test = matches!(call.target, CallTarget::Account(crate::evm::TEST_ADDRESS, _));
+            kinds.retain(|kind| *kind <= ChangeKind::NowReverts && !is_test);
+            let note =
+                |id: &EditId| format!("the values in calls of {} that read gasleft()", self.builds.edits[*id].name());
+            self.tally.notes.extend(edits.iter().map(note));
+        }
+        // The control: the current build, with an unused byte behind its code.
+        let pad = |state: Snapshot, at| state.with_code(at, [&state.code(at)[..], &[0]].concat().into());
+        let control = self.effects(1, &self.replaced(&new.before, &old.before).fold(new.before.clone(), pad), call);
+        let same = |part: fn(&Effects, &Effects) -> bool| part(&control, new);
+        kinds.retain(|kind| match kind {
+            ChangeKind::ReturnData | ChangeKind::RevertReason => same(|a, b| a.outcome.output == b.outcome.output),
+            ChangeKind::Events => same(|a, b| a.outcome.logs == b.outcome.logs),
+            ChangeKind::Storage => same(|a, b| a.after.changes(&b.after).is_empty()),
+
+            _ => same(|a, b| a.succeeded() == b.succeeded()),
+        });
+    }
+
+    /// Whether the last call on the current build read the remaining gas, other than to forward it.
+    fn measures_gas(&self) -> bool {
+        self.executors[1].observation().blocks.iter().any(|visit| {
+            let program = self.harness.programs.get(visit.program);
+            let pairs = program.instructions_of(program.block(visit.block)).windows(2);
+            let is_call = |code| matches!(code, opcode::CALL | opcode::STATICCALL | opcode::DELEGATECALL);
+            let reads = pairs.filter(|it| it[0].opcode == opcode::GAS && !is_call(it[1].opcode));
+            reads.filter_map(|it| program.range(it[0].pc)).any(|(source, span)| {
+                matches!(span.text(&self.harness.build.source(source).text), "gasleft()" | "gas()" | "msg.gas")
+            })
+        })
+    }
+
+    /// The contracts whose code differs between two states.
+    fn replaced<'s>(&self, one: &'s Snapshot, other: &'s Snapshot) -> impl Iterator<Item = Address> + use<'s> {
+        one.contracts().filter(|at| other.has_code(*at) && one.code_hash(*at) != other.code_hash(*at))
+    }
+
+    fn with_code_of(&self, state: &Snapshot, other: &Snapshot) -> Snapshot {
+        self.replaced(state, other).fold(state.clone(), |state, at| state.with_code(at, other.code(at)))
+    }
+}

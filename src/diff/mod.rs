@@ -1,0 +1,23 @@
+//! The behaviour diff: the same calls run on the current build and on a baseline, and what they do is compared.
+//!
+//! Both sides use the world of the current build. The baseline side deploys the old code of each edited contract at the same
+//! address (`substitution.rs`), so its tests need not be compiled and no sequence needs translating.
+
+mod boundary;
+mod builds;
+mod change;
+mod confirm;
+mod edits;
+mod effects;
+mod lockstep;
+mod report;
+mod risk;
+mod search;
+mod storage;
+mod substitution;
+
+pub use change::{Change, ChangeKind, Version};
+pub use edits::{Edit, files_with_edited_code, focus_on_edits};
+pub(crate) use report::Diff;
+pub use report::{DiffReport, EditReport};
+pub(crate) use search::DiffSearch;

@@ -1,0 +1,172 @@
+//! A [`Diff`] collects what the searches in all worlds find. A [`DiffReport`] is its state at one moment.
+
+use super::{
+    builds::{BuildPair, EditId},
+    change::{Change, ChangeKind},
+    confirm::Group,
+    edits::{Edit, has_code_of},
+    lockstep::Tally,
+};
+use crate::{
+    code::Programs,
+    compile::Build,
+    harness::{Harness, HarnessKind},
+    input::print::grouped,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+/// Groups of one kind for one edit, at most: a library function may have hundreds of callers.
+const MAX_GROUPS: usize = 6;
+
+/// The result of a behaviour diff so far.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct DiffReport {
+    /// One example for each function and kind, the most serious first.
+    pub changes: Vec<Arc<Change>>,
+    /// Every edit.
+    pub edits: Vec<EditReport>,
+    /// What is left out of the comparison.
+    pub not_compared: Vec<String>,
+}
+
+/// The result for one edit.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct EditReport {
+    /// The edit.
+    pub edit: Edit,
+    /// The changes whose call runs it.
+    pub changes: Vec<Arc<Change>>,
+    /// Sequences that ran it on both builds.
+    pub sequences: u64,
+    /// Changed lines that no sequence reached, from 1.
+    pub unreached: Vec<u32>,
+    /// The result in one line, with code in backticks.
+    pub summary: String,
+}
+
+/// The comparison of one build with a baseline.
+pub(crate) struct Diff {
+    pub(super) builds: BuildPair,
+    /// The lines of edited functions that have code.
+    lines: BTreeSet<(EditId, u32)>,
+    found: Mutex<Found>,
+    on_change: Box<dyn Fn() + Send + Sync>,
+}
+
+#[derive(Default)]
+struct Found {
+    changes: BTreeMap<Group, Arc<Change>>,
+    tally: Tally,
+}
+
+impl Diff {
+    pub(crate) fn new(
+        before: Arc<Build>,
+        build: Arc<Build>,
+        programs: Arc<Programs>,
+        on_change: Box<dyn Fn() + Send + Sync>,
+    ) -> Self {
+        let builds = BuildPair::new(before, build, programs);
+        Self { lines: builds.lines(), builds, found: Mutex::default(), on_change }
+    }
+
+    /// Whether a world has anything to compare.
+    pub(crate) fn applies_to(&self, harness: &Harness) -> bool {
+        Arc::ptr_eq(&harness.build, &self.builds.build)
+            && self.builds.affects(harness)
+            && (harness.kind() != HarnessKind::Test || self.builds.baseline.suits_tests())
+    }
+
+    /// The lines of the edited functions with their file's name, the changed ones first.
+    pub(crate) fn lines(&self) -> Vec<(&str, u32)> {
+        let mut lines = Vec::from_iter(self.lines.iter().map(|(id, line)| (&self.builds.edits[*id], *line)));
+        lines.sort_by_key(|(edit, line)| !edit.lines.contains(line));
+        lines.into_iter().map(|(edit, line)| (edit.source.name.as_str(), line)).collect()
+    }
+
+    fn found(&self) -> MutexGuard<'_, Found> {
+        self.found.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a group has no example yet, and needs one.
+    pub(super) fn wants(&self, group: &Group) -> bool {
+        let changes = &self.found().changes;
+        let mut of_edit = changes.keys().filter(|known| known.edit == group.edit);
+        match group.function {
+            None => of_edit.next().is_none(),
+            Some(_) => !changes.contains_key(group) && of_edit.filter(|it| it.kind == group.kind).count() < MAX_GROUPS,
+        }
+    }
+
+    pub(super) fn publish(&self, group: Group, change: Change) {
+        self.found().changes.insert(group, Arc::new(change));
+        (self.on_change)();
+    }
+
+    pub(super) fn count(&self, more: Tally) {
+        let tally = &mut self.found().tally;
+        more.calls.into_iter().for_each(|(edit, calls)| *tally.calls.entry(edit).or_default() += calls);
+        tally.succeeded.extend(more.succeeded);
+        tally.reached.extend(more.reached);
+        tally.notes.extend(more.notes);
+    }
+
+    pub(crate) fn report(&self) -> DiffReport {
+        let Found { changes, tally } = &*self.found();
+        let is_implied = |group: &Group| match (&group.function, group.kind) {
+            (None, _) => changes.keys().any(|other| other.edit == group.edit && other.function.is_some()),
+            (_, ChangeKind::NowSucceeds | ChangeKind::AssetGain) => {
+                changes.contains_key(&Group { kind: ChangeKind::AccessOpened, ..group.clone() })
+            }
+            _ => false,
+        };
+        let mut changes: Vec<_> = changes.iter().filter(|(it, _)| !is_implied(it)).map(|(_, it)| it.clone()).collect();
+        changes.sort_by_key(|change| (change.kind, change.function != change.edit.function));
+        let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
+        let BuildPair { baseline, build, .. } = &self.builds;
+        let refused = baseline.refused.iter().filter(|(id, _)| !build.source(build.contract(**id).source).foreign);
+        let not_compared = refused.map(|(_, why)| why).chain(&baseline.notes).chain(&tally.notes).cloned().collect();
+        DiffReport { changes, edits, not_compared }
+    }
+
+    fn edit_report(&self, id: EditId, changes: &[Arc<Change>], tally: &Tally) -> EditReport {
+        let (edit, sequences) = (self.builds.edits[id].clone(), tally.calls.get(&id).copied().unwrap_or(0));
+        let changes: Vec<_> = changes.iter().filter(|change| change.edits.contains(&id)).cloned().collect();
+        let has_code = self.lines.iter().any(|(of, _)| *of == id);
+        let is_open =
+            |line: &u32| !has_code || self.lines.contains(&(id, *line)) && !tally.reached.contains(&(id, *line));
+        let unreached: Vec<u32> = edit.lines.iter().copied().filter(is_open).collect();
+        let reach = match &unreached[..] {
+            [] if !tally.succeeded.contains(&id) => "; every call reverted".to_owned(),
+            [] if edit.lines.is_empty() => String::new(),
+            [] => "; all changed lines reached".to_owned(),
+            [line] => format!("; changed line {line} not reached"),
+            lines => {
+                format!("; changed lines {} not reached", Vec::from_iter(lines.iter().map(u32::to_string)).join(", "))
+            }
+        };
+        let summary = match (&changes[..], sequences) {
+            ([change], _) => format!("behaviour changed: {}", change.message),
+            ([change, more @ ..], _) => format!("behaviour changed: {} (and {} more)", change.message, more.len()),
+            ([], 0) => format!("not compared: {}", self.why_not_compared(&edit, has_code)),
+            ([], 1) => format!("no difference in 1 sequence{reach}"),
+            ([], _) => format!("no difference in {} sequences{reach}", grouped(&sequences.to_string(), ',')),
+        };
+        EditReport { edit, changes, sequences, unreached, summary }
+    }
+
+    fn why_not_compared(&self, edit: &Edit, has_code: bool) -> &str {
+        let (BuildPair { baseline, build, .. }, file) = (&self.builds, BTreeSet::from([edit.place.0]));
+        match baseline.refused.iter().find(|(id, _)| has_code_of(build.contract(**id), &file)) {
+            Some((_, why)) if !has_code => why,
+            _ if edit.before.is_none() => "it is new, and no call that the baseline accepts has reached it",
+            _ if !has_code && !edit.is_global() => "no deployable contract uses it; call it from a contract or a test",
+            _ => "no call that both builds accept has reached it; a test that calls it would be used as a seed",
+        }
+    }
+}

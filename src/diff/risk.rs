@@ -1,0 +1,69 @@
+//! The two changes that are warnings: access that was opened, and a gain of an unprivileged account.
+
+use super::{
+    change::ChangeKind,
+    lockstep::{Lockstep, Step},
+};
+use crate::{
+    evm::{Call, TEST_ADDRESS},
+    experiment::{Balances, Ledger},
+    harness::Harness,
+    input::{Sequence, Transaction},
+    world::{INITIAL_BALANCE, World, users},
+};
+use alloy_primitives::{Address, address};
+use std::sync::Arc;
+
+/// An account that no sequence has given anything.
+const STRANGER: Address = address!("0x00000000000000000000000000000000a77ac4e2");
+/// Accounts that are tried as the privileged one, at most.
+const MAX_CANDIDATES: usize = 16;
+
+/// Whether the baseline allows this call only to a privileged account, and the current build allows it to anyone.
+pub(super) fn opens_access(lockstep: &mut Lockstep<'_>, step: &Step, transaction: &Transaction) -> bool {
+    let harness = lockstep.harness;
+    if step.kinds != [ChangeKind::NowSucceeds] || !harness.calls.can_change_state(transaction.call) {
+        return false;
+    }
+    let mut succeeds = |side: usize, sender| {
+        let state = step.sides[side].before.with_balance(sender, INITIAL_BALANCE);
+        lockstep.effects(side, &state, &Call { sender, ..step.call.clone() }).succeeded()
+    };
+    let instances = harness.calls.instances().iter().map(|instance| instance.address);
+    let privileged = [World::owner(), TEST_ADDRESS].into_iter().chain(harness.world.people.clone()).chain(instances);
+    succeeds(1, STRANGER)
+        && !users().chain([STRANGER]).any(|user| succeeds(0, user))
+        && privileged.take(MAX_CANDIDATES).any(|account| succeeds(0, account))
+}
+
+/// Whether the sender of the last call is a user whom no constructor or privileged call of the contract names.
+pub(super) fn ends_unprivileged(harness: &Harness, sequence: &Sequence) -> bool {
+    let is_user = |account| users().any(|user| user == account);
+    let Some(last) = sequence.transactions.last().filter(|last| is_user(last.sender)) else { return false };
+    let appoints = |call: &Transaction| {
+        !is_user(call.sender) && call.call.target == last.call.target && call.names(last.sender, &harness.calls)
+    };
+    let mut arguments = sequence.setup.deployments().map(|it| (it.sender, it.encoded_arguments()));
+    !sequence.transactions.iter().any(appoints)
+        && !arguments
+            .any(|(sender, words)| sender == last.sender || words.chunks(32).any(|it| it.ends_with(&last.sender[..])))
+}
+
+/// The ledgers of these calls, if the last one's sender ends with more of an asset than on the baseline and with less of none.
+/// Keeping what a reverted deposit would have cost is no gain.
+pub(super) fn gain(harness: &Harness, calls: &[Arc<Step>]) -> Option<[Ledger; 2]> {
+    let (first, last) = (calls.first()?, calls.last()?);
+    let is_own =
+        |step: &Arc<Step>| step.sides[1].succeeded() && (step.kinds.is_empty() || step.call.sender == last.call.sender);
+    if last.kinds.is_empty() || !calls.iter().all(is_own) {
+        return None;
+    }
+    let [old, new] = [0, 1].map(|side| {
+        let logs: Vec<_> = calls.iter().flat_map(|step| step.sides[side].outcome.logs.clone()).collect();
+        Balances::default().ledger(harness, &first.sides[side].before, &last.sides[side].after, &logs)
+    });
+    let account = last.call.sender;
+    let assets = old.entries().chain(new.entries()).map(|(asset, ..)| asset);
+    let more: Vec<_> = assets.map(|asset| new.change(asset, account) - old.change(asset, account)).collect();
+    (more.iter().any(|it| it.is_positive()) && !more.iter().any(|it| it.is_negative())).then_some([old, new])
+}

@@ -1,0 +1,296 @@
+//! A [`DiffSearch`] looks for differences in one world. It compares the fuzzer's sequences that run an edit, then mutates them and
+//! steers them to the boundaries of changed and removed conditions.
+
+use super::{
+    boundary,
+    change::ChangeKind,
+    confirm::{Group, confirm},
+    lockstep::{Lockstep, Prefixes, Step},
+    report::Diff,
+};
+use crate::{
+    corpus::{Entry, Shared},
+    evm::Branch,
+    finding::Shrinker,
+    harness::{Harness, HarnessKind},
+    input::{Field, Generator, Sequence, Transaction},
+    world::users,
+};
+use rand::{RngExt, SeedableRng, seq::IndexedRandom};
+use rand_chacha::ChaCha8Rng;
+use std::{
+    collections::{BTreeMap, HashSet, VecDeque},
+    sync::{Arc, Weak},
+};
+
+// These limits are heuristics.
+/// Sequences that are kept for mutation.
+const MAX_POOL: usize = 128;
+/// The length beyond which no call is added.
+const MAX_CALLS: usize = 24;
+/// Mutations of one sequence in a row. They share its prefix.
+const BURST: usize = 6;
+/// Replays of a group that may fail before it is given up.
+const MAX_ATTEMPTS: u32 = 8;
+/// A longer setup is not shrunk, since each attempt deploys it twice.
+const SHORT_SETUP: usize = 6;
+/// Transactions and gas of one turn.
+const TURN: (u64, u64) = (256, 40_000_000);
+
+/// The search of one world.
+pub(crate) struct DiffSearch {
+    diff: Arc<Diff>,
+    harness: Arc<Harness>,
+    generator: Generator,
+    rng: ChaCha8Rng,
+    /// Sequences and corpus entries that are still to be compared.
+    seeds: VecDeque<Sequence>,
+    entries: VecDeque<Weak<Entry>>,
+    /// Sequences whose last call runs an edit, each on another path.
+    pool: Vec<Sequence>,
+    paths: HashSet<u64>,
+    /// Sequences that lead to states of the corpus.
+    starts: Vec<Sequence>,
+    realigned: Prefixes,
+    /// Each build keeps its own state, as gains need.
+    separate: Prefixes,
+    attempts: BTreeMap<Group, u32>,
+    shrinking: VecDeque<(Group, Shrinker)>,
+    /// Turns since the last new path or change.
+    pub(crate) stale_turns: u64,
+}
+
+impl DiffSearch {
+    pub(crate) fn new(
+        diff: Arc<Diff>,
+        harness: Arc<Harness>,
+        generator: Generator,
+        seed: u64,
+        seeds: Vec<Sequence>,
+    ) -> Self {
+        let start = Sequence { setup: harness.setup.clone(), transactions: Vec::new() };
+        Self {
+            diff,
+            harness,
+            generator,
+            rng: ChaCha8Rng::seed_from_u64(seed),
+            seeds: seeds.into_iter().chain([start.clone()]).collect(),
+            entries: VecDeque::new(),
+            pool: Vec::new(),
+            paths: HashSet::new(),
+            starts: vec![start],
+            realigned: Prefixes::realigning(),
+            separate: Prefixes::default(),
+            attempts: BTreeMap::new(),
+            shrinking: VecDeque::new(),
+            stale_turns: 0,
+        }
+    }
+
+    /// Takes what the fuzzers added to the corpus.
+    pub(crate) fn receive(&mut self, news: Vec<Shared>) {
+        for shared in news {
+            match shared {
+                Shared::Entry(entry) => self.entries.push_back(Arc::downgrade(&entry)),
+                Shared::State(state) => keep(&mut self.starts, state.sequence(), &mut self.rng),
+            }
+        }
+    }
+
+    /// Whether something waits to be compared or shrunk.
+    pub(crate) fn has_backlog(&self) -> bool {
+        !(self.seeds.is_empty() && self.entries.is_empty() && self.shrinking.is_empty())
+    }
+
+    /// Whether a change is not shrunk yet.
+    pub(crate) fn is_shrinking(&self) -> bool {
+        !self.shrinking.is_empty()
+    }
+
+    /// Works for one turn. Returns the transactions and the gas that it took.
+    pub(crate) fn run(&mut self, stop: &dyn Fn() -> bool) -> (u64, u64) {
+        self.stale_turns += 1;
+        if !self.has_backlog() && self.pool.is_empty() {
+            return (0, 0);
+        }
+        let (diff, harness) = (self.diff.clone(), self.harness.clone());
+        let lockstep = &mut Lockstep::new(&diff.builds, &harness);
+        let is_over = |lockstep: &Lockstep<'_>| lockstep.runs() >= TURN.0 || lockstep.gas >= TURN.1 || stop();
+        if let Some(next) = self.shrinking.pop_front() {
+            self.shrink(lockstep, next, &is_over);
+        } else {
+            for _ in 0..TURN.0 {
+                if is_over(lockstep) || self.is_shrinking() {
+                    break;
+                }
+                self.step(lockstep, stop);
+            }
+        }
+        diff.count(std::mem::take(&mut lockstep.tally));
+        (lockstep.runs(), lockstep.gas)
+    }
+
+    fn step(&mut self, lockstep: &mut Lockstep<'_>, stop: &dyn Fn() -> bool) {
+        if let Some(sequence) = self.seeds.pop_front() {
+            self.compare(lockstep, &sequence);
+        } else if let Some(entry) = self.entries.pop_front_if(|_| self.rng.random_ratio(31, 32)) {
+            if let Some(entry) = entry.upgrade().filter(|it| lockstep.runs_an_edit(&it.state.snapshot, &it.transaction))
+            {
+                self.compare(lockstep, &entry.state.sequence_with(&entry.transaction));
+            }
+        } else if let Some(sequence) = self.pool.choose(&mut self.rng).cloned() {
+            for _ in 0..BURST {
+                if let Some(mutant) = self.mutate(sequence.clone()).filter(|_| !stop()) {
+                    self.compare(lockstep, &mutant);
+                }
+            }
+            self.approach_boundary(lockstep, sequence, stop);
+        }
+    }
+
+    /// Runs a sequence on both builds and reports its differences. Returns its last step, if that was compared.
+    fn compare(&mut self, lockstep: &mut Lockstep<'_>, sequence: &Sequence) -> Option<Arc<Step>> {
+        let (steps, setup) = (lockstep.run(sequence, &mut self.realigned), sequence.setup.steps().len());
+        for (at, step) in steps.iter().enumerate().filter(|(_, step)| !step.edits.is_empty()) {
+            let transactions = &sequence.transactions[..(at + 1).saturating_sub(setup)];
+            let prefix = || Sequence { setup: sequence.setup.clone(), transactions: transactions.to_vec() };
+            if at >= setup && self.paths.insert(step.path) {
+                if self.pool.len() < MAX_POOL {
+                    self.stale_turns = 0;
+                }
+                keep(&mut self.pool, prefix(), &mut self.rng);
+            }
+            let Some(group) = Group::of(&self.harness, sequence, at, step) else { continue };
+            let may_open = group.kind == ChangeKind::NowSucceeds && group.function.is_some();
+            let access = may_open.then(|| Group { kind: ChangeKind::AccessOpened, ..group.clone() });
+            for group in access.into_iter().chain([group]) {
+                if self.diff.wants(&group) {
+                    self.report(lockstep, group, prefix(), &steps[..=at]);
+                }
+            }
+        }
+        if let Some((group, _)) = Group::of_gain(&self.harness, sequence, &steps).filter(|it| self.diff.wants(&it.0)) {
+            let steps = lockstep.run(sequence, &mut self.separate);
+            self.report(lockstep, group, sequence.clone(), &steps);
+        }
+        steps.get(sequence.len() - 1).cloned()
+    }
+
+    fn report(&mut self, lockstep: &mut Lockstep<'_>, group: Group, sequence: Sequence, steps: &[Arc<Step>]) {
+        let attempts = self.attempts.entry(group.clone()).or_default();
+        if *attempts >= MAX_ATTEMPTS || group.shown_by(lockstep, &sequence, steps).is_none() {
+            return;
+        }
+        *attempts += 1;
+        if let Some(change) = confirm(lockstep, &group, &sequence) {
+            self.diff.publish(group.clone(), change);
+            self.stale_turns = 0;
+            if !sequence.transactions.is_empty() {
+                self.shrinking.push_back((group, Shrinker::of(sequence)));
+            }
+        }
+    }
+
+    fn shrink(
+        &mut self,
+        lockstep: &mut Lockstep<'_>,
+        (group, mut shrinker): (Group, Shrinker),
+        is_over: &dyn Fn(&Lockstep<'_>) -> bool,
+    ) {
+        let setup = shrinker.best().setup.clone();
+        let prefixes = if group.kind == ChangeKind::AssetGain { &mut self.separate } else { &mut self.realigned };
+        let is_done = shrinker.run(&self.harness, |candidate| {
+            if candidate.transactions.is_empty() || setup.steps().len() > SHORT_SETUP && candidate.setup != setup {
+                return Some(false);
+            }
+            let steps = (!is_over(lockstep)).then(|| lockstep.run(candidate, prefixes))?;
+            Some(group.shown_by(lockstep, candidate, &steps).is_some())
+        });
+        if !is_done {
+            self.shrinking.push_front((group, shrinker));
+        } else if let Some(change) = confirm(lockstep, &group, shrinker.best()) {
+            self.diff.publish(group, change);
+        }
+    }
+
+    fn mutate(&mut self, mut sequence: Sequence) -> Option<Sequence> {
+        let (rng, calls) = (&mut self.rng, &mut sequence.transactions);
+        let (last, at) = (calls.last()?.clone(), rng.random_range(0..calls.len()));
+        let is_test =
+            |call: &Transaction| self.harness.kind() == HarnessKind::Test || self.harness.is_test_call(call.call);
+        let start = self.starts.choose(rng)?;
+        match rng.random_range(0..if is_test(&last) { 1 } else { 12 }) {
+            0..=3 => {
+                let field = self.generator.mutate_transaction(rng, calls.last_mut()?)?;
+                (!is_test(&last) || matches!(field, Field::Argument { .. })).then_some(())?;
+            }
+            4 if !is_test(&calls[at]) => drop(self.generator.mutate_transaction(rng, &mut calls[at])?),
+            5 => calls.last_mut()?.sender = *self.generator.senders.choose(rng)?,
+            6 => {
+                let user = *Vec::from_iter(users()).choose(rng)?;
+                calls
+                    .iter_mut()
+                    .filter(|it| !is_test(it))
+                    .for_each(|it| it.put_in_place(last.sender, user, &self.harness.calls));
+            }
+            7 => calls.push(last),
+            8 => {
+                let other = start.transactions.choose(rng).filter(|it| !is_test(it))?;
+                calls.push(Transaction { sender: last.sender, ..other.clone() });
+            }
+            9 => calls.insert(calls.len() - 1, start.transactions.choose(rng).filter(|it| !is_test(it))?.clone()),
+            10 => {
+                *calls.last_mut()? = Transaction { sender: last.sender, ..self.generator.transaction(rng, last.call) }
+            }
+            _ => {
+                sequence = start.clone();
+                sequence.transactions.push(last);
+            }
+        }
+        (sequence.transactions.len() <= MAX_CALLS).then_some(sequence)
+    }
+
+    /// Picks a condition that the edit changed, added or removed, and a number that may decide it.
+    fn approach_boundary(
+        &mut self,
+        lockstep: &mut Lockstep<'_>,
+        mut sequence: Sequence,
+        stop: &dyn Fn() -> bool,
+    ) -> Option<()> {
+        let step = self.compare(lockstep, &sequence)?;
+        let key = |it: &Branch| (it.operator as u8, it.negated, it.left, it.right);
+        let known = step.branches.each_ref().map(|branches| branches.iter().map(key).collect::<HashSet<_>>());
+        let all: Vec<(usize, Branch)> =
+            (0..2).flat_map(|side| step.branches[side].iter().map(move |it| (side, *it))).collect();
+        let weight = |(side, it): &(usize, Branch)| match known[1 - side].contains(&key(it)) {
+            true => u32::from(lockstep.builds.is_edited(it, *side == 0)),
+            false => 16,
+        };
+        let (side, branch) = *all.choose_weighted(&mut self.rng, weight).ok()?;
+        let is_same = |it: &&Branch| (it.program, it.pc) == (branch.program, branch.pc);
+        let visit = step.branches[side].iter().filter(is_same).position(|it| *it == branch)?;
+        let count = sequence.transactions.len();
+        let at = if self.rng.random_ratio(2, 3) { count - 1 } else { self.rng.random_range(0..count) };
+        let words = sequence.transactions[at].words(&self.harness.calls);
+        let weight = |(field, word): &(Field, _)| match field {
+            Field::Argument { .. } if [branch.left, branch.right].contains(word) => 8,
+            Field::Argument { .. } => 2,
+            Field::Sender => 0,
+            _ => u32::from(self.harness.kind() != HarnessKind::Test),
+        };
+        let (field, start) = words.choose_weighted(&mut self.rng, weight).ok()?;
+        boundary::approach(*start, branch, |word| {
+            (!stop() && self.generator.set_word(&mut sequence.transactions[at], field, word)).then_some(())?;
+            self.compare(lockstep, &sequence)?.branches[side].iter().filter(is_same).nth(visit).copied()
+        });
+        Some(())
+    }
+}
+
+/// Adds a sequence to a bounded pool.
+fn keep(pool: &mut Vec<Sequence>, sequence: Sequence, rng: &mut ChaCha8Rng) {
+    if pool.len() >= MAX_POOL {
+        pool.swap_remove(rng.random_range(0..pool.len()));
+    }
+    pool.push(sequence);
+}

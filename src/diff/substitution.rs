@@ -1,0 +1,161 @@
+//! A [`Substitution`] puts the baseline's code into the world of the current build.
+
+use super::{
+    edits::{Edits, has_code_of},
+    storage::LayoutPair,
+};
+use crate::{
+    code::{ProgramId, Programs, Stage},
+    compile::{Build, Bytecode, Contract, ContractId, SourceId},
+    evm::{Creation, Executor, Snapshot},
+    harness::Harness,
+    input::InstanceId,
+};
+use alloy_primitives::{Address, Bytes};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// The address of each library, by file and name.
+type Libraries = BTreeMap<(String, String), Address>;
+
+/// A contract whose code the edits change.
+#[derive(Debug)]
+pub(super) struct Replaced {
+    pub(super) old_id: ContractId,
+    pub(super) old: Arc<Contract>,
+    pub(super) new: Arc<Contract>,
+    pub(super) layouts: LayoutPair,
+    /// The selectors that only one version has, or whose return types changed.
+    pub(super) unshared_selectors: BTreeSet<[u8; 4]>,
+}
+
+/// The baseline's code for the contracts of the current build.
+#[derive(Debug)]
+pub(super) struct Substitution {
+    pub(super) build: Arc<Build>,
+    pub(super) programs: Arc<Programs>,
+    pub(super) contracts: BTreeMap<ContractId, Replaced>,
+    /// Contracts that cannot be compared at all, and why.
+    pub(super) refused: BTreeMap<ContractId, String>,
+    /// What else is left out of the comparison.
+    pub(super) notes: Vec<String>,
+}
+
+impl Substitution {
+    pub(super) fn new(before: Arc<Build>, after: &Build, programs: &Programs, edits: &Edits) -> Self {
+        let edited: BTreeSet<SourceId> = edits.list.iter().map(|edit| edit.place.0).collect();
+        let dependents: Vec<Vec<bool>> = edited.iter().map(|id| after.dependents_of(*id)).collect();
+        let (mut contracts, mut refused, mut notes) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        for (id, new) in after.contract_ids().zip(&after.contracts) {
+            let is_own = !after.source(new.source).foreign;
+            // A factory keeps its current code, so that the addresses that it predicts hold. What it creates is replaced.
+            let is_affected =
+                || has_code_of(new, &edited) || is_own && programs.embedded(programs.id(id, Stage::Runtime)).is_empty();
+            if new.creation.code.is_empty() || !dependents.iter().any(|of| of[new.source.0 as usize]) || !is_affected()
+            {
+                continue;
+            }
+            let file = edits.files.get(&new.source).map(|file| &before.source(*file).name);
+            let old_id = file.and_then(|file| before.find_contract(file, &new.name));
+            let Some(old_id) = old_id.filter(|id| !before.contract(*id).creation.code.is_empty()) else {
+                refused.insert(id, format!("the baseline has no deployable {}", new.name));
+                continue;
+            };
+            let old = before.contract(old_id).clone();
+            // The old constructor ignores arguments that were appended.
+            if !constructor(new).starts_with(&constructor(&old)) {
+                refused.insert(id, format!("the constructor of {} has other parameters in the baseline", new.name));
+                continue;
+            }
+            let layouts = LayoutPair::of(&old, new, edits.list.iter().all(|edit| !edit.function.is_empty()));
+            let (added, removed) = (functions_beyond(new, &old), functions_beyond(&old, new));
+            if is_own {
+                let name = &new.name;
+                notes.extend(added.values().map(|it| format!("{name}.{it} is not in the baseline")));
+                notes.extend(removed.values().map(|it| format!("{name}.{it} was removed")));
+                notes.extend(layouts.note().map(|note| format!("{name}: {note}")));
+            }
+            let unshared_selectors = added.into_keys().chain(removed.into_keys()).collect();
+            contracts.insert(id, Replaced { old_id, old, new: new.clone(), layouts, unshared_selectors });
+        }
+        Self { programs: Arc::new(Programs::of(&before)), build: before, contracts, refused, notes }
+    }
+
+    /// Whether a program of the baseline is one that replaces current code.
+    pub(super) fn is_old_code(&self, program: ProgramId) -> bool {
+        let contract = self.programs.get(program).contract;
+        self.contracts.values().any(|it| it.old_id == contract)
+    }
+
+    /// Whether tests that were written for the current code can run on the baseline: they may call any function and read any slot.
+    pub(super) fn suits_tests(&self) -> bool {
+        self.contracts.values().all(|it| it.unshared_selectors.is_empty() && it.layouts.is_same())
+    }
+
+    /// An executor that deploys the baseline's code, and the first state of the world with the baseline's libraries.
+    pub(super) fn prepare(self: &Arc<Self>, harness: &Harness) -> (Executor, Snapshot) {
+        let (libraries, mut genesis) = (libraries(harness), harness.world.genesis.clone());
+        for ((file, name), address) in &libraries {
+            if let Some(library) = harness.build.find_contract(file, name).and_then(|id| self.contracts.get(&id)) {
+                genesis = genesis.with_code(*address, library.old.runtime.linked(&libraries));
+            }
+        }
+        let (this, current) = (self.clone(), harness.programs.clone());
+        let mut executor = harness.world.executor(&self.programs);
+        if let Some(main) = self.contracts.get(&harness.contract) {
+            executor.prefer(main.old_id);
+        }
+        executor.substitute(Box::new(move |code| {
+            let code = current.expand_stub(code).unwrap_or_else(|| code.clone());
+            let replaced = this.contracts.values().find_map(|Replaced { old, new, .. }| {
+                let arguments = arguments(&new.creation, &code).or_else(|| arguments(&old.creation, &code))?;
+                let with = |of: &Contract| Bytes::from([&of.creation.linked(&libraries)[..], arguments].concat());
+                Some(Creation { code: with(old), addressed_as: with(new) })
+            });
+            replaced.unwrap_or_else(|| Creation { addressed_as: code.clone(), code })
+        }));
+        (executor, genesis)
+    }
+}
+
+/// The constructor's arguments, if `init_code` creates this contract.
+fn arguments<'a>(creation: &Bytecode, init_code: &'a [u8]) -> Option<&'a [u8]> {
+    let (code, arguments) = init_code.split_at_checked(creation.code.len())?;
+    (creation.linked(&linked_in(creation, code)) == *code).then_some(arguments)
+}
+
+fn linked_in(compiled: &Bytecode, code: &[u8]) -> Libraries {
+    let links = compiled.links.iter().filter_map(|link| {
+        Some(((link.file.clone(), link.library.clone()), Address::from_slice(code.get(link.offset..link.offset + 20)?)))
+    });
+    links.collect()
+}
+
+/// The libraries of a world, with those that they link to.
+fn libraries(harness: &Harness) -> Libraries {
+    let Harness { build, world, .. } = harness;
+    let deployed = (0..).map(InstanceId).zip(&world.creations).take(harness.calls.instances().len());
+    let deployed = deployed.filter_map(|(id, code)| Some((build.contract(harness.deployed_contract(id)?), code)));
+    let mut open: Vec<_> = deployed.flat_map(|(contract, code)| linked_in(&contract.creation, code)).collect();
+    let mut found = Libraries::new();
+    while let Some((name, address)) = open.pop() {
+        let library = build.find_contract(&name.0, &name.1);
+        if let (None, Some(library)) = (found.insert(name, address), library) {
+            open.extend(linked_in(&build.contract(library).runtime, &world.genesis.code(address)));
+        }
+    }
+    found
+}
+
+fn constructor(contract: &Contract) -> Vec<String> {
+    contract.abi.constructor.iter().flat_map(|it| &it.inputs).map(|input| input.selector_type().into_owned()).collect()
+}
+
+/// The signatures of `contract` that `other` lacks, by selector.
+fn functions_beyond(contract: &Contract, other: &Contract) -> BTreeMap<[u8; 4], String> {
+    let known: BTreeSet<String> = other.abi.functions().map(|it| it.signature_with_outputs()).collect();
+    let beyond = contract.abi.functions().filter(|it| !known.contains(&it.signature_with_outputs()));
+    beyond.map(|it| (it.selector().0, it.signature())).collect()
+}

@@ -1,0 +1,43 @@
+//! Runs a behaviour diff beside a campaign's fuzzers.
+
+use super::model::Campaign;
+use crate::{
+    code::Programs,
+    compile::Build,
+    diff::{Diff, DiffReport},
+    fuzz::pool::{differ::Differ, task::Task},
+};
+use std::sync::{Arc, PoisonError};
+
+impl Campaign {
+    /// Compares the behaviour of `build` with `baseline`, until the next rebase or call. Does nothing unless the campaign was last
+    /// rebased to `build`. `on_change` is called on a fuzzing thread for each new or shrunk change, and must not block.
+    pub fn compare(&self, baseline: Arc<Build>, build: &Arc<Build>, on_change: impl Fn() + Send + Sync + 'static) {
+        let (generation, sessions) = {
+            let _turning = self.begin_turning();
+            (self.queue.generation(), self.sessions().clone())
+        };
+        let current = sessions.values().map(|session| &session.harness).find(|it| it.build.id == build.id);
+        let (build, programs) = current.map_or_else(
+            || (build.clone(), Arc::new(Programs::of(build))),
+            |harness| (harness.build.clone(), harness.programs.clone()),
+        );
+        let (diff, wanted) = (Arc::new(Diff::new(baseline, build, programs, Box::new(on_change))), Arc::new(()));
+        let earlier = self.diff.lock().unwrap_or_else(PoisonError::into_inner).replace((diff.clone(), wanted.clone()));
+        let affected = sessions.into_values().filter(|session| diff.applies_to(&session.harness));
+        let earlier = earlier.as_ref().map(|(diff, _)| &**diff);
+        let differs = affected.map(|session| Differ::new(session, diff.clone(), earlier, Arc::downgrade(&wanted)));
+        self.queue.add(generation, differs.map(|differ| Task::diff(differ, generation)).collect());
+    }
+
+    /// Ends the comparison.
+    pub fn stop_comparing(&self) {
+        self.diff.lock().unwrap_or_else(PoisonError::into_inner).take();
+    }
+
+    /// What the last comparison has found so far.
+    pub fn diff_report(&self) -> DiffReport {
+        let diff = self.diff.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        diff.map(|(diff, _)| diff.report()).unwrap_or_default()
+    }
+}

@@ -1,0 +1,68 @@
+//! A [`Differ`] is the task that compares one session's world with the baseline, beside its fuzzers.
+
+use crate::{
+    diff::{Diff, DiffSearch},
+    fuzz::{fuzzer::dictionary, session::Session},
+    harness::HarnessKind,
+    input::{Adaptation, Generator, PropertyKind, Sequence, Transaction},
+    world::World,
+};
+use std::sync::{Arc, Weak};
+
+/// Turns without anything new after which it ends, once the session is quiet. Heuristic.
+const QUIET_TURNS: u64 = 256;
+/// It waits one round longer for this many such turns. Heuristic.
+const BACK_OFF: u64 = 8;
+
+pub(crate) struct Differ {
+    pub(super) session: Arc<Session>,
+    pub(super) search: DiffSearch,
+    /// Its position in the shared corpus.
+    cursor: u64,
+    /// Dropped when another comparison replaces this one.
+    wanted: Weak<()>,
+}
+
+impl Differ {
+    /// `earlier` is the last comparison, whose examples are tried first.
+    pub(crate) fn new(session: Arc<Session>, diff: Arc<Diff>, earlier: Option<&Diff>, wanted: Weak<()>) -> Self {
+        let harness = &session.harness;
+        let mut generator = Generator::new(harness.calls.clone(), harness.senders(), World::senders());
+        generator.dictionary = dictionary(&session);
+        let examples =
+            earlier.iter().flat_map(|diff| diff.report().changes).filter(|it| it.harness.key() == harness.key());
+        let examples = examples.map(|it| Adaptation::between(&it.harness.calls, &harness.calls).sequence(&it.sequence));
+        let tests = harness.calls.rules().properties.iter().filter(|it| it.kind == PropertyKind::UnitTest);
+        let tests = tests.map(|test| Transaction::with_nothing(test.call, crate::evm::DEFAULT_SENDER, &harness.calls));
+        let tests = tests.map(|test| Sequence { setup: harness.setup.clone(), transactions: vec![test] });
+        let seeds = examples.chain(session.shared.reach().at(&diff.lines())).chain(tests).collect();
+        let search = DiffSearch::new(diff, harness.clone(), generator, session.seed, seeds);
+        Self { session, search, cursor: 0, wanted }
+    }
+
+    /// Works for one turn. Returns the transactions and the gas that it took.
+    pub(super) fn run(&mut self, stop: &dyn Fn() -> bool) -> (u64, u64) {
+        let news;
+        (news, self.cursor) = self.session.shared.poll(usize::MAX, self.cursor);
+        self.search.receive(news);
+        self.search.run(&|| stop() || self.wanted.strong_count() == 0)
+    }
+
+    /// Turns without anything new. Those of tests count more, since their fuzzers vary the same arguments.
+    fn staleness(&self) -> u64 {
+        self.search.stale_turns * if self.session.harness.kind() == HarnessKind::Test { 16 } else { 1 }
+    }
+
+    /// The rounds until its next turn.
+    pub(super) fn rounds(&self) -> u64 {
+        let rounds = 1 + self.staleness() / BACK_OFF;
+        if self.search.has_backlog() { 1 } else { rounds.min(self.session.tuning.most_rounds.max(1)) }
+    }
+
+    pub(super) fn is_done(&self, until_quiet: bool) -> bool {
+        let session = &self.session;
+        let is_last = || session.is_over() || until_quiet && session.is_quiet();
+        let has_news = || self.search.has_backlog() || !session.shared.poll(usize::MAX, self.cursor).0.is_empty();
+        self.wanted.strong_count() == 0 || self.staleness() >= QUIET_TURNS && is_last() && !has_news()
+    }
+}

@@ -1,0 +1,185 @@
+//! The behaviour diff between two builds.
+
+use crate::support::{forge::forge_test, sandbox::Sandbox, slow};
+use bellwether::{
+    diff::{DiffReport, Version},
+    fuzz::{Campaign, Event, Options},
+};
+use std::sync::{Arc, mpsc};
+
+const BANK: &str = "pragma solidity ^0.8.20;
+contract Bank {
+    uint constant LIMIT = 1_000_003;
+    address owner = msg.sender;
+    uint fee; uint cap;
+    mapping(address => uint) deposits;
+    event Capped(uint cap);
+    error TooMuch();
+    modifier onlyOwner() { require(msg.sender == owner, 'not owner'); _; }
+    function setFee(uint to) external onlyOwner { fee = to; }
+    function setCap(uint to) external {
+        if (to / 3 + 7 > LIMIT) revert TooMuch();
+        cap = to;
+        emit Capped(to);
+    }
+    function quote(uint8 amount) external pure returns (uint) { return uint(amount) * 2; }
+    function deposit() external payable { deposits[msg.sender] += msg.value; }
+    function withdraw(uint amount) external {
+        deposits[msg.sender] -= amount;
+        payable(msg.sender).transfer(amount / 2);
+    }
+}";
+
+fn edited(source: &str, edits: &[(&str, &str)]) -> String {
+    edits.iter().fold(source.to_owned(), |text, (old, new)| {
+        assert!(text.contains(old), "{old}");
+        text.replace(old, new)
+    })
+}
+
+/// Compares `src/A.sol` with an edited version, beside these other files.
+fn diff_in(others: &str, source: &str, edits: &[(&str, &str)]) -> (Sandbox, DiffReport) {
+    let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n{others}"));
+    let [before, after] = [source, &edited(source, edits)].map(|text| {
+        sandbox.write("src/A.sol", text);
+        sandbox.build()
+    });
+    assert!(!before.has_errors() && !after.has_errors(), "{:?}", after.diagnostics);
+    let (send, events) = mpsc::channel();
+    let options = Options { workers: 1, seed: 1, executions: Some(8_000), ..Options::default() };
+    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    campaign.set_paused(true);
+    campaign.rebase(&after, &sandbox.project().config, 1);
+    campaign.compare(before, &after, || ());
+    campaign.set_paused(false);
+    let last = events.iter().find(|event| matches!(event, Event::Quiet { .. } | Event::Panicked { .. }));
+    assert!(matches!(last, Some(Event::Quiet { .. })), "{last:?}");
+    (sandbox, campaign.diff_report())
+}
+
+fn diff(edits: &[(&str, &str)]) -> DiffReport {
+    diff_in("", BANK, edits).1
+}
+
+fn kinds(report: &DiffReport) -> Vec<String> {
+    report.changes.iter().map(|it| format!("{} {} {}", it.level.name(), it.function, it.kind.name())).collect()
+}
+
+const MUTANTS: [(&str, &str, &str); 9] = [
+    ("external onlyOwner", "external", "warning setFee access-opened"),
+    ("amount / 2", "amount", "warning withdraw asset-gain"),
+    ("amount / 2", "amount / 3", "hint withdraw assets"),
+    ("> LIMIT", ">= LIMIT", "hint setCap now-reverts"),
+    ("1_000_003", "1_000_004", "hint setCap now-succeeds"),
+    ("* 2", "* 3", "hint quote return-data"),
+    ("cap = to;", "", "hint setCap storage"),
+    ("emit Capped(to);", "", "hint setCap events"),
+    ("'not owner'", "'no'", "hint setFee revert-reason"),
+];
+
+#[test]
+fn each_observable_is_compared() {
+    for (old, new, expected) in MUTANTS {
+        assert_eq!(kinds(&diff(&[(old, new)])).first().map(String::as_str), Some(expected), "{old} → {new}");
+    }
+}
+
+#[test]
+fn a_removed_condition_is_solved_on_the_baseline() {
+    let guarded = edited(BANK, &[("cap = to;", "require(to * 5 + 1 != 777_776, 'odd'); cap = to;")]);
+    let (_, report) = diff_in("", &guarded, &[("require(to * 5 + 1 != 777_776, 'odd');", "")]);
+    assert_eq!(report.changes[0].story.calls(", "), "setCap(155555)");
+    assert_eq!(report.edits[0].summary, "behaviour changed: `setCap` now succeeds where it reverted with `\"odd\"`");
+}
+
+#[test]
+fn refactorings_show_no_difference() {
+    for edits in [
+        &[("cap = to", "most = to"), ("uint cap;", "uint most;")][..],
+        &[("uint fee; uint cap;", "uint cap; uint fee;")],
+        &[("uint fee;", "uint unused; uint fee;")],
+        &[("{ fee = to; }", "{ set(to); }\nfunction set(uint to) private { fee = to; }")],
+        &[("deposits[msg.sender] -= amount;", "uint has = deposits[msg.sender]; deposits[msg.sender] = has - amount;")],
+    ] {
+        let report = diff(edits);
+        assert_eq!(kinds(&report), [""; 0], "{edits:?}");
+        assert!(!report.edits.is_empty() && report.edits.iter().all(|it| it.summary.starts_with("no difference in")));
+    }
+    assert!(diff(&[("cap = to;", "cap  =  to; // A comment.")]).edits.is_empty());
+}
+
+#[test]
+fn storage_is_compared_by_name_when_it_moves() {
+    let report = diff(&[("uint fee;", "uint unused; uint fee;"), ("cap = to;", "cap = to + 1;")]);
+    assert_eq!(kinds(&report), ["hint setCap storage"]);
+    assert_eq!(report.not_compared, ["Bank: only one version declares unused"]);
+}
+
+#[test]
+fn gas_code_hashes_and_created_addresses_are_no_difference() {
+    let source = "pragma solidity ^0.8.20;
+        contract Child { uint n; function add() external { n += 1; } }
+        contract A {
+            uint constant ONE = 1; uint n;
+            function make() external returns (Child) { return new Child{salt: 0}(); }
+            function hash() external view returns (uint) { return uint(address(this).codehash) / 2; }
+            function cost() external returns (uint) { uint start = gasleft(); n += 1; return start - gasleft(); }
+        }";
+    let (_, report) = diff_in("", source, &[("n += 1", "n = n + 2 - 1"), ("ONE", "UNIT")]);
+    assert_eq!(kinds(&report), [""; 0]);
+    assert!(report.edits.iter().all(|edit| edit.sequences > 0));
+    assert!(report.not_compared.iter().any(|note| note.contains("gasleft()")));
+}
+
+#[test]
+fn a_linked_library_is_replaced() {
+    let user = "//- src/User.sol\nimport './A.sol';\ncontract User { function get() external pure returns (uint) { return A.one(); } }";
+    let (_, report) =
+        diff_in(user, "library A { function one() external pure returns (uint) { return 1; } }", &[("1", "2")]);
+    assert_eq!(report.changes[0].message, "`get` now returns `2` where it returned `1`");
+}
+
+#[test]
+fn what_is_not_compared_is_named() {
+    let report = diff(&[("quote(uint8", "quote(uint16")]);
+    assert_eq!(kinds(&report), [""; 0]);
+    assert_eq!(report.not_compared, ["Bank.quote(uint16) is not in the baseline", "Bank.quote(uint8) was removed"]);
+
+    let (_, report) =
+        diff_in("", "contract A { uint public n; constructor(uint8 a) { n = a; } }", &[("uint8", "uint16")]);
+    assert_eq!(report.edits[0].summary, "not compared: the constructor of A has other parameters in the baseline");
+
+    let report = diff(&[("cap = to;", "cap = to; if (keccak256(abi.encode(to)) == 0) {\nfee = 1; }")]);
+    assert!(report.edits[0].summary.ends_with("; changed line 14 not reached"), "{}", report.edits[0].summary);
+}
+
+#[test]
+fn an_ignore_lowers_a_warning() {
+    let ignored = "// bellwether-ignore behaviour: open now\nfunction setFee(uint to) external";
+    let report = diff(&[("function setFee(uint to) external onlyOwner", ignored)]);
+    assert_eq!(kinds(&report), ["hint setFee access-opened"]);
+}
+
+#[test]
+fn under_forge_a_pinned_behaviour_passes_on_its_version_only() {
+    if !slow::is_asked() {
+        return;
+    }
+    let edits = [0, 2, 5, 7].map(|at| (MUTANTS[at].0, MUTANTS[at].1));
+    let edits = [&edits[..], &[("+= msg.value", "+= msg.value + 1")]].concat();
+    let (sandbox, report) = diff_in("", BANK, &edits);
+    let mut text = String::new();
+    for function in ["setFee", "withdraw", "quote", "setCap", "deposit"] {
+        let change = report.changes.iter().find(|change| change.function == function).unwrap();
+        for version in [Version::Before, Version::After] {
+            text = change.pin(version, &sandbox.project(), Some(&text)).unwrap().change.apply(&text);
+        }
+    }
+    sandbox.write("test/Bank.bellwether.t.sol", &text);
+    for (source, passing) in [(BANK, "_old_"), (&edited(BANK, &edits), "_new_")] {
+        sandbox.write("src/A.sol", source);
+        let forge = forge_test(&sandbox.root(), &[&report.changes[0].harness.compiled().solc.to_string()[..6]], &[]);
+        assert_eq!((forge.passed.len(), forge.failed.len()), (5, 5), "{}\n{text}", forge.output);
+        assert!(forge.passed.iter().all(|name| name.contains(passing)), "{:?}", forge.passed);
+    }
+}
