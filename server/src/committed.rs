@@ -64,12 +64,10 @@ impl Committed {
         let repository = Repository { folder: root, trusted };
         let commit = repository.head().ok()?;
         if self.texts.as_ref().is_none_or(|(known, _)| *known != commit) {
-            let sources = repository.sources(&commit);
+            let sources = repository.texts_by_path(&commit);
             let sources =
                 sources.inspect_err(|error| tracing::debug!("the last commit cannot be read: {error:#}")).ok()?;
-            let text =
-                |(file, bytes): (String, Vec<u8>)| Some((root.join(file), String::from_utf8(bytes).ok()?.into()));
-            self.texts = Some((commit, sources.into_iter().filter_map(text).collect()));
+            self.texts = Some((commit, sources));
         }
         self.texts.clone()
     }

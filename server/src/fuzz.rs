@@ -45,13 +45,10 @@ use std::{
 /// How long a contract waits for what other machines know of it before it is fuzzed; chosen by hand.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Runs the command.
-pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    arguments.check()?;
-    let start = Instant::now();
+/// A flag that Ctrl-C sets. It also stops the compilers.
+pub(crate) fn on_interrupt(toolchain: &Toolchain) -> Result<Arc<AtomicBool>> {
     let interrupted = Arc::new(AtomicBool::new(false));
     let flag = interrupted.clone();
-    let toolchain = Toolchain::waiting(Timeouts::default());
     let compilers = toolchain.clone();
     let interrupt = move || {
         flag.store(true, Ordering::SeqCst);
@@ -59,6 +56,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         compilers.stop();
     };
     ctrlc::set_handler(interrupt).context("cannot listen for Ctrl-C")?;
+    Ok(interrupted)
+}
+
+/// Runs the command.
+pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+    arguments.check()?;
+    let start = Instant::now();
+    let toolchain = Toolchain::waiting(Timeouts::default());
+    let interrupted = on_interrupt(&toolchain)?;
 
     if let Some(folder) = &arguments.corpus {
         CorpusStore::check_folder(folder).with_context(|| {

@@ -1,9 +1,11 @@
 //! `bellwether`: the language server, and the same engine for terminals and CI. All of the executable is here but its `main`, so that
 //! what reads the outside world can be tried on its own.
 
+mod baseline;
 mod committed;
 mod completions;
 mod corpus;
+mod diff;
 mod doctor;
 mod exchange;
 mod fleet;
@@ -36,6 +38,8 @@ enum Command {
     Lsp(lsp::Arguments),
     /// Fuzz a project, or a single file
     Fuzz(Box<fuzz::Arguments>),
+    /// Show how a project behaves differently from a git revision
+    Diff(diff::Arguments),
     /// Merge, minimise, import and export corpora
     Corpus(corpus::Arguments),
     /// Inspect a distributed fuzzing run
@@ -55,6 +59,7 @@ pub fn run() -> ExitCode {
     let result = match Cli::parse().command {
         Command::Lsp(arguments) => lsp::run(&arguments),
         Command::Fuzz(arguments) => fuzz::run(&arguments),
+        Command::Diff(arguments) => diff::run(&arguments),
         Command::Corpus(arguments) => corpus::run(&arguments),
         Command::Fleet(arguments) => fleet::run(&arguments),
         Command::Replay(arguments) => replay::run(&arguments),

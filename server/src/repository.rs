@@ -9,8 +9,9 @@ use bellwether::compile;
 use std::{
     collections::BTreeMap,
     io::{Seek, Write},
-    path::Path,
+    path::{Path, PathBuf},
     process::Stdio,
+    sync::Arc,
 };
 
 /// A folder in a git repository.
@@ -39,6 +40,13 @@ impl Repository<'_> {
         let hashes = hashes(&self.ask(&["ls-tree", "-r", "-z", commit])?);
         let texts = self.texts(hashes.values())?;
         Ok(hashes.into_keys().zip(texts).collect())
+    }
+
+    /// The same by absolute path, without files that are not UTF-8.
+    pub(crate) fn texts_by_path(self, commit: &str) -> Result<BTreeMap<PathBuf, Arc<str>>> {
+        let text =
+            |(file, bytes): (String, Vec<u8>)| Some((self.folder.join(file), String::from_utf8(bytes).ok()?.into()));
+        Ok(self.sources(commit)?.into_iter().filter_map(text).collect())
     }
 
     /// What git says to standard output.

@@ -30,6 +30,13 @@ if [ "${BELLWETHER_TRUST:-false}" = true ]; then options+=(--trust); fi
 bellwether fuzz "$BELLWETHER_PATH" "${options[@]}" --progress plain
 code=$?
 echo "exit-code=$code" >> "$GITHUB_OUTPUT"
+if [ "$BELLWETHER_MODE" = code-change ] && [ -n "${BELLWETHER_BASE:-}" ] && [ -n "${GITHUB_STEP_SUMMARY:-}" ]; then
+  options=(--base "$BELLWETHER_BASE" --seconds "$BELLWETHER_SECONDS" --until-quiet=100000 --format markdown)
+  if [ "${BELLWETHER_TRUST:-false}" = true ]; then options+=(--trust); fi
+  # A change of behaviour is usually intended, so it does not fail the job.
+  bellwether diff "$BELLWETHER_PATH" "${options[@]}" >> "$GITHUB_STEP_SUMMARY"
+  if [ $? = 2 ]; then echo "::warning::Behaviour was not compared with $BELLWETHER_BASE: see above, or the job summary"; fi
+fi
 # Code scanning opens alerts for suppressed results too.
 if grep -qs '"suppressions"' "$out/bellwether.sarif"; then
   if kept=$(jq 'del(.runs[].results[] | select(.suppressions))' "$out/bellwether.sarif"); then

@@ -2,6 +2,7 @@
 //! `publish` sends them.
 
 use super::{
+    behaviour,
     client::capabilities::Capabilities,
     documents::{Documents, TrackedRange},
     pages,
@@ -14,7 +15,7 @@ use super::{
 };
 use bellwether::{
     compile::{self, Severity, SourceId, Span},
-    finding::{Finding, Pattern, Step, TurningPoint},
+    finding::{BEHAVIOUR, Finding, Pattern, Step, TurningPoint},
     fuzz::{IdleIgnore, Remark},
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
 };
@@ -52,8 +53,7 @@ pub(super) struct DiagnosticsContext<'a> {
 
 /// Whether it is a finding, perhaps a stale one. Problems of the configuration have our source too, but no oracle.
 pub(super) fn is_finding(diagnostic: &Diagnostic) -> bool {
-    let is_oracle =
-        |code: &NumberOrString| matches!(code, NumberOrString::String(code) if code != TARGET && code != NOT_FUZZED);
+    let is_oracle = |code: &NumberOrString| matches!(code, NumberOrString::String(code) if ![TARGET, NOT_FUZZED, BEHAVIOUR].contains(&code.as_str()));
     diagnostic.source.as_deref() == Some(OURS) && diagnostic.code.as_ref().is_some_and(is_oracle)
 }
 
@@ -67,6 +67,7 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
         files.extend(placed.map(|said| said.file.clone()));
         files.extend(compiled.project.warnings.iter().filter_map(|warning| warning.file.clone()));
     }
+    files.extend(results.behaviour.iter().flat_map(|it| &it.1.edits).map(|it| it.edit.source.path.clone()));
     files.extend(results.idle_ignores().map(|idle| idle.path.clone()));
     files.extend(results.remarks().map(|remark| remark.path.clone()));
     files.extend(results.not_fuzzed().map(|contract| contract.source().path.clone()));
@@ -104,6 +105,7 @@ impl DiagnosticsContext<'_> {
         let findings = by_file.findings.get(path).into_iter().flatten();
         let mut diagnostics: Vec<Diagnostic> =
             findings.filter_map(|pattern| self.of_finding(results, pattern)).collect();
+        diagnostics.extend(behaviour::shown(results, self.documents, path).iter().map(behaviour::Shown::diagnostic));
         let targets = by_file.targets.into_iter().flat_map(|targets| targets.unreached_in(path));
         diagnostics.extend(targets.filter_map(|unreached| self.of_target(results, path, &unreached)));
         let left_out = results.not_fuzzed().filter(|contract| contract.source().path == path);

@@ -42,7 +42,14 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &Path) -> Vec<Lens<'a>> {
     };
     let fuzzed = results.survey().contracts.iter().filter(|contract| !is_left_out(contract));
     let contracts = fuzzed.flat_map(|contract| of_contract(contract, path, &findings));
-    left_out.into_iter().chain(contracts).chain(of_functions(results, path, &findings)).collect()
+    let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
+    let edits = edits.map(|it| Lens {
+        source: &it.edit.source,
+        span: it.edit.head,
+        title: it.summary.replace('`', ""),
+        finding: None,
+    });
+    left_out.into_iter().chain(edits).chain(contracts).chain(of_functions(results, path, &findings)).collect()
 }
 
 /// The contracts of a file that are not fuzzed.

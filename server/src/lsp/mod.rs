@@ -13,6 +13,7 @@
 //! (`diagnostics`, `publish`, `lenses`, `view`, `requests/`); what changes all that (`state`, `event_loop`); the protocol (`server`).
 
 mod attention;
+mod behaviour;
 mod client;
 mod coverage;
 mod coverage_news;

@@ -4,6 +4,7 @@
 pub(super) mod build;
 mod build_queue;
 pub(super) mod builder;
+mod comparer;
 pub(super) mod event;
 pub(super) mod results;
 pub(super) mod targets;
@@ -14,6 +15,7 @@ use super::client::{log::TOLD, settings::ClientSettings, status::Counts};
 use super::documents::Documents;
 use bellwether::{
     compile::CompilerEvent,
+    diff::DiffReport,
     finding::Finding,
     fuzz::{Campaign, Event as Fuzzed, Focus},
     project::{Config, Run},
@@ -63,6 +65,8 @@ pub(super) struct FuzzedProject {
     asked: bool,
     /// Whether the next build starts without corpus and findings.
     forgets: bool,
+    /// Whether the next build becomes the baseline.
+    accepts: bool,
     budget: FuzzingTime,
     /// Whether the campaign was last told to halt.
     halted: Option<bool>,
@@ -143,6 +147,7 @@ impl FuzzedProject {
             quiet: true,
             asked: false,
             forgets: false,
+            accepts: false,
             budget: FuzzingTime::Unlimited,
             halted: None,
             focus: None,
@@ -204,9 +209,9 @@ impl FuzzedProject {
             self.asked &= reason == SETTINGS_CHANGED || reason == BACKGROUND;
             self.to_confirm = self.results.awaiting_via_ir();
             let to_confirm = self.to_confirm.clone();
-            let forget = std::mem::take(&mut self.forgets);
+            let [forget, accept] = [&mut self.forgets, &mut self.accepts].map(std::mem::take);
             let (settings, trusted) = (settings.clone(), self.trusted);
-            self.builder.order(BuildOrder { generation, settings, trusted, paused, forget, to_confirm });
+            self.builder.order(BuildOrder { generation, settings, trusted, paused, forget, accept, to_confirm });
         }
     }
 
@@ -244,6 +249,13 @@ impl FuzzedProject {
                 }
                 return false;
             }
+            ProjectEvent::Comparing { build, baseline } => {
+                if self.results.compiled.as_ref().is_some_and(|compiled| compiled.build.id == build) {
+                    self.results_mut().behaviour = baseline.map(|name| Arc::new((name, DiffReport::default())));
+                    self.update_behaviour();
+                }
+            }
+            ProjectEvent::BehaviourChanged => self.update_behaviour(),
             ProjectEvent::BuilderIdle => self.builder_idle(now),
             ProjectEvent::Fuzzed(event) => return self.fuzzed(event, now),
         }
@@ -431,6 +443,18 @@ impl FuzzedProject {
         self.forgets = true;
     }
 
+    /// Makes the next build the baseline.
+    pub(super) fn accept_behaviour(&mut self) {
+        self.accepts = true;
+    }
+
+    /// Takes the current state of the behaviour diff, if one runs for this build.
+    fn update_behaviour(&mut self) {
+        if let (Some(campaign), Some((baseline, _))) = (&self.campaign, self.results.behaviour.as_deref()) {
+            self.results_mut().behaviour = Some(Arc::new((baseline.clone(), campaign.diff_report())));
+        }
+    }
+
     /// Pauses or resumes the campaign, as all conditions together require.
     pub(super) fn set_paused(&mut self, paused: bool) {
         let halted = paused || self.waits_to_be_asked() || self.budget == FuzzingTime::Spent;
@@ -525,6 +549,7 @@ impl FuzzedProject {
         self.pace = Some(Pace { at: now, contracts, not_fuzzed, per_second, executions });
         let survey = campaign.survey();
         self.results_mut().set_survey(survey);
+        self.update_behaviour();
         self.look_at_targets();
     }
 

@@ -213,6 +213,12 @@ impl Projects {
         self.rebuild_all("findings and corpus are forgotten");
     }
 
+    /// Makes the current build of each project its baseline.
+    pub(super) fn accept_behaviour(&mut self) {
+        self.open.values_mut().for_each(FuzzedProject::accept_behaviour);
+        self.rebuild_all("the behaviour is accepted");
+    }
+
     /// Shows or hides the targets of all projects. Returns whether that changed.
     pub(super) fn show_targets(&mut self, shows: bool) -> bool {
         let mut changed = false;

@@ -1,6 +1,7 @@
 //! Requests that only read: each is a function from the newest view to its answer, in a file of its own. It changes nothing,
 //! sends nothing, and knows neither the events nor the state.
 
+mod behaviour_actions;
 pub(super) mod code_action;
 pub(super) mod code_lens;
 pub(super) mod coverage;

@@ -317,6 +317,7 @@ impl GlobalState {
             Control::Resume => self.projects.resume(),
             Control::Clear => self.projects.clear(),
             Control::ShowTargets => self.toggle_targets(),
+            Control::AcceptBehaviour => self.projects.accept_behaviour(),
         }
     }
 

@@ -10,7 +10,7 @@ use std::{
     process::{Command, Output},
 };
 
-const SOURCE: &str = "pragma solidity ^0.8.20;
+pub(crate) const SOURCE: &str = "pragma solidity ^0.8.20;
 contract Gate {
     uint256 opened;
     function open(uint256 key) external {
@@ -24,13 +24,13 @@ contract Gate {
 }
 ";
 
-struct Repository {
+pub(crate) struct Repository {
     folder: tempfile::TempDir,
 }
 
 impl Repository {
     /// One commit with `src/Gate.sol`, below a folder of the repository.
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let repository = Self { folder: tempfile::tempdir().unwrap() };
         repository.write("p/src/Gate.sol", SOURCE);
         repository.write("p/bellwether.toml", "");
@@ -39,16 +39,16 @@ impl Repository {
         repository
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
-    fn write(&self, name: &str, text: &str) {
+    pub(crate) fn write(&self, name: &str, text: &str) {
         std::fs::create_dir_all(self.path(name).parent().unwrap()).unwrap();
         std::fs::write(self.path(name), text).unwrap();
     }
 
-    fn git(&self, arguments: &[&str]) -> String {
+    pub(crate) fn git(&self, arguments: &[&str]) -> String {
         let identity =
             ["-c", "user.name=somebody", "-c", "user.email=somebody@example.org", "-c", "commit.gpgsign=false"];
         let done = Command::new("git").args(identity).args(arguments).current_dir(self.folder.path()).output().unwrap();
@@ -56,7 +56,7 @@ impl Repository {
         String::from_utf8(done.stdout).unwrap()
     }
 
-    fn commit(&self) {
+    pub(crate) fn commit(&self) {
         self.git(&["add", "."]);
         self.git(&["commit", "--quiet", "--message", "a gate"]);
     }

@@ -11,6 +11,7 @@ mod bad_input;
 mod changed;
 mod ci;
 mod compatibility;
+mod diff;
 mod doctor;
 mod fuzz;
 mod ignores;

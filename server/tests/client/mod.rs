@@ -34,6 +34,8 @@ pub(crate) struct Client {
     input: Option<ChildStdin>,
     messages: Receiver<Value>,
     log: Option<JoinHandle<String>>,
+    /// When the log reported the first build after each save.
+    builds: Receiver<Instant>,
     offer: Offer,
     /// How columns are counted, as agreed in `initialize`.
     pub(crate) encoding: Encoding,
@@ -96,17 +98,24 @@ impl Client {
         let (sender, messages) = channel();
         let output = BufReader::new(process.stdout.take().unwrap());
         std::thread::spawn(move || read_messages(output, &sender));
-        let mut errors = process.stderr.take().unwrap();
+        let (errors, (built, builds)) = (BufReader::new(process.stderr.take().unwrap()), channel());
         let log = std::thread::spawn(move || {
-            let mut log = Vec::new();
-            errors.read_to_end(&mut log).unwrap();
-            String::from_utf8_lossy(&log).into_owned()
+            let mut was_saved = false;
+            let lines = errors.split(b'\n').map(|line| String::from_utf8_lossy(&line.unwrap()).into_owned() + "\n");
+            let lines = lines.inspect(|line| {
+                was_saved |= line.contains(": saved ");
+                if line.contains(": compiled project") && std::mem::take(&mut was_saved) {
+                    let _ = built.send(Instant::now());
+                }
+            });
+            lines.collect()
         });
         Self {
             input: process.stdin.take(),
             process,
             messages,
             log: Some(log),
+            builds,
             offer: Offer::new(json!({}), false),
             encoding: Encoding::default(),
             requests: 0,
@@ -367,6 +376,11 @@ impl Client {
             self.sort(message);
         }
         self.unread.clear();
+    }
+
+    /// Waits for the build of the oldest save that was not waited for, and returns when it ended.
+    pub(crate) fn next_build(&self) -> Instant {
+        self.builds.recv_timeout(PATIENCE).unwrap()
     }
 
     /// `shutdown` and `exit`. The pipe to the server stays open: it has to end all the same.

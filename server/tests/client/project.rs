@@ -73,7 +73,8 @@ impl Project {
 
     /// Settings for tests: one worker, one seed, this cache.
     pub(crate) fn options(&self) -> Value {
-        json!({ "cache": self.cache(), "workers": 1, "seed": 1 })
+        // Tests of findings edit freely, and expect no hints about that.
+        json!({ "cache": self.cache(), "workers": 1, "seed": 1, "diff.enabled": false })
     }
 
     /// Makes the changes of a `WorkspaceEdit`, as a client does that counts in UTF-16.

@@ -14,6 +14,12 @@ pub(crate) const SHOW_TEST: &str = "bellwether.showRegressionTest";
 /// The command that has the client show the finding whose id is the argument.
 pub(crate) const SHOW_FINDING: &str = "bellwether.showFinding";
 
+/// The command that has the client write a test for one side of a change. Arguments: its id, and `before` or `after`.
+pub(crate) const PIN_BEHAVIOUR: &str = "bellwether.pinBehaviour";
+
+/// The command that has the client write the comment that ignores the change whose id is the argument.
+pub(crate) const IGNORE_CHANGE: &str = "bellwether.ignoreChange";
+
 /// A client's own command that shows the trace of the finding whose id is the argument.
 pub(crate) const OPEN_TRACE: &str = "bellwether.openTrace";
 
@@ -31,11 +37,14 @@ pub(crate) enum Control {
     Clear,
     /// Shows or hides the lines that the last save made worth reaching.
     ShowTargets,
+    /// Makes the current build the baseline of the behaviour diff.
+    AcceptBehaviour,
 }
 
 impl Control {
     /// All of them, in the order in which they are offered.
-    pub(crate) const ALL: [Self; 4] = [Self::Pause, Self::Resume, Self::Clear, Self::ShowTargets];
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Pause, Self::Resume, Self::Clear, Self::ShowTargets, Self::AcceptBehaviour];
 
     /// Its name in the protocol.
     pub(crate) fn name(self) -> &'static str {
@@ -44,6 +53,7 @@ impl Control {
             Self::Resume => "bellwether.resume",
             Self::Clear => "bellwether.clear",
             Self::ShowTargets => "bellwether.showTargets",
+            Self::AcceptBehaviour => "bellwether.acceptBehaviour",
         }
     }
 

@@ -2,7 +2,7 @@
 //! with `workspace/didChangeConfiguration`, or pulled with `workspace/configuration`. The engine's table defines each key, and
 //! a project's `bellwether.toml` is read with the project.
 
-use bellwether::project::Config;
+use bellwether::project::{Config, DiffSettings};
 use serde_json::Value;
 
 /// The section of the client's settings that is ours.
@@ -13,6 +13,7 @@ pub(crate) const SECTION: &str = "bellwether";
 pub(crate) struct ClientSettings {
     /// The values that the user set.
     pub(crate) config: Config,
+    pub(crate) diff: DiffSettings,
     /// Whether the client allows executing what workspaces name; `None` if it does not say.
     pub(crate) trusted: Option<bool>,
     /// Whether the client shows diagnostics, with what belongs to them, in the same place as hovers.
@@ -32,7 +33,7 @@ impl ClientSettings {
         let finding_commands = told("findingCommands") == Some(Value::Bool(true));
         let (config, warnings) = Config::from_json(&options);
         (
-            Self { config, trusted, diagnostics_in_hover, finding_commands },
+            Self { config, diff: DiffSettings::from_json(&options), trusted, diagnostics_in_hover, finding_commands },
             warnings.into_iter().map(|warning| warning.message).collect(),
         )
     }
@@ -45,7 +46,7 @@ impl ClientSettings {
             return None;
         }
         let (config, warnings) = Config::from_json(ours);
-        self.config = config;
+        (self.config, self.diff) = (config, DiffSettings::from_json(ours));
         Some(warnings.into_iter().map(|warning| warning.message).collect())
     }
 }

@@ -55,6 +55,8 @@ pub(crate) struct BuildOrder {
     pub(crate) paused: bool,
     /// Whether findings and corpus are to be forgotten, in memory and on disk.
     pub(crate) forget: bool,
+    /// Whether the build becomes the baseline of the behaviour diff.
+    pub(crate) accept: bool,
     /// The files whose fast build has findings.
     pub(crate) to_confirm: BTreeSet<String>,
 }

@@ -3,6 +3,7 @@
 
 use super::{
     build::{BuildFailure, BuildOrder, Built, Compiled, Enclosing, Extent, Success},
+    comparer::{Comparer, Job},
     event::{EventSink, ProjectEvent, ProjectId},
     test_verifier::TestVerifier,
 };
@@ -16,7 +17,7 @@ use bellwether::{
     corpus::{exchange::Exchange, store::CorpusStore},
     finding::ignore_mistakes,
     fuzz::{Campaign, Options, Pool},
-    project::{Config, FileRole, Project, ProjectWarning, Run},
+    project::{CONFIG_FILE, Config, FileRole, Project, ProjectWarning, Run},
     world::{unknown_contracts, unknown_harness_names},
 };
 use std::{
@@ -58,6 +59,7 @@ impl Builder {
         let (orders, receiver) = channel();
         let stale = Arc::new(AtomicBool::new(false));
         let builds = BuildLoop {
+            comparer: Comparer::start(enclosing.trusted_as.clone(), events.clone())?,
             extent,
             enclosing,
             toolchain,
@@ -125,6 +127,7 @@ struct BuildLoop {
     last: Option<(String, Config)>,
     /// What upgradeable contracts were in the last commit.
     committed: Committed,
+    comparer: Sender<Job>,
 }
 
 impl BuildLoop {
@@ -140,6 +143,17 @@ impl BuildLoop {
             let rebase = outcome.as_ref().ok().filter(|success| success.rebases).and_then(|success| {
                 let Compiled { build, project, .. } = &success.compiled;
                 Some((success.campaign.clone()?, build.clone(), project.clone()))
+            });
+            let job = outcome.as_ref().ok().and_then(|Success { compiled, campaign, rebases, .. }| {
+                Some(Job {
+                    project: compiled.project.clone(),
+                    build: compiled.build.clone(),
+                    campaign: Arc::downgrade(campaign.as_ref()?),
+                    diff: order.settings.diff.clone().over_file(&compiled.project.root.join(CONFIG_FILE)),
+                    trusted: order.trusted,
+                    rebased: *rebases,
+                    accept: order.accept,
+                })
             });
             let built = Built { generation, outcome, took: started.elapsed() };
             self.events.tell(ProjectEvent::Built(Box::new(built)));
@@ -157,6 +171,10 @@ impl BuildLoop {
                         self.last = None;
                     }
                 }
+            }
+            if let Some(job) = job {
+                // That thread ends only with its sender.
+                let _ = self.comparer.send(job);
             }
             self.events.tell(ProjectEvent::BuilderIdle);
         }

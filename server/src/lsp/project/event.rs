@@ -18,6 +18,10 @@ pub(crate) enum ProjectEvent {
     Replayed { generation: u64, findings: Vec<Arc<Finding>>, harnesses: Vec<Arc<Harness>> },
     /// The compiler begins a build, or has results from the background.
     Compiler(CompilerEvent),
+    /// The build with this id is compared with the baseline of this name, or with none.
+    Comparing { build: String, baseline: Option<String> },
+    /// The comparison found or shrank a change.
+    BehaviourChanged,
     /// The builder is idle again.
     BuilderIdle,
     /// Something happened while fuzzing.

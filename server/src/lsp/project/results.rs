@@ -6,6 +6,7 @@ use super::build::{BuildFailure, Compiled};
 use crate::lsp::documents::{Documents, TrackedRange};
 use bellwether::{
     compile::{self, Build, ContractId, Source},
+    diff::DiffReport,
     finding::{Finding, Pattern, distinct, patterns},
     fuzz::{IdleIgnore, Remark, Survey},
     harness::Harness,
@@ -37,6 +38,8 @@ pub(crate) struct Results {
     remarks: Arc<[Remark]>,
     /// What was and was not reached when that was last measured.
     survey: Arc<Survey>,
+    /// The name of the baseline, and how this build differs from it.
+    pub(crate) behaviour: Option<Arc<(String, DiffReport)>>,
     /// Contracts that are not fuzzed, by file and name.
     not_fuzzed: BTreeMap<(String, String), NotFuzzed>,
 }
@@ -106,6 +109,7 @@ impl Results {
 
     /// Forgets the results of the campaign, which is gone.
     pub(crate) fn forget_campaign(&mut self) {
+        self.behaviour = None;
         self.findings.clear();
         self.fuzzed = Arc::default();
         self.idle_ignores = Arc::default();
@@ -116,6 +120,7 @@ impl Results {
 
     /// Notes that the campaign turns to another build, for which no finding is confirmed yet.
     pub(crate) fn turn(&mut self) {
+        self.behaviour = None;
         self.not_fuzzed.clear();
         self.confirmed.clear();
         self.idle_ignores = Arc::default();

@@ -2,6 +2,7 @@
 //! trace* and *Copy as JSON*. Only the client writes the file, and opens a test afterwards if it supports that. A client that knows only commands gets one, and gets the edit when it sends the command.
 
 use super::{
+    behaviour_actions,
     ignore::{WrittenIgnore, ignore},
     regression_test::{WrittenTest, draft_test, write_test},
 };
@@ -54,6 +55,7 @@ pub(crate) fn code_actions(
                 }
             }
         }
+        actions.extend(behaviour_actions::actions(view, results, path, range));
     }
     Some(actions)
 }

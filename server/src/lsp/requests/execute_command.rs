@@ -2,13 +2,13 @@
 //! to show a test or a finding. A command that changes what the server does is a `Control`, and an event.
 
 use super::{
-    finding,
+    behaviour_actions, finding,
     ignore::{WrittenIgnore, ignore},
     regression_test::{WrittenTest, shown, write_test},
 };
 use crate::lsp::{
     client::{
-        command::{SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
+        command::{IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
         outbox::Outgoing,
     },
     project::results::Results,
@@ -25,6 +25,8 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
     match params.command.as_str() {
         WRITE_TEST => write(view, &params.arguments),
         WRITE_IGNORE => write_ignore(view, &params.arguments),
+        PIN_BEHAVIOUR => behaviour_actions::pin(view, &params.arguments),
+        IGNORE_CHANGE => behaviour_actions::ignore(view, &params.arguments),
         SHOW_TEST => show(&params.arguments),
         SHOW_FINDING => show_finding(view, &params.arguments),
         command => {

@@ -2,6 +2,7 @@
 //! was not reached, what stands in the way. Elsewhere there is none, since other servers have their own hovers.
 
 use crate::lsp::{
+    behaviour,
     coverage::{UnreachedLine, unreached_at},
     documents::TrackedRange,
     view::View,
@@ -23,7 +24,14 @@ pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hove
     let here: Vec<(&Finding, TrackedRange)> = findings_in(view, path).filter(|(_, place)| is_here(place)).collect();
     let markdown = view.capabilities.hover_markdown;
     let Some((_, TrackedRange { range, .. })) = here.first() else {
-        return worlds(view, path, position, markdown).or_else(|| unreached(view, path, position, markdown));
+        let mut changes = view.projects.iter().flat_map(|results| behaviour::shown(results, &view.documents, path));
+        let changed = changes.find_map(|it| {
+            let range = [it.range, it.head].into_iter().find(|range| (range.start..=range.end).contains(&position))?;
+            Some(shown(markdown, it.hover(markdown), range))
+        });
+        return worlds(view, path, position, markdown)
+            .or(changed)
+            .or_else(|| unreached(view, path, position, markdown));
     };
     let separator = if markdown { "\n---\n\n" } else { "\n" };
     // Of several findings each needs its name.

@@ -4,7 +4,7 @@
 use super::regression_test::insertion;
 use crate::lsp::{client::capabilities::Capabilities, documents::Documents, project::results::Results};
 use bellwether::{
-    compile::{Comments, Span},
+    compile::{Comments, Source, Span},
     finding::Finding,
 };
 use ropey::Rope;
@@ -28,11 +28,23 @@ pub(crate) fn ignore(
     results: &Results,
     finding: &Finding,
 ) -> Result<WrittenIgnore, String> {
-    let range = results.locate(finding, documents).and_then(|place| place.unedited());
+    let source = finding.harness.build.source(finding.place().source);
+    ignore_at(documents, capabilities, results, (source, finding.span), finding.violation.oracle)
+}
+
+/// The edit that ignores `oracle` at a span of a compiled source.
+pub(super) fn ignore_at(
+    documents: &Documents,
+    capabilities: Capabilities,
+    results: &Results,
+    (source, span): (&Source, Span),
+    oracle: &str,
+) -> Result<WrittenIgnore, String> {
+    let Source { path, text: compiled, .. } = source;
+    let range = documents.locate(path, compiled, span, results.text_on_disk(path)).and_then(|place| place.unedited());
     let range = range.ok_or("the finding's lines were edited: save the file first")?;
-    let document = documents.get(&finding.path);
-    let compiled = &finding.harness.build.source(finding.place().source).text;
-    let on_disk = || results.text_on_disk(&finding.path).unwrap_or(compiled).to_owned();
+    let document = documents.get(path);
+    let on_disk = || results.text_on_disk(path).unwrap_or(compiled).to_owned();
     let text = document.map_or_else(on_disk, |document| document.text());
     let rope = Rope::from_str(&text);
     let start = rope.line_to_byte(range.start.line as usize);
@@ -46,9 +58,9 @@ pub(crate) fn ignore(
     let line = text[start..].lines().next().unwrap_or_default();
     let indent = &line[..line.len() - line.trim_start().len()];
     let end = if text[start + line.len()..].starts_with("\r\n") { "\r\n" } else { "\n" };
-    let new_text = format!("{indent}// bellwether-ignore {}: {PLACEHOLDER}{end}", finding.violation.oracle);
+    let new_text = format!("{indent}// bellwether-ignore {oracle}: {PLACEHOLDER}{end}");
     let at = Position::new(range.start.line, 0);
-    let uri = documents.uri(&finding.path).ok_or("the finding's file has no URI")?;
+    let uri = documents.uri(path).ok_or("the finding's file has no URI")?;
     let reason_end = new_text.trim_end().len();
     let column = |byte: usize| Position::new(at.line, byte as u32);
     let reason = Range::new(column(reason_end - PLACEHOLDER.len()), column(reason_end));

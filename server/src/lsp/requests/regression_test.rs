@@ -6,7 +6,7 @@ use crate::{
     user_file,
 };
 use bellwether::{
-    finding::{Finding, RegressionTest, TestChange, Verified, regression_path, regression_test},
+    finding::{Finding, RegressionError, RegressionTest, TestChange, Verified, regression_path, regression_test},
     project::Project,
 };
 use ropey::Rope;
@@ -34,14 +34,26 @@ pub(crate) fn shown(uri: Uri, selection: Range) -> ShowDocumentParams {
 
 /// The edit for the test of a finding, or why there is none. The test is not compiled, so the edit must not be applied.
 pub(super) fn draft_test(view: &View, finding: &Finding, project: &Project) -> Result<WrittenTest, String> {
-    let (test, existing) = new_test(&view.documents, finding, project)?;
+    written(view, &regression_path(finding, project), project, |existing| regression_test(finding, project, existing))
+}
+
+/// The edit for the test that `generate` makes from the current text of the file at `path`.
+pub(super) fn written(
+    view: &View,
+    path: &Path,
+    project: &Project,
+    generate: impl FnOnce(Option<&str>) -> Result<RegressionTest, RegressionError>,
+) -> Result<WrittenTest, String> {
+    let (test, existing) = new_test(&view.documents, path, project, generate)?;
     edit(&view.documents, view.capabilities, &test, existing.as_deref()).ok_or_else(|| NO_URI.to_owned())
 }
 
 /// The edit that writes the regression test of the finding with this id, after the test was compiled and run, or why there is none.
 pub(super) fn write_test(view: &View, id: &str) -> Result<WrittenTest, String> {
     let (results, finding, project) = super::finding::find(view, id)?;
-    let (test, existing) = new_test(&view.documents, finding, project)?;
+    let path = regression_path(finding, project);
+    let (test, existing) =
+        new_test(&view.documents, &path, project, |existing| regression_test(finding, project, existing))?;
     let verifier = &results.compiled.as_ref().ok_or("the project is not compiled")?.verifier;
     if let Verified::NotRun(why) =
         verifier.verify(&test, finding, project, existing.as_deref()).map_err(|error| error.to_string())?
@@ -58,19 +70,19 @@ pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<CodeAction, Str
     Ok(CodeAction { edit: Some(write_test(view, id)?.edit), ..action })
 }
 
-/// The test of a finding, and the current text of its file.
+/// A generated test, and the current text of its file.
 fn new_test(
     documents: &Documents,
-    finding: &Finding,
+    path: &Path,
     project: &Project,
+    generate: impl FnOnce(Option<&str>) -> Result<RegressionTest, RegressionError>,
 ) -> Result<(RegressionTest, Option<String>), String> {
-    let path = regression_path(finding, project);
-    let existing = text(documents, &path).map_err(|why| {
-        format!("{} {why}, so no test can be added to it; repair it, or move it away", project.relative(&path))
+    let existing = text(documents, path).map_err(|why| {
+        format!("{} {why}, so no test can be added to it; repair it, or move it away", project.relative(path))
     })?;
-    let test = regression_test(finding, project, existing.as_deref()).map_err(|error| error.to_string())?;
+    let test = generate(existing.as_deref()).map_err(|error| error.to_string())?;
     if test.change == TestChange::Present {
-        return Err(format!("{} of {} tests the same already", test.name, project.relative(&path)));
+        return Err(format!("{} of {} tests the same already", test.name, project.relative(path)));
     }
     Ok((test, existing))
 }

@@ -1,0 +1,191 @@
+//! `bellwether diff`: how a project behaves differently from a git revision.
+
+use crate::{
+    baseline::{self, Baseline, first_error, without_via_ir},
+    output,
+    roots::project_name,
+    seed::any_seed,
+    trust,
+};
+use anyhow::{Context, Result, bail};
+use bellwether::{
+    compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
+    diff::{DiffReport, focus_on_edits},
+    fuzz::{Campaign, Event, Lines, Options},
+    oracle::OracleMeta,
+    project::{CONFIG_FILE, Config, DiffSettings, Level, Project},
+    report::DiffOutput,
+};
+use clap::ValueEnum;
+use std::{
+    path::PathBuf,
+    process::ExitCode,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+        mpsc,
+    },
+    thread::available_parallelism,
+    time::{Duration, Instant},
+};
+
+/// How often a run looks at the clock.
+const TICK: Duration = Duration::from_millis(100);
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+    Markdown,
+    Sarif,
+}
+
+/// Options of `bellwether diff`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Exit code: 0 no difference found, 1 a difference, 2 could not run, 130 interrupted.")]
+pub(crate) struct Arguments {
+    /// A project's folder, or a .sol file
+    #[arg(default_value = ".")]
+    path: PathBuf,
+    /// The git revision to compare with [default: the `diff.base` setting, or HEAD]
+    #[arg(long, value_name = "REV")]
+    base: Option<String>,
+    /// Stop after this many seconds; 0 is no limit [default: 60, or no limit with --executions or --until-quiet]
+    #[arg(long, value_name = "N")]
+    seconds: Option<u64>,
+    /// Stop after about this many transactions, on both builds together
+    #[arg(long, value_name = "N")]
+    executions: Option<u64>,
+    /// Stop when each contract has run this many transactions without new coverage [default: a million]
+    #[arg(long, value_name = "N", num_args = 0..=1, require_equals = true)]
+    until_quiet: Option<Option<u64>>,
+    /// Stop at the first difference
+    #[arg(long)]
+    fail_fast: bool,
+    /// Use this many threads [default: all cores]
+    #[arg(long, value_name = "N")]
+    workers: Option<usize>,
+    /// Make all random choices from this seed [default: random, printed]
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Compile with this compiler: an executable or a version
+    #[arg(long, value_name = "PATH|VERSION")]
+    solc: Option<String>,
+    /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
+    #[arg(long)]
+    trust: bool,
+    /// Write the result in this format
+    #[arg(long, value_enum, default_value = "text")]
+    format: Format,
+    /// Write the result to a file
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+/// Runs the command.
+pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+    let toolchain = Toolchain::waiting(Timeouts::default());
+    let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
+    let mut project = without_via_ir(&trust::open(&arguments.path, arguments.trust)?);
+    // The fuzzers only supply sequences.
+    let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
+    project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
+    trust::tell_warnings(&project);
+    let configured = || DiffSettings::default().over_file(&project.root.join(CONFIG_FILE)).base;
+    let base = arguments.base.clone().or_else(configured).unwrap_or_else(|| "HEAD".to_owned());
+    let commit = baseline::commit(&project, &base, arguments.trust)?;
+    let mut baseline = Baseline::of_commit(&project, &base, &commit, arguments.trust)?;
+
+    let compiler =
+        || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
+    let build = Arc::new(compiler().build(&project));
+    let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.seed.unwrap_or_else(any_seed));
+    let mut report = match &before {
+        Some(before) => compare(arguments, &project, [before, &build], seed, &interrupted)?,
+        None if build.failed.is_empty() => DiffReport::default(),
+        None => bail!("the project does not compile: {}; fix that first", first_error(&project, &build)),
+    };
+    report.not_compared.extend(baseline.other_files(&project, &build));
+    for (of, version) in before.iter().map(|it| (it, " in the baseline")).chain([(&build, "")]) {
+        report.not_compared.extend(of.failed.iter().map(|file| format!("{file} does not compile{version}")));
+    }
+
+    let name = project_name(&arguments.path, &project);
+    let output = DiffOutput::new(&report, &name, &base, seed);
+    let text = match arguments.format {
+        Format::Text => output.to_text(),
+        Format::Markdown => output.to_markdown(),
+        Format::Json => format!("{:#}", output.to_json()),
+        Format::Sarif => format!("{:#}", output.to_sarif()),
+    };
+    match &arguments.out {
+        Some(file) => {
+            std::fs::write(file, format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(|| {
+                format!("--out {}: cannot be written; give a file in an existing folder", file.display())
+            })?
+        }
+        None => output::line(&text),
+    }
+    Ok(ExitCode::from(match () {
+        () if interrupted.load(Ordering::SeqCst) => 130,
+        () if report.changes.iter().any(|change| change.ignored.is_none()) => 1,
+        () if output.has_run() => 0,
+        () => 2,
+    }))
+}
+
+fn compare(
+    arguments: &Arguments,
+    project: &Project,
+    [before, build]: [&Arc<Build>; 2],
+    seed: u64,
+    interrupted: &AtomicBool,
+) -> Result<DiffReport> {
+    let (contracts, lines) = focus_on_edits(before, build);
+    let options = Options {
+        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
+        seed,
+        executions: if contracts.is_empty() { Some(0) } else { arguments.executions },
+        until_quiet: arguments.until_quiet.is_some(),
+        quiet_after: arguments.until_quiet.flatten().unwrap_or(Options::default().quiet_after),
+        targets: lines.into_iter().map(|(file, line)| Lines { file, lines: line..=line }).collect(),
+        contracts,
+        ..Options::default()
+    };
+    let (send, events) = mpsc::channel();
+    // Nobody listens once the run is over.
+    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
+    let campaign = campaign.context("cannot start the fuzzing threads")?;
+    // All tasks start together, so that one seed gives one result.
+    campaign.set_paused(true);
+    campaign.rebase(build, &project.config, 1);
+    campaign.compare(before.clone(), build, || ());
+    campaign.set_paused(false);
+
+    let is_counted = arguments.executions.is_some() || arguments.until_quiet.is_some();
+    let seconds = arguments.seconds.or((!is_counted).then_some(60)).filter(|seconds| *seconds > 0);
+    let (started, mut problems) = (Instant::now(), Vec::new());
+    while !interrupted.load(Ordering::SeqCst) {
+        match events.recv_timeout(TICK) {
+            Ok(Event::Quiet { .. }) => break,
+            Ok(Event::Undeployable { harness, why, .. }) => {
+                problems.push(format!("{}: {why}", harness.compiled().name))
+            }
+            Ok(Event::Worldless { contract, why, .. }) => {
+                problems.push(format!("{}: {why}", build.contract(contract).name))
+            }
+            Ok(Event::Panicked { report, .. }) => bail!("internal error, please report it: {report}"),
+            _ => {}
+        }
+        if seconds.is_some_and(|seconds| started.elapsed().as_secs() >= seconds)
+            || arguments.fail_fast && !campaign.diff_report().changes.is_empty()
+        {
+            campaign.end();
+        }
+    }
+    campaign.pause_and_wait();
+    let mut report = campaign.diff_report();
+    report.not_compared.extend(problems);
+    campaign.stop();
+    Ok(report)
+}

@@ -1,0 +1,64 @@
+//! What the editor shows of the behaviour diff: a diagnostic on each edit that changes behaviour, and its hover.
+
+use super::{documents::Documents, project::results::Results};
+use bellwether::{diff::Change, finding::BEHAVIOUR, project::Level};
+use std::{path::Path, sync::Arc};
+use tower_lsp_server::ls_types::{Diagnostic, DiagnosticSeverity, NumberOrString, Range};
+
+/// Changes that one hover shows in full.
+const MAX_IN_HOVER: usize = 3;
+
+/// The changes of one edit, at their place in the document.
+pub(super) struct Shown<'a> {
+    /// The first changed line.
+    pub(super) range: Range,
+    /// The first line of the function.
+    pub(super) head: Range,
+    /// At least one, the most serious first.
+    pub(super) changes: Vec<&'a Change>,
+    baseline: &'a str,
+}
+
+/// The edits of a file that change behaviour, except those that are being edited again.
+pub(super) fn shown<'a>(results: &'a Results, documents: &Documents, path: &Path) -> Vec<Shown<'a>> {
+    let Some((baseline, report)) = results.behaviour.as_deref() else { return Vec::new() };
+    let shown = report.edits.iter().filter(|it| it.edit.source.path == path).filter_map(|it| {
+        let locate = |span| documents.locate(path, &it.edit.source.text, span, results.text_on_disk(path))?.unedited();
+        let changes: Vec<&Change> = it.changes.iter().map(Arc::as_ref).collect();
+        changes.first()?;
+        Some(Shown { range: locate(it.edit.changed)?, head: locate(it.edit.head)?, changes, baseline })
+    });
+    shown.collect()
+}
+
+impl Shown<'_> {
+    /// Whether these lines include the changed line or the function's first one.
+    pub(super) fn is_on(&self, lines: Range) -> bool {
+        [self.range, self.head].iter().any(|own| (lines.start.line..=lines.end.line).contains(&own.start.line))
+    }
+
+    /// Its diagnostic, for the most serious change.
+    pub(super) fn diagnostic(&self) -> Diagnostic {
+        let change = self.changes[0];
+        Diagnostic {
+            range: self.range,
+            severity: Some(if change.level == Level::Warning {
+                DiagnosticSeverity::WARNING
+            } else {
+                DiagnosticSeverity::HINT
+            }),
+            code: Some(NumberOrString::String(BEHAVIOUR.to_owned())),
+            source: Some("bellwether".to_owned()),
+            message: format!("behaviour changed: {}", change.message.replace('`', "")),
+            ..Diagnostic::default()
+        }
+    }
+
+    pub(super) fn hover(&self, markdown: bool) -> String {
+        let changes = self.changes.iter().enumerate().map(|(at, change)| {
+            let details = if markdown { change.details_as_markdown() } else { change.details() };
+            format!("{}\n\n{}", change.message, if at < MAX_IN_HOVER { &details } else { "" })
+        });
+        format!("Compared with {}: {}", self.baseline, changes.collect::<Vec<_>>().join("\n"))
+    }
+}

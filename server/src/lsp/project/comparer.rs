@@ -1,0 +1,126 @@
+//! A [`Comparer`] is the thread that reads and compiles a project's baseline and starts the behaviour diff. It has its own
+//! compiler, so a save never waits for it.
+
+use super::event::{EventSink, ProjectEvent};
+use crate::baseline::{self, Baseline};
+use anyhow::{Result, anyhow};
+use bellwether::{
+    compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
+    fuzz::Campaign,
+    project::{DiffSettings, Project},
+};
+use std::{
+    panic::{AssertUnwindSafe, catch_unwind},
+    path::PathBuf,
+    sync::{
+        Arc, Weak,
+        mpsc::{Receiver, RecvTimeoutError, Sender, channel},
+    },
+    time::Duration,
+};
+
+/// How often it looks for a new commit while there are edits. A commit changes no watched file.
+const POLL: Duration = Duration::from_secs(3);
+
+/// A build to compare.
+pub(super) struct Job {
+    pub(super) project: Arc<Project>,
+    pub(super) build: Arc<Build>,
+    pub(super) campaign: Weak<Campaign>,
+    pub(super) diff: DiffSettings,
+    pub(super) trusted: bool,
+    /// Whether the campaign was rebased, which ends its comparison.
+    pub(super) rebased: bool,
+    /// Whether this build becomes the baseline.
+    pub(super) accept: bool,
+}
+
+/// The state of the thread.
+pub(super) struct Comparer {
+    /// The folder that is trusted or not.
+    workspace: PathBuf,
+    events: EventSink,
+    /// The baseline, and the commit that the revision named when it was chosen.
+    baseline: Option<(Option<String>, Baseline)>,
+    /// The id of the build that is being compared with, or why there is none.
+    current: Result<Option<String>, String>,
+}
+
+impl Comparer {
+    /// Starts the thread, which ends with the sender.
+    pub(super) fn start(workspace: PathBuf, events: EventSink) -> std::io::Result<Sender<Job>> {
+        let (send, jobs) = channel();
+        let comparer = Self { workspace, events, baseline: None, current: Ok(None) };
+        std::thread::Builder::new().name("baseline".to_owned()).spawn(move || comparer.work(&jobs))?;
+        Ok(send)
+    }
+
+    fn work(mut self, jobs: &Receiver<Job>) {
+        let Ok(mut job) = jobs.recv() else { return };
+        loop {
+            self.compare(&job);
+            let may_move = self.current != Ok(None) && matches!(self.baseline, Some((Some(_), _)));
+            job = match jobs.recv_timeout(if may_move { POLL } else { Duration::MAX }) {
+                Ok(next) => next,
+                Err(RecvTimeoutError::Timeout) => Job { rebased: false, accept: false, ..job },
+                Err(RecvTimeoutError::Disconnected) => return,
+            };
+            while let Some(next) = (!job.accept).then(|| jobs.try_recv().ok()).flatten() {
+                job = Job { rebased: job.rebased || next.rebased, ..next };
+            }
+        }
+    }
+
+    fn compare(&mut self, job: &Job) {
+        let started = catch_unwind(AssertUnwindSafe(|| self.restart(job)));
+        let started = started.unwrap_or_else(|_| Err(anyhow!("internal error; see the log")));
+        let now = started.map_err(|error| format!("{error:#}"));
+        if now != self.current
+            && let Err(why) = &now
+        {
+            tracing::warn!("behaviour is not compared: {why}");
+        }
+        if now != self.current || job.rebased && now != Ok(None) {
+            let name = self.baseline.as_ref().filter(|_| matches!(now, Ok(Some(_)))).map(|(_, it)| it.name.clone());
+            if let (None, Some(campaign)) = (&name, job.campaign.upgrade()) {
+                campaign.stop_comparing();
+            }
+            self.events.tell(ProjectEvent::Comparing { build: job.build.id.clone(), baseline: name });
+        }
+        self.current = now;
+    }
+
+    /// Starts a comparison unless the right one is running. Returns the id of its baseline, if anything was edited.
+    fn restart(&mut self, job: &Job) -> Result<Option<String>> {
+        if job.diff.enabled == Some(false) {
+            return Ok(None);
+        }
+        let (Job { project, build, trusted, .. }, workspace) = (job, self.workspace.clone());
+        let toolchain = || Toolchain::waiting(Timeouts::default());
+        let compiler = || Compiler::sharing(&toolchain(), &cache_folder(project), &project.root, &workspace, *trusted);
+        let Some(before) = self.choose(job)?.build_for(project, build, compiler)? else { return Ok(None) };
+        let id = Some(before.id.clone());
+        if let Some(campaign) = job.campaign.upgrade().filter(|_| job.rebased || self.current.as_ref() != Ok(&id)) {
+            let events = self.events.clone();
+            campaign.compare(before, build, move || events.tell(ProjectEvent::BehaviourChanged));
+        }
+        Ok(id)
+    }
+
+    /// The baseline: the accepted build until the revision moves, else the revision, else the first build.
+    fn choose(&mut self, job: &Job) -> Result<&mut Baseline> {
+        let Job { project, build, trusted, accept, .. } = job;
+        let revision = job.diff.base.as_deref().unwrap_or("HEAD");
+        let commit = baseline::commit(project, revision, *trusted);
+        let key = commit.as_ref().ok().cloned();
+        let chosen = match self.baseline.take() {
+            _ if *accept => Baseline::of_build("the accepted behaviour", build),
+            Some((known, baseline)) if known == key && (key.is_some() || revision == "HEAD") => baseline,
+            _ => match commit.and_then(|commit| Baseline::of_commit(project, revision, &commit, *trusted)) {
+                Err(_) if revision == "HEAD" => Baseline::of_build("the project as it was opened", build),
+                read => read?,
+            },
+        };
+        Ok(&mut self.baseline.insert((key, chosen)).1)
+    }
+}

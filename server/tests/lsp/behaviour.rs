@@ -1,0 +1,83 @@
+//! The behaviour diff in an editor.
+
+use crate::client::{
+    Client,
+    project::{Project, place},
+    uri,
+};
+use serde_json::{Value, json};
+use std::process::Command;
+
+const SOURCE: &str = "pragma solidity ^0.8.20;
+contract Fees {
+    address owner = msg.sender;
+    uint fee;
+    function setFee(uint to) external {
+        require(msg.sender == owner, 'not owner');
+        fee = to;
+    }
+}
+";
+const GUARD: &str = "        require(msg.sender == owner, 'not owner');\n";
+const MESSAGE: &str =
+    "behaviour changed: setFee now succeeds for anyone; for unprivileged accounts it reverted with \"not owner\"";
+
+fn open(project: &Project) -> Client {
+    let mut options = project.options();
+    options["diff.enabled"] = json!(true);
+    let mut client = Client::open_folder(&project.root(), options);
+    client.open(&project.path("Fees.sol"));
+    client
+}
+
+fn is_warning(shown: &[Value]) -> bool {
+    matches!(shown, [one] if one["severity"] == 2 && one["message"] == MESSAGE)
+}
+
+#[test]
+fn without_git_a_change_since_opening_is_shown_pinned_and_accepted() {
+    let project = Project::files(&[("Fees.sol", SOURCE), ("bellwether.toml", "")]);
+    let (mut client, file, unguarded) = (open(&project), project.path("Fees.sol"), SOURCE.replace(GUARD, ""));
+    client.status("idle");
+    client.change(&file, json!([{ "text": unguarded }]));
+    client.save(&file, &unguarded);
+    let range = client.diagnostics_with(&file, "a warning", is_warning)[0]["range"].clone();
+    assert_eq!(range["start"], json!({ "line": 5, "character": 8 }));
+
+    let document = json!({ "uri": uri(&file) });
+    let lenses = client.request("textDocument/codeLens", json!({ "textDocument": document }));
+    assert_eq!(lenses[0]["command"]["title"], MESSAGE);
+    let hover = client.request("textDocument/hover", place(&file, &range["start"]));
+    assert!(
+        hover["contents"]["value"].as_str().unwrap().contains("before: reverts with \"not owner\"\n  after:  succeeds")
+    );
+
+    let params = json!({ "textDocument": document, "range": range, "context": { "diagnostics": [] } });
+    let actions = client.request("textDocument/codeAction", params);
+    for (action, written) in [(0, "require(!success"), (1, "require(success"), (3, "bellwether-ignore behaviour:")] {
+        client.request("workspace/executeCommand", actions[action]["command"].clone());
+        assert!(client.edit().to_string().contains(written), "{written}");
+        client.document();
+    }
+    client.request("workspace/executeCommand", actions[2]["command"].clone());
+    client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn uncommitted_edits_are_compared_with_head_until_they_are_committed() {
+    let project = Project::files(&[("Fees.sol", SOURCE), ("bellwether.toml", "")]);
+    let git = |words: &str| {
+        let words = format!("-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false {words}");
+        assert!(
+            Command::new("git").args(words.split(' ')).current_dir(project.root()).output().unwrap().status.success()
+        );
+    };
+    ["init", "add .", "commit -m first"].into_iter().for_each(git);
+    project.write("Fees.sol", &SOURCE.replace(GUARD, ""));
+    let (mut client, file) = (open(&project), project.path("Fees.sol"));
+    client.diagnostics_with(&file, "a warning", is_warning);
+    git("commit -am second");
+    client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
+    client.shut_down_while_fuzzing();
+}
