@@ -1,20 +1,24 @@
 //! An [`Editor`] saves plants in a running server, and times what it shows.
 
 use crate::{
-    client::{Client, is_shrunk},
+    Arguments,
+    client::{Client, is_shrunk, uri},
     copy::ProjectCopy,
     log::Times,
+    mutants::Mutant,
     plants::Plant,
     process::Memory,
 };
 use serde_json::{Value, json};
 use std::{
-    path::PathBuf,
+    path::{Path, PathBuf},
     time::{Duration, Instant, SystemTime},
 };
 
 /// How long a squiggle is waited for, beyond the compiler's time.
 pub(crate) const LIMIT: Duration = Duration::from_secs(30);
+/// How long a change of behaviour is waited for after the build.
+const DIFF_LIMIT: Duration = Duration::from_secs(10);
 /// Fuzzing before the first edit.
 const WARM_UP: Duration = Duration::from_secs(20);
 /// Between two edits. The status is sent once a second.
@@ -32,6 +36,14 @@ pub(crate) struct Shown {
     pub(crate) solc: Duration,
 }
 
+/// What the editor showed for one mutant.
+pub(crate) struct Reaction {
+    /// The time from the build to a change of behaviour.
+    pub(crate) shown: Option<Duration>,
+    /// The lenses of the behaviour diff.
+    pub(crate) text: String,
+}
+
 pub(crate) struct Editor<'a> {
     client: Client,
     copy: &'a ProjectCopy,
@@ -39,8 +51,9 @@ pub(crate) struct Editor<'a> {
 }
 
 impl<'a> Editor<'a> {
-    pub(crate) fn open(copy: &'a ProjectCopy, seed: u64) -> Self {
-        let client = Client::open_folder(&copy.root, json!({ "workers": 1, "seed": seed }));
+    pub(crate) fn open(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
+        let options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
+        let client = Client::open_folder(&copy.root, options);
         let mut editor = Self { client, copy, shown: Vec::new() };
         editor.wait_for_compilers();
         std::thread::sleep(WARM_UP);
@@ -61,11 +74,7 @@ impl<'a> Editor<'a> {
     pub(crate) fn try_plant(&mut self, plant: &Plant, solc: Duration, wants_test: bool) {
         let path = self.copy.root.join(&plant.site.file);
         let original = self.client.open(&path);
-        let save = |client: &mut Client, text: &str| {
-            client.change(&path, json!([{ "text": text }]));
-            client.save(&path, text);
-            Instant::now()
-        };
+        let save = |client: &mut Client, text: &str| save(client, &path, text);
         let planted = |all: &[Value]| {
             let is_it = |it: &&Value| it["code"] == "assertion" && it["range"]["start"]["line"] == plant.site.line;
             all.iter().filter(is_it).find(|it| it["severity"].as_u64() <= Some(2)).cloned()
@@ -93,6 +102,30 @@ impl<'a> Editor<'a> {
         self.shown.push(shown);
     }
 
+    /// Saves a mutant, then the original text. `None` if the mutant does not compile.
+    pub(crate) fn try_mutant(&mut self, mutant: &Mutant) -> Option<Reaction> {
+        let (client, path) = (&mut self.client, self.copy.root.join(&mutant.file));
+        let (original, document) = (client.open(&path), json!({ "textDocument": { "uri": uri(&path) } }));
+        save(client, &path, &mutant.apply(&original));
+        let built = client.next_build();
+        let compiles = |all: &[Value]| {
+            let is_broken = all.iter().any(|it| it["source"] == "solc" && it["severity"] == 1);
+            (is_broken || all.iter().any(|it| it["code"] == "behaviour")).then_some(!is_broken)
+        };
+        let answer = client.diagnostics_within(&path, DIFF_LIMIT, compiles);
+        let shown = answer.map(|_| built.elapsed());
+        let lenses = client.request("textDocument/codeLens", document);
+        let titles = lenses.as_array().into_iter().flatten().filter_map(|lens| lens["command"]["title"].as_str());
+        let titles =
+            titles.filter(|it| ["behaviour", "no difference", "not compared"].iter().any(|word| it.starts_with(word)));
+        let text = Vec::from_iter(titles).join(" | ");
+        save(client, &path, &original);
+        client.next_build();
+        std::thread::sleep(PAUSE / 4);
+        client.discard_unread();
+        (answer != Some(false)).then_some(Reaction { shown, text })
+    }
+
     /// Ends the server. Returns what it showed, its memory, and its log.
     pub(crate) fn close(mut self) -> (Vec<Shown>, Memory, String) {
         let memory = Memory::of(self.client.id());
@@ -108,6 +141,12 @@ impl<'a> Editor<'a> {
         }
         (self.shown, memory, log)
     }
+}
+
+fn save(client: &mut Client, path: &Path, text: &str) -> Instant {
+    client.change(path, json!([{ "text": text }]));
+    client.save(path, text);
+    Instant::now()
 }
 
 /// The text with a comment that keeps it out of every cache.

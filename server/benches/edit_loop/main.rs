@@ -1,6 +1,7 @@
 //! Save, squiggle, fix and regression test on any project, with the real server over stdio and the real forge:
 //! `cargo bench --bench edit_loop -- FOLDER`. `BENCHMARKS.md` has the method. The folder itself is not changed.
 
+mod behaviour;
 #[path = "../../tests/client/mod.rs"]
 mod client;
 mod copy;
@@ -11,6 +12,7 @@ mod forge;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../latency/log.rs"]
 mod log;
+mod mutants;
 mod plants;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../latency/process.rs"]
@@ -40,10 +42,16 @@ struct Arguments {
     /// Plants of each kind.
     #[arg(long, default_value_t = 10)]
     plants: usize,
+    /// Measure the behaviour diff on this many mutants, in place of plants.
+    #[arg(long)]
+    mutants: Option<usize>,
+    /// Switch the behaviour diff off.
+    #[arg(long)]
+    without_diff: bool,
     /// Delete the test contracts first.
     #[arg(long)]
     without_tests: bool,
-    /// Do not generate and run regression tests.
+    /// Run neither generated tests nor, for mutants, the project's own.
     #[arg(long)]
     skip_forge: bool,
     /// Passed by cargo.
@@ -52,13 +60,23 @@ struct Arguments {
 }
 
 fn main() {
-    let Arguments { folder, seed, plants: count, without_tests, skip_forge, .. } = Arguments::parse();
+    let arguments = Arguments::parse();
+    let Arguments { ref folder, seed, plants: count, without_tests, skip_forge, .. } = arguments;
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("edit_loop").join(folder.file_name().unwrap());
     let copy = ProjectCopy::new(&folder, work.join("project"));
     let mut compiler = Compiler::new(&default_cache(), &copy.root, false);
     let texts = copy.project().files().into_iter().map(|file| (file.clone(), copy.read(file)));
     let build = copy.compile(&mut compiler, texts);
+
+    if without_tests {
+        copy.test_files().into_iter().for_each(|file| fs::remove_file(file).unwrap());
+    }
+    if let Some(count) = arguments.mutants {
+        drop(compiler);
+        let all = mutants::mutants(&build, &sites::sites(&copy.project(), &build), seed);
+        return behaviour::run(&arguments, &copy, &work, &all, count);
+    }
 
     let stored = work.join(format!("plants-{seed}-{}.json", build.id));
     if !stored.is_file() {
@@ -73,12 +91,9 @@ fn main() {
         chosen.extend(all.iter().filter(|plant| plant.kind == kind).filter_map(timed).take(count));
     }
     drop(compiler);
-    if without_tests {
-        copy.test_files().into_iter().for_each(|file| fs::remove_file(file).unwrap());
-    }
 
     let has_tests = !copy.test_files().is_empty();
-    let mut editor = Editor::open(&copy, seed);
+    let mut editor = Editor::open(&copy, &arguments);
     chosen.iter().for_each(|(plant, solc)| editor.try_plant(plant, *solc, !skip_forge));
     let (shown, memory, log) = editor.close();
     fs::write(work.join("server.log"), log).unwrap();
