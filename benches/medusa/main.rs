@@ -14,7 +14,7 @@ use std::{
 };
 use support::{report::report, sandbox::Sandbox};
 
-const EXECUTIONS: u64 = 2_000;
+const EXECUTIONS: u64 = 20_000;
 
 /// Contracts that Medusa's tests run with one configuration.
 #[derive(Deserialize)]

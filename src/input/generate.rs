@@ -107,15 +107,7 @@ impl Generator {
         let is_property = self.calls.property(call).is_some();
         let bare = self.calls.rules().bare;
         if is_property || bare.is_some() {
-            let mut arguments = arguments(&function.inputs, rng, &self.source());
-            if is_property && !arguments.is_empty() && rng.random_ratio(1, 4) {
-                let width = 8 << rng.random_range(0..6u32);
-                function
-                    .inputs
-                    .iter()
-                    .zip(&mut arguments)
-                    .for_each(|(input, value)| input.ty.randomize(rng, value, width));
-            }
+            let arguments = self.arguments(rng, call);
             let caller = self.calls.rules().caller.filter(|_| is_property);
             let sender = caller.unwrap_or_else(|| self.sender(rng));
             return Transaction {
@@ -130,7 +122,9 @@ impl Generator {
         }
         // A function that is not payable reverts on ether; whether it does is tried once in a hundred calls.
         let pays = function.is_payable() || rng.random_range(0..100u32) == 0;
-        let mut arguments = arguments(&function.inputs, rng, &self.source());
+        // Echidna and Medusa let time pass before most calls.
+        let delay_odds = if self.calls.test_rules().is_some() { 3 } else { 8u32 };
+        let mut arguments = self.arguments(rng, call);
         if call.target != InstanceId::MAIN {
             self.concern_main(rng, function, &mut arguments);
         }
@@ -140,10 +134,25 @@ impl Generator {
             arguments,
             sender: self.sender(rng),
             value: if pays { self.ether(rng) } else { U256::ZERO },
-            env: if rng.random_range(0..8u32) == 0 { self.env_step(rng) } else { EnvStep::default() },
+            env: if rng.random_range(0..delay_odds) == 0 { self.env_step(rng) } else { EnvStep::default() },
             at: None,
             reaction: None,
         }
+    }
+
+    fn arguments<R: Rng + ?Sized>(&self, rng: &mut R, call: CallId) -> Vec<Value> {
+        let inputs = &self.calls.function(call).inputs;
+        let mut arguments = arguments(inputs, rng, &self.source());
+        if self.calls.test_rules().is_some() && !inputs.is_empty() {
+            let all = inputs.iter().zip(&mut arguments);
+            if self.calls.property(call).is_some() && rng.random_ratio(1, 4) {
+                let width = 8 << rng.random_range(0..6u32);
+                all.for_each(|(input, value)| input.ty.randomize(rng, value, width));
+            } else if rng.random_ratio(1, 32) {
+                all.for_each(|(input, value)| input.ty.saturate(rng, value));
+            }
+        }
+        arguments
     }
 
     /// Half of the time, makes a call of another instance concern the main one: tokens are sent to it, and approved for it.

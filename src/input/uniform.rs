@@ -1,5 +1,5 @@
-//! Arguments as forge draws them. Boundary values and known accounts, which find most bugs, are also what `vm.assume` rejects: a test
-//! with many parameters accepts almost no input that has some.
+//! Changes to all leaves of a test's arguments at once. Leaves that are drawn one by one are rarely all ordinary, which `vm.assume`
+//! demands, or all extreme, which overflows in wide arithmetic need.
 
 use super::{number, types::Type, value::Value};
 use alloy_primitives::U256;
@@ -13,6 +13,15 @@ impl Type {
             (_, Value::Address(address)) => rng.fill(address.as_mut_slice()),
             (_, Value::FixedBytes(word, length)) => rng.fill(&mut word[..*length]),
             _ => {}
+        });
+    }
+
+    /// Moves every unsigned number of `value` to just below its maximum.
+    pub(crate) fn saturate<R: Rng + ?Sized>(&self, rng: &mut R, value: &mut Value) {
+        self.for_each_leaf(value, &mut |ty, leaf| {
+            if let (Self::Uint(_), Value::Uint(word, bits)) = (ty, leaf) {
+                *word = (U256::MAX >> (256 - *bits)) - U256::from(rng.random_range(0..4u8));
+            }
         });
     }
 

@@ -124,7 +124,7 @@ fn fails_library_assertion(execution: &Execution<'_>) -> bool {
         Status::Revert => {
             let output = &execution.outcome.output;
             execution.observation().calls.failed_assertion.as_ref() == Some(output)
-                || memchr::memmem::find(output, b"assertion failed").is_some()
+                || execution.outcome.told(|_| None).starts_with("revert \"assertion failed")
         }
         Status::Halt(_) | Status::Refused => false,
     }

@@ -42,6 +42,8 @@ pub(crate) struct ChainConfig {
     pub(crate) keeps_reverted_events: bool,
     /// `fuzz.seed`, from which the random cheatcodes draw.
     pub(crate) seed: U256,
+    /// Whether a prank may replace another and ends with its transaction, and `difficulty` never reverts, as in Echidna and Medusa.
+    pub(crate) lenient_cheatcodes: bool,
     /// The hard fork that all code runs under. Without one, the executor's own applies.
     pub(crate) evm_version: Option<EvmVersion>,
     /// What cheatcodes may read outside the EVM. `None` in an untrusted workspace.
@@ -68,6 +70,7 @@ impl ChainConfig {
         assertions_revert: true,
         legacy_assertions: false,
         keeps_reverted_events: false,
+        lenient_cheatcodes: false,
         seed: U256::ZERO,
         evm_version: None,
         host: None,

@@ -2,8 +2,10 @@
 
 use crate::support::{
     report::{report, tests},
+    running::Running,
     sandbox::Sandbox,
 };
+use bellwether::{finding::Saved, world::World};
 use serde_json::Value;
 
 const FOUNDRY: &str = "//- foundry.toml\n[profile.default]\n";
@@ -53,6 +55,26 @@ fn tests_of_one_name_stay_apart_and_a_run_of_unit_tests_ends() {
         contract Second is Base {}";
     let report = check(source, "", 1_000);
     assert_eq!((errors(&report), &report["tests"]["failed"]), (vec![2, 4], &3.into()));
+}
+
+#[test]
+fn a_returned_comparison_is_solved() {
+    let source = "pragma solidity ^0.8.20;\ncontract Dial { uint256 x; function turn(uint64 to) external { x = 3 * uint256(to) + 11; }
+        function echidna_misses() external view returns (bool) { return x != 370370378; } } //= failed";
+    check(source, "", 3_000);
+}
+
+#[test]
+fn a_sequence_of_an_inferred_world_is_converted_to_the_tools_accounts() {
+    let source = "contract Latch { address owner = msg.sender; bool isOpen; function lift() external { isOpen = msg.sender == owner; }
+        function echidna_shut() external view returns (bool) { return !isOpen; } }";
+    let mut sandbox = Sandbox::single(source);
+    let finding = Running::at_rest(1, &mut sandbox).campaign.findings().remove(0);
+    let (now, earlier) = (finding.to_json(".").to_string(), format!("{:#x}", World::owner()));
+    let stored = now.replace("0x0000000000000000000000000000000000030000", &earlier);
+    assert_ne!(stored, now);
+    let saved = Saved::read(&serde_json::from_str(&stored).unwrap()).unwrap();
+    assert_eq!(saved.sequence(&finding.harness.calls).unwrap(), finding.sequence);
 }
 
 #[test]

@@ -60,3 +60,23 @@ fn a_mock_in_the_test_folder_is_compiled_when_forge_runs_one_file() {
         require_instead(&root.join("src/Dam.sol"))
     });
 }
+
+#[test]
+fn an_echidna_harness_keeps_its_address_and_balance() {
+    let source = "pragma solidity ^0.8.20;
+        contract Latch { bool public isOpen; function lift() external { isOpen = true; } }
+        contract Driver {
+            Latch latch = new Latch();
+            constructor() payable { require(msg.value == 5); }
+            function echidna_shut() external view returns (bool) { return !latch.isOpen(); }
+        }";
+    let driver = Workplace::of_files([
+        FOUNDRY,
+        ("src/Driver.sol", source),
+        ("echidna.yaml", "allContracts: true\nbalanceContract: 5"),
+    ]);
+    let finding = driver.first_found("Driver", 1, |finding| finding.message.contains("lift()")).unwrap();
+    driver.check(&[finding], &[SOLC], &[], |root| {
+        write(&root.join("src/Driver.sol"), &source.replace("= true", "= false"))
+    });
+}

@@ -301,3 +301,34 @@ fn what_forge_kept_is_where_a_run_starts() {
         assert_eq!(found(project.path(), &["--corpus", corpus, "--contract", "LockTest"]), is_found, "{from}");
     }
 }
+
+const BOOK: &str = "pragma solidity ^0.8.20;
+contract Book {
+    struct Line { uint256 size; bool buy; }
+    uint256 lines;
+    function add(Line calldata line) external { if (line.buy) lines++; }
+}";
+
+#[test]
+fn medusa_gets_structs_as_objects_and_skips_nonce_checks() {
+    let project = folder(&[("Book.sol", BOOK)]);
+    found(project.path(), &["--corpus", "kept"]);
+    told(project.path(), &["corpus", "export", "medusa", "kept", "out"]);
+    let file = std::fs::read_dir(project.path().join("out/call_sequences")).unwrap().next().unwrap().unwrap();
+    let sequence: Value = serde_json::from_slice(&std::fs::read(file.path()).unwrap()).unwrap();
+    let call = &sequence[0]["call"];
+    assert!(call["SkipNonceChecks"] == true && call["dataAbiValues"]["inputValues"][0]["buy"].is_boolean(), "{call}");
+}
+
+#[test]
+fn a_named_configuration_applies_and_a_wrong_name_is_an_error() {
+    let source =
+        BOOK.replace("uint256 lines;", "uint256 lines; function holds_never() external view returns (bool) {}");
+    let project = folder(&[("Book.sol", &source), ("ci/fast.yaml", "prefix: holds_")]);
+    assert_eq!(found(project.path(), &["--harness-config", "ci/fast.yaml"]), [("property".into(), "Book".into())]);
+    for wrong in [["--harness-config", "slow.yaml"], ["--contract", "Bok"]] {
+        let output = bellwether(project.path(), &[&["fuzz", "--contract", "Book"], &wrong[..]].concat());
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8_lossy(&output.stderr).contains(&wrong.join(" ")), "{output:?}");
+    }
+}

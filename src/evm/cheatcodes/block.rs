@@ -104,7 +104,11 @@ fn prevrandao(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 
 fn difficulty(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let is_before = !call.machine.cfg.spec.is_enabled_in(SpecId::MERGE);
-    ensure(is_before, "`difficulty` is not supported after the Paris hard fork, use `prevrandao` instead")?;
+    let is_lenient = call.machine.journaled_state.database.chain_or_forge().lenient_cheatcodes;
+    ensure(
+        is_before || is_lenient,
+        "`difficulty` is not supported after the Paris hard fork, use `prevrandao` instead",
+    )?;
     call.machine.block.difficulty = arguments.word(0)?;
     Ok(returns::nothing())
 }

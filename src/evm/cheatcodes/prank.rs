@@ -56,7 +56,8 @@ fn begin(
         let has_code = account(call.machine, sender).code().is_some_and(|code| !code.is_empty());
         ensure(has_code, "cannot `prank` delegate call from an EOA")?;
     }
-    if let Some(current) = call.cheats.pranks.at(call.depth) {
+    let is_lenient = call.machine.journaled_state.database.chain_or_forge().lenient_cheatcodes;
+    if let Some(current) = call.cheats.pranks.at(call.depth).filter(|_| !is_lenient) {
         ensure(current.is_used, "cannot overwrite a prank until it is applied at least once")?;
         ensure(
             current.is_single == is_single,

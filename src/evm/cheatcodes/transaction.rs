@@ -28,6 +28,9 @@ pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
         machine.tx.caller = chain.sender;
     }
     cheats.begin(before.cheats(), machine.tx.caller);
+    if chain.lenient_cheatcodes {
+        cheats.pranks = Default::default();
+    }
     cheats.origin = chain.origin.filter(|_| is_test);
     let inline = selector.filter(|_| is_test).and_then(|selector| chain.isolate_overrides.get(selector));
     cheats.isolates = inline.copied().unwrap_or(chain.isolate) && cheats.are_allowed(machine.tx.kind);

@@ -140,7 +140,9 @@ impl Plan {
         let given = suite.parent.is_some().then(|| given(&mut writer, transactions, start));
         for (step, replayed) in setup.iter().zip(&replay.steps).filter(|_| given.is_none()) {
             let prepared = match step {
-                SetupStep::Deploy(deployment) if deployment.instance == InstanceId::MAIN => {
+                SetupStep::Deploy(deployment)
+                    if deployment.instance == InstanceId::MAIN && (transactions.is_empty() || !is_etched(harness)) =>
+                {
                     creation = Some(self::creation(&writer, deployment, project, alias.clone()));
                     writer.deployed(InstanceId::MAIN);
                     continue;
@@ -156,6 +158,7 @@ impl Plan {
             };
             if creation.is_some() || is_created { after.push(prepared) } else { before.push(prepared) }
         }
+        let given = given.or_else(|| funded_senders(&writer, transactions));
         let expects = expectations(finding, transactions, evidence);
         let calls = transactions.iter().zip(steps).zip(expects);
         let mut calls: Vec<Call> = calls.map(|((call, step), expect)| writer.call(call, step, expect)).collect();
@@ -291,6 +294,22 @@ fn given(writer: &mut Writer<'_>, transactions: &[Transaction], start: &Snapshot
         }
     }
     Given { instances, balances }
+}
+
+/// Whether an Echidna or Medusa harness is at an address that `new` does not give it. forge's own test address is taken.
+fn is_etched(harness: &Harness) -> bool {
+    let address = harness.calls.main().address;
+    harness.has_fixed_setup()
+        && harness.crytic().is_some_and(|config| ![config.deployer().create(0), TEST_ADDRESS].contains(&address))
+}
+
+/// Funds the deployer and the senders of an Echidna or Medusa harness.
+fn funded_senders(writer: &Writer<'_>, transactions: &[Transaction]) -> Option<Given> {
+    let config = writer.harness.crytic().filter(|_| !transactions.is_empty())?;
+    let accounts: std::collections::BTreeSet<Address> =
+        transactions.iter().map(|call| call.sender).chain([config.deployer()]).collect();
+    let balances = accounts.into_iter().map(|it| (writer.address(it), writer.harness.world.genesis.balance(it)));
+    Some(Given { instances: Vec::new(), balances: balances.collect() })
 }
 
 /// The call that asks for the variable which the evidence is about.

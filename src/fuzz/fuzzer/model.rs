@@ -120,7 +120,7 @@ impl Fuzzer {
         if session.techniques.dictionary {
             generator.dictionary = dictionary(&session);
         }
-        let is_test = harness.calls.has_handlers();
+        let is_test = harness.kind() != HarnessKind::Contract && harness.has_fixed_setup();
         let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         let properties = harness.calls.rules().properties.iter().rev();

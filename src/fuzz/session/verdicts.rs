@@ -102,13 +102,16 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
 }
 
 impl Results<'_> {
-    /// In assertion mode, each function of the harness is a test, getters aside. Those of other contracts are listed if they fail.
+    /// In assertion mode, each function of the harness is a test, but for getters and those of forge-std.
+    /// Those of other contracts are listed if they fail.
     fn is_assertion_test(&self, call: CallId) -> bool {
         let harness = &self.session.harness;
         let is_getter = || {
-            let node =
-                harness.definition(call).and_then(|(source, span)| harness.build.source(source).ast.function_at(span));
-            node.is_some_and(|node| node.kind == NodeKind::Getter)
+            let definition = harness.definition(call).map(|(source, span)| (harness.build.source(source), span));
+            definition.is_some_and(|(source, span)| {
+                source.name.contains("forge-std/")
+                    || source.ast.function_at(span).is_some_and(|node| node.kind == NodeKind::Getter)
+            })
         };
         harness.is_in_assertion_mode()
             && (self.failure(call).is_some() || call == CallId::main(call.function) && !is_getter())

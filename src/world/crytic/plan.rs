@@ -188,7 +188,11 @@ fn world(
     table: &CallTable,
     config: &CryticConfig,
 ) -> Result<World, WorldError> {
-    let chain = ChainConfig { keeps_reverted_events: config.tests_assertions(), ..config.chain.clone() };
+    let chain = ChainConfig {
+        keeps_reverted_events: config.tests_assertions(),
+        lenient_cheatcodes: true,
+        ..config.chain.clone()
+    };
     let names = SENDERS.into_iter().map(|sender| (sender, format!("{:#x}", U256::from_be_slice(sender.as_slice()))));
     let mut world = World::of_harness(build, programs, blueprints, chain)?.with_names(names);
     // Echidna sends ether without charging the sender. Here a sender needs the ether that it sends.

@@ -81,6 +81,10 @@ impl Test {
             (Place::Fixed(address), Code::Bytes { creation: code, arguments }) => {
                 body.code("code", code, arguments);
                 body.line(&format!("{name} = {address};"));
+                if name == "target" {
+                    // A harness creates contracts, whose addresses depend on its nonce.
+                    body.line("vm.setNonceUnsafe(target, 1);");
+                }
                 body.line(&format!("vm.etch({name}, code);"));
                 self.prank(&creation.sender, body);
                 body.line(&format!("(success, code) = {name}.call{}(\"\");", options(creation.value, None)));

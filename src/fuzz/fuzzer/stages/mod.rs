@@ -4,6 +4,7 @@
 mod answer;
 mod call_from_state;
 mod deploy;
+mod falsify;
 mod first_runs;
 mod mutate_last;
 mod mutate_sequence;
@@ -130,6 +131,10 @@ impl Fuzzer {
         if !self.withdrawals.is_empty() && self.rng.random_range(0..self.tuning.withdraw_interval) == 0 {
             let state = self.pick_state();
             return self.withdraw(executor, &state, budget);
+        }
+        if self.is_falsify_due() {
+            self.falsify(executor, budget);
+            return;
         }
         if self.seeds.is_due() {
             return self.seed(executor, budget);

@@ -83,7 +83,7 @@ impl Runner for Running<'_, '_> {
     }
 
     fn set_up(&mut self, setup: Setup) -> Option<Arc<State>> {
-        if self.budget.left() <= setup.steps().len() as u64 {
+        if self.fuzzer.session.harness.has_fixed_setup() || self.budget.left() <= setup.steps().len() as u64 {
             return None;
         }
         for _ in setup.steps() {
