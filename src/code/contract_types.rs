@@ -76,7 +76,9 @@ impl ContractTypes {
     /// and dependencies, then the one with the fewest functions beside those of the type.
     pub fn fitting(&self, build: &Build, name: &str) -> Arc<[ContractId]> {
         self.fitting.get(name.to_owned(), |name| {
-            let fits = |id: &ContractId| build.contract(*id).is_deployable() && self.fits(build, *id, name);
+            let fits = |id: &ContractId| {
+                build.contract(*id).is_deployable() && !build.is_wrapper(*id) && self.fits(build, *id, name)
+            };
             let mut found: Vec<ContractId> = build.contract_ids().filter(fits).collect();
             found.sort_by_key(|id| {
                 let contract = build.contract(*id);

@@ -59,6 +59,18 @@ impl Build {
         (wrapped, node.and_then(|it| Definition::at(&source.text, it.span).in_head(&it.name)).unwrap_or_default())
     }
 
+    /// Where to show a range. One in a wrapper moves to the function that it calls, or else to the name of what it wraps.
+    pub fn shown_range(&self, range @ (id, span): SourceRange) -> SourceRange {
+        let source = self.source(id);
+        let contract = self.contracts_in(id).next().filter(|_| is_wrapper(&source.name));
+        let Some(wrapper) = contract.and_then(|it| self.find_contract(&source.name, &it.name)) else { return range };
+        let (wrapped, name) = self.shown_at(wrapper);
+        let exposed = source.ast.function_at(span).and_then(|function| function.name.strip_prefix("exposed_"));
+        let mut later = self.source(wrapped).ast.nodes.iter().filter(|node| node.span.end > name.start);
+        let function = later.find(|node| node.kind == NodeKind::Function && exposed == Some(&node.name));
+        (wrapped, function.map_or(name, |node| node.span))
+    }
+
     /// A contract's file on disk and its name, for reports.
     pub(crate) fn shown_name(&self, id: ContractId) -> (&str, &str) {
         let (file, name) = self.qualified_name(id);

@@ -81,7 +81,8 @@ impl Oracle for LayoutCollision {
             .filter(declares)
             .find_map(|layout| layout.fields.iter().find(|field| field.declaration == Some(own)).cloned())?;
         let is_meant = |id: ContractId| {
-            let is_other = build.contract(id).is_deployable() && !is_proxy(build, programs, id);
+            let is_other =
+                !build.is_wrapper(id) && build.contract(id).is_deployable() && !is_proxy(build, programs, id);
             is_other && of(id).is_some_and(|layout| layout.fields.iter().any(|field| field.is_same(&variable)))
         };
         let because = "Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites \

@@ -3,7 +3,7 @@
 
 use crate::{
     code::{BlockId, ProgramOutline, Programs, Stage},
-    compile::{Build, ContractId, SourceId, SourceRange},
+    compile::{Build, ContractId, SourceId, SourceRange, wrapped_file},
     fuzz::{BlockState, BranchSurvey, BranchSurveys, Campaign, Survey, add_branches},
     project::{FileRole, Project},
 };
@@ -147,7 +147,9 @@ impl Reached {
             };
             files.entry(id).or_insert_with(empty).lines.insert(line, state);
         }
-        files.retain(|id, _| project.role(&build.source(*id).path) == FileRole::Contract);
+        files.retain(|id, file| {
+            wrapped_file(&file.file) == file.file && project.role(&build.source(*id).path) == FileRole::Contract
+        });
         for ((id, span), is_reached) in self.functions {
             if let Some(file) = files.get_mut(&id) {
                 let line = build.source(id).lines.line(span.start);

@@ -56,6 +56,11 @@ pub(super) fn declarations(text: &str, tokens: &[Token<'_>]) -> Option<pt::Sourc
             return None;
         }
         skeleton.extend(std::iter::repeat_n(' ', token.start - skeleton.len()));
+        // Keywords of solang's other targets, which Solidity allows as parameter names.
+        if parentheses > 0 && matches!(token.text, "instance" | "persistent" | "temporary") {
+            skeleton.push_str(&token.text.to_uppercase());
+            continue;
+        }
         skeleton.extend(token.text.bytes().map(|byte| if byte.is_ascii() { char::from(byte) } else { '?' }));
     }
     solang_parser::parse(&skeleton, 0).ok().map(|(unit, _)| unit)
@@ -162,7 +167,7 @@ mod tests {
             mapping(uint => Token) public tokens; string text = unicode"} é";
             constructor() {} modifier only() { _; }
             function f() public only { assembly { let instance := 1 } }
-            function g() public virtual;
+            function g(address instance) public virtual;
         } library L {}"#;
 
     #[test]

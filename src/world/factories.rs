@@ -23,6 +23,7 @@ pub(super) fn factories(build: &Build, programs: &Programs, main: ContractId) ->
     let created = programs.first_like(programs.id(main, Stage::Creation));
     let holds = |id: &ContractId| {
         *id != main
+            && !build.is_wrapper(*id)
             && build.contract(*id).is_deployable()
             && !build.source(build.contract(*id).source).is_test
             && programs.embedded(programs.id(*id, Stage::Runtime)).contains(&created)

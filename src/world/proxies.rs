@@ -26,6 +26,7 @@ pub(super) fn proxies(build: &Build, programs: &Programs, main: ContractId) -> V
         let inputs = contract.abi.constructor.as_ref().map_or(&[][..], |constructor| &constructor.inputs);
         let types: Vec<&str> = inputs.iter().map(|input| input.ty.as_str()).collect();
         *id != main
+            && !build.is_wrapper(*id)
             && contract.is_deployable()
             && !build.source(contract.source).is_test
             && contract.abi.fallback.is_some()

@@ -1,7 +1,7 @@
 //! Generated wrappers for libraries, free functions and abstract contracts.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
-use bellwether::{compile::Build, project::Config};
+use bellwether::{code::Programs, compile::Build, harness::Harness, project::Config};
 use std::sync::Arc;
 
 const STACK: &str = "library Stack { struct S { uint[] items; }
@@ -72,4 +72,19 @@ fn an_error_in_the_wrapped_file_is_reported_once() {
     let build = build(&[("Bad", "library Bad { function f() internal { missing(); } }")]);
     assert_eq!((build.failed.len(), build.left_out.len(), build.notes.len()), (1, 1, 0));
     assert!(!build.left_out[0].message.contains("imports this one"));
+}
+
+#[test]
+fn a_wrapper_is_no_dependency_of_other_contracts() {
+    let build = build(&[
+        ("IFeed", "interface IFeed { function price() external returns (uint); }"),
+        (
+            "Feed",
+            "import './IFeed.sol'; abstract contract Feed is IFeed { function price() external returns (uint instance) {} }",
+        ),
+        ("User", "import './IFeed.sol'; contract User { constructor(IFeed feed) { feed.price(); } }"),
+    ]);
+    assert_eq!(wrappers(&build), ["FeedWrapper"]);
+    let (programs, user) = (Arc::new(Programs::of(&build)), build.find_contract("", "User").unwrap());
+    assert!(Harness::new(build, programs, user).unwrap().members().iter().all(|it| it.contract != "FeedWrapper"));
 }

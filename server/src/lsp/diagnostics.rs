@@ -253,7 +253,7 @@ impl DiagnosticsContext<'_> {
     fn related(self, finding: &Finding, index: usize, step: &Step) -> Option<DiagnosticRelatedInformation> {
         let contract = finding.harness.compiled();
         let deployment = (index == 0).then_some((contract.source, contract.span));
-        let location = self.location(finding, step.definition.or(deployment)?)?;
+        let location = self.location(finding, finding.harness.build.shown_range(step.definition.or(deployment)?))?;
         let wait = if step.wait.is_empty() { String::new() } else { format!("after {}, ", step.wait) };
         let mut message = format!("{}. {wait}{}: {} → {}", index + 1, step.sender, step.call, step.ending);
         for change in step.told_changes().filter(|_| self.is_beside_hover) {

@@ -126,6 +126,16 @@ fn junit_has_a_suite_for_each_contract_and_skips_what_was_not_fuzzed() {
     "#]].assert_eq(&timeless(&redact(&text, folder.path()), "time=\""));
 }
 
+#[test]
+fn reports_name_the_library_and_not_its_wrapper() {
+    let library = "pragma solidity ^0.8.20; library L { function f(uint x) internal pure { assert(x != 7); } }";
+    let folder = project(&[("src/L.sol", library)]);
+    for arguments in [&["--format", "sarif", "--out", "report"][..], &["--lcov", "report"]] {
+        let text = written(folder.path(), arguments, "report");
+        assert!(text.contains("src/L.sol") && !text.contains("sol#") && !text.contains("sol%23"), "{text}");
+    }
+}
+
 /// Another reader counts the same.
 #[test]
 fn junit_is_read_by_another_reader() {

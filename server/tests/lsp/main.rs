@@ -31,3 +31,4 @@ mod upgrades;
 mod views;
 mod vscode;
 mod wire;
+mod wrappers;

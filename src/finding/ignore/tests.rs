@@ -104,3 +104,9 @@ fn a_comment_is_about_its_line_the_next_line_or_a_declaration() {
         assert_eq!(found[0].is_about(&source, Span::new(at, at + 4)), is, "{text:?}");
     }
 }
+
+#[test]
+fn an_unsaved_comment_covers_the_whole_function() {
+    let text = "contract A {\n// bellwether-ignore assertion: intended\nfunction f() {\nhalf typed\n}\nuint x;\n}";
+    assert_eq!(ignored_lines(text), [3, 4, 5].map(|line| (line, "assertion")));
+}

@@ -87,7 +87,7 @@ fn flow_location(project: &str, finding: &Finding, index: usize, step: &Step, ou
     let wait = if step.wait.is_empty() { String::new() } else { format!("after {}, ", step.wait) };
     let told = format!("{}. {wait}{}: {} \u{2192} {}", index + 1, step.sender, step.call, step.ending);
     let mut location = json!({
-        "location": of_range(project, finding, step.definition.unwrap_or(outer), &told),
+        "location": of_range(project, finding, finding.harness.build.shown_range(step.definition.unwrap_or(outer)), &told),
         "executionOrder": index + 1,
         "importance": if step.is_setup { "unimportant" } else { "important" },
     });
