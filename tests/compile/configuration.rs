@@ -37,7 +37,7 @@ fn only_the_canary_fails(sandbox: &mut Sandbox) {
 fn tests_run_on_the_configured_chain() {
     only_the_canary_fails(&mut Sandbox::new(&format!(
         "{FOUNDRY}extends = 'base.toml'
-        chain_id = 'optimism'
+        chain_id = 10
         sender = '0x0000000000000000000000000000000000000011'
         gas_limit = '9000000000'
         libraries = ['test/T.t.sol:L:0x0000000000000000000000000000000000005005']
