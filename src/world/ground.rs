@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     code::Programs,
-    compile::{Build, ContractId},
+    compile::{Build, Contract, ContractId},
     evm::{
         Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, Call, CallTarget, DEFAULT_SENDER, Executor, START, Snapshot,
         Status, TEST_GAS,
@@ -143,7 +143,14 @@ impl World {
         config: TestConfig,
     ) -> Result<Self, WorldError> {
         let genesis = Snapshot::for_tests_on(Arc::new(chain.clone()));
-        let (mut world, libraries) = Self::from_genesis(genesis, build, programs, blueprints)?;
+        let (mut world, libraries) = Self::from_genesis(genesis.clone(), build, programs, blueprints)?;
+        // Under forge the actors have no ether, and tests use addresses such as 0xb0b. Only the senders of invariant tests need it.
+        let suite = blueprints.first().and_then(Blueprint::contract).map(|id| build.contract(id));
+        for Actor { address, .. } in ACTORS {
+            if !suite.is_some_and(|suite| has_invariants(suite) && !names_address(suite, address)) {
+                world.genesis = world.genesis.with_balance(address, genesis.balance(address));
+            }
+        }
         world.names.insert(DEFAULT_SENDER, "forge".to_owned());
         let artifacts = BuildArtifacts { build: build.clone(), libraries };
         let allows_internal_reverts = config.allow_internal_expect_revert;
@@ -181,7 +188,9 @@ impl World {
     /// can do on a chain.
     pub(super) fn of_what_is_made(&self, order: &[usize]) -> Self {
         let creations = order.iter().map(|was| self.creations[*was].clone()).collect();
-        Self { creations, only_tests_cheat: true, ..self.clone() }
+        let genesis =
+            ACTORS.iter().fold(self.genesis.clone(), |state, it| state.with_balance(it.address, INITIAL_BALANCE));
+        Self { creations, only_tests_cheat: true, genesis, ..self.clone() }
     }
 
     fn from_genesis(
@@ -291,6 +300,17 @@ impl World {
     pub fn name(&self, address: Address) -> Option<&str> {
         self.names.get(&address).map(String::as_str)
     }
+}
+
+fn has_invariants(suite: &Contract) -> bool {
+    suite.abi.functions().any(|it| it.name.starts_with("invariant") || it.name.starts_with("statefulFuzz"))
+}
+
+/// Whether a contract's code pushes this address as a constant.
+fn names_address(contract: &Contract, address: Address) -> bool {
+    let bytes = U256::from_be_slice(address.as_slice()).to_be_bytes_trimmed_vec();
+    let push = [&[revm::bytecode::opcode::PUSH0 + bytes.len() as u8], &bytes[..]].concat();
+    memchr::memmem::find(&contract.creation.code, &push).is_some()
 }
 
 struct Linker<'a> {

@@ -95,11 +95,14 @@ fn run_forge(copy: &ProjectCopy, seed: u64) -> Tests {
 /// Whether the regression test of a finding compiles, is set up, and fails under forge.
 fn is_red(copy: &ProjectCopy, finding: &Value) -> bool {
     copy.write("finding.json", &finding.to_string());
-    let before = copy.project().files_and_tests();
-    bellwether(copy, "test").args(["finding.json", "--project", "."]).output().unwrap();
-    let Some(file) = copy.project().files_and_tests().into_iter().find(|file| !before.contains(file)) else {
+    let beside = copy.root.join(finding["contract_file"].as_str().unwrap());
+    let file = beside.with_file_name(format!("Finding{}.t.sol", finding["id"].as_str().unwrap()));
+    let output =
+        bellwether(copy, "test").args(["finding.json", "--project", ".", "--out"]).arg(&file).output().unwrap();
+    if !file.is_file() {
+        eprint!("{}", String::from_utf8_lossy(&output.stderr));
         return false;
-    };
+    }
     let (text, mut forge) = (copy.read(&file), copy.forge());
     // The generated contract also inherits the project's tests.
     let own = text.split("function ").filter_map(|rest| rest.split('(').next().filter(|name| name.starts_with("test")));

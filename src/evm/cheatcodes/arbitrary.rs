@@ -36,7 +36,8 @@ pub(super) fn fill(machine: &mut Machine, cheats: &mut Cheats, account: Address,
         .map(|it| it.is_cold && it.data.present_value().is_zero());
     let drawn = cheats.state().arbitrary_values.get(&(source, slot)).copied();
     if loaded.unwrap_or(false) || (overwrites && drawn.is_none()) {
-        let word = drawn.unwrap_or_else(|| random::next_word(machine, cheats));
+        // forge advances the stream even if the source has a value.
+        let word = drawn.unwrap_or(random::next_word(machine, cheats));
         Arc::make_mut(&mut cheats.state_mut().arbitrary_values).insert((source, slot), word);
         journal::store(machine, account, slot, word);
     }

@@ -95,12 +95,14 @@ fn get_deployed_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answ
 }
 
 /// The contract of the build that has this code, and its file.
-fn with_code<'a>(call: &'a CheatCall<'_>, code: &[u8], stage: Stage) -> Option<(&'a str, &'a Contract)> {
+pub(super) fn with_code<'a>(call: &'a CheatCall<'_>, code: &[u8], stage: Stage) -> Option<(&'a str, &'a Contract)> {
     let (build, recorder) = (call.build()?, &call.machine.chain.recorder);
     let found = recorder.programs.recognise(code, stage).into_iter().map(|id| recorder.programs.get(id));
-    // Contracts may differ in their metadata only.
-    let id =
-        found.min_by_key(|program| (program.code != *code, Some(program.contract) != recorder.preferred))?.contract;
+    // Of contracts with equal code, the running test is the likeliest, then those in its file.
+    let file = recorder.preferred.map(|test| build.contract(test).source);
+    let id = found
+        .map(|program| program.contract)
+        .min_by_key(|id| (Some(*id) != recorder.preferred, Some(build.contract(*id).source) != file))?;
     Some((build.qualified_name(id).0, build.contract(id)))
 }
 

@@ -7,7 +7,7 @@ use super::{
     returns,
 };
 use crate::evm::{cheats::Cheats, hooks::Machine};
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, U256, keccak256};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
@@ -16,7 +16,7 @@ const MAX_BYTES: usize = 1 << 20;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Random values",
-    about: "Values depend on the seed and on earlier draws, so a replay gets the same ones.",
+    about: "Values depend on `fuzz.seed`, the arguments of the call and earlier draws, so a replay gets the same ones.",
     cheatcodes: &[
         supported("randomUint()", "uint256", uint, "Any number."),
         supported(
@@ -57,7 +57,10 @@ fn draw(call: &mut CheatCall<'_>) -> U256 {
 /// The next 32 bytes of the seed's ChaCha20 stream, which is what forge draws from.
 pub(super) fn next_word(machine: &Machine, cheats: &mut Cheats) -> U256 {
     let state = cheats.state_mut();
-    let seed = state.seed.unwrap_or(machine.journaled_state.database.chain_or_forge().seed);
+    // Each run of a fuzz test draws other values. With a fixed stream, the fuzzer would pass them in as arguments.
+    let arguments = machine.tx.data.get(4..).filter(|data| !data.is_empty() && machine.tx.kind.is_call());
+    let run = arguments.map_or(U256::ZERO, |data| keccak256(data).into());
+    let seed = state.seed.unwrap_or(machine.journaled_state.database.chain_or_forge().seed ^ run);
     let mut stream = ChaCha20Rng::from_seed(seed.to_be_bytes());
     stream.set_word_pos(8 * u128::from(state.drawn));
     state.drawn += 1;

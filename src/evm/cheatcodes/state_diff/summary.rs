@@ -11,6 +11,7 @@ use crate::evm::cheatcodes::{
     error::CheatError,
     returns,
 };
+use crate::{code::Stage, evm::cheats::AccessKind};
 use alloy_primitives::{Address, B256, U256};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -43,7 +44,10 @@ fn changes(call: &CheatCall<'_>) -> Result<BTreeMap<Address, Changes>, CheatErro
     let state = call.cheats.state();
     for (&account, changes) in &mut accounts {
         changes.label = state.labels.get(&account).cloned();
-        let Some((file, contract)) = contracts::deployed_at(call, account) else { continue };
+        // Init code tells apart contracts that differ only in their constructors.
+        let creation = recorded(call)?.iter().rfind(|it| it.kind == AccessKind::Create && it.account == account);
+        let created = creation.and_then(|it| contracts::with_code(call, &it.data, Stage::Creation));
+        let Some((file, contract)) = created.or_else(|| contracts::deployed_at(call, account)) else { continue };
         changes.contract = Some(format!("{file}:{}", contract.name));
         if let Some(layout) = &contract.storage {
             let labels = Labels { account, layout, mappings: state.mappings.as_deref(), changes: &changes.slots };
