@@ -210,7 +210,8 @@ impl World {
         }
         let asks_for_code =
             |text: &str| ["getCode", "getDeployedCode", "deployCode"].iter().any(|it| text.contains(it));
-        if genesis.has_code(CHEATCODE_ADDRESS) && build.sources.iter().any(|it| !it.foreign && asks_for_code(&it.text))
+        if genesis.has_code(CHEATCODE_ADDRESS)
+            && build.sources.iter().any(|it| (it.is_test || !it.foreign) && asks_for_code(&it.text))
         {
             // A test may name any contract. If that one's library cannot be deployed, the cheatcode reports it.
             for contract in build.contract_ids() {

@@ -195,6 +195,15 @@ fn isolated_calls_are_transactions() {
 }
 
 #[test]
+fn a_test_deploys_a_linked_contract_that_it_does_not_import() {
+    let source = "library L { function f() external {} } contract User { constructor() { L.f(); } }";
+    let test = "contract A { function test() external { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).deployCode('User'); } }";
+    let files =
+        [("src/User.sol".into(), source.into()), ("test/A.t.sol".into(), cheatcode_interface(&["deployCode"]) + test)];
+    assert_eq!(Tests::configured("", &files).run(), [("A::test".to_owned(), None)].into());
+}
+
+#[test]
 fn the_gas_price_covers_the_base_fee_outside_tests() {
     // Returns GASPRICE.
     let state = Snapshot::for_tests().with_code(TEST_ADDRESS, alloy_primitives::bytes!("3a5f5260205ff3"));
