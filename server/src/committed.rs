@@ -10,8 +10,11 @@ use bellwether::{
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
+
+/// A build that may still be compiling.
+type Pending = Arc<OnceLock<Arc<Build>>>;
 
 /// The last commit of a project, as far as it was read and compiled.
 #[derive(Debug, Default)]
@@ -19,19 +22,25 @@ pub(crate) struct Committed {
     /// The commit, with the texts of its files by absolute path.
     texts: Option<(String, BTreeMap<PathBuf, Arc<str>>)>,
     /// What was compiled last, from these files of that commit.
-    build: Option<(String, Vec<PathBuf>, Arc<Build>)>,
+    build: Option<(String, Vec<PathBuf>, Pending)>,
+    /// Whether the last answer was given without the build that it needed.
+    was_early: bool,
 }
 
 impl Committed {
     /// The upgradeable contracts of `build` as they were in the last commit: the same build, if they did not change. `None` if there is
     /// none, as outside of a repository. `compiler` makes one that knows no other build.
+    ///
+    /// `run` is given the compilation, if one is needed. Until it has run that, the answer is the same build.
     pub(crate) fn of(
         &mut self,
         project: &Project,
         build: &Arc<Build>,
         trusted: bool,
-        compiler: impl FnOnce() -> Compiler,
+        compiler: impl FnOnce() -> Compiler + Send + 'static,
+        run: impl FnOnce(Box<dyn FnOnce() + Send>),
     ) -> Option<Arc<Build>> {
+        self.was_early = false;
         let contracts = Layout::upgradeable(build);
         if contracts.is_empty() {
             return None;
@@ -47,16 +56,22 @@ impl Committed {
         files.retain(|path| texts.contains_key(path));
         files.sort();
         files.dedup();
-        if let Some((of, known, build)) = &self.build
-            && *of == commit
-            && *known == files
-        {
-            return Some(build.clone());
-        }
-        let wanted = files.iter().map(|path| (path.clone(), texts[path].clone())).collect();
-        let before = Arc::new(compiler().build_texts(project, &wanted));
-        self.build = Some((commit, files, before.clone()));
-        Some(before)
+        self.build.take_if(|(of, known, _)| *of != commit || *known != files);
+        let (.., pending) = self.build.get_or_insert_with(|| {
+            let wanted = files.iter().map(|path| (path.clone(), texts[path].clone())).collect();
+            let (pending, project) = (Pending::default(), project.clone());
+            let result = pending.clone();
+            run(Box::new(move || drop(result.set(Arc::new(compiler().build_texts(&project, &wanted))))));
+            (commit, files, pending)
+        });
+        let before = pending.get().cloned();
+        self.was_early = before.is_none();
+        before.or_else(|| Some(build.clone()))
+    }
+
+    /// Whether the build that the last answer lacked is there now.
+    pub(crate) fn has_arrived(&self) -> bool {
+        self.was_early && self.build.as_ref().is_some_and(|(.., pending)| pending.get().is_some())
     }
 
     /// The last commit and the texts of its files. They are read once for each commit.

@@ -147,15 +147,17 @@ impl Replayed {
 
 /// A finding on storage layouts, if the contract still does not fit what it stored in the last commit.
 fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: bool) -> Result<Option<Finding>> {
-    let cache = cache_folder(project);
-    let compiler = || Compiler::new(&cache, &project.root, trusted);
-    let committed = Committed::default().of(project, &harness.build, trusted, compiler).with_context(|| {
-        format!(
-            "{}: {} compares with the last commit, and there is none; run it in a git repository",
-            project.root.display(),
-            saved.oracle
-        )
-    })?;
+    let (cache, root) = (cache_folder(project), project.root.clone());
+    let compiler = move || Compiler::new(&cache, &root, trusted);
+    let committed = Committed::default()
+        .of(project, &harness.build, trusted, compiler, |compile| compile())
+        .with_context(|| {
+            format!(
+                "{}: {} compares with the last commit, and there is none; run it in a git repository",
+                project.root.display(),
+                saved.oracle
+            )
+        })?;
     let contract = saved.contract(&committed)?;
     let programs = Arc::new(Programs::of(&committed));
     let before = Harness::with_config(committed, programs, contract, &project.config)?;

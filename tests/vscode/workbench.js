@@ -42,6 +42,7 @@ function settings(cache) {
     "bellwether.cache": cache,
     "bellwether.workers": 1,
     "bellwether.seed": 1,
+    "bellwether.diff.enabled": false,
   };
 }
 

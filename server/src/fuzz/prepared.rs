@@ -256,9 +256,10 @@ impl Prepared {
 
     /// What its upgradeable contracts were in the last commit.
     fn committed(&self, trusted: bool) -> Option<Arc<Build>> {
-        let (root, cache) = (&self.project.root, cache_folder(&self.project));
-        let compiler = || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, root, root, trusted);
-        Committed::default().of(&self.project, &self.build, trusted, compiler)
+        let (root, cache) = (self.project.root.clone(), cache_folder(&self.project));
+        let compiler =
+            move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &root, trusted);
+        Committed::default().of(&self.project, &self.build, trusted, compiler, |compile| compile())
     }
 
     /// Where its corpus and findings are kept, if that was asked for.

@@ -127,6 +127,7 @@ fn act(folder: &Path, inputs: &[(&str, &str)]) -> (Option<i32>, String, String) 
         .current_dir(folder)
         .env("PATH", path())
         .env("GITHUB_OUTPUT", &outputs)
+        .env("GITHUB_STEP_SUMMARY", folder.join(".bellwether/summary.md"))
         .envs([("BELLWETHER_PATH", "."), ("BELLWETHER_SECONDS", "60"), ("BELLWETHER_MODE", "code-change")])
         .envs(inputs.iter().copied())
         .output()
@@ -144,6 +145,8 @@ fn the_action_fails_on_what_a_change_brings_and_writes_what_is_sent() {
     let found = "::error::Bellwether found something: see .bellwether/report.html, or the alerts of code scanning";
     let told = |code: i32, words: &str| (Some(code), format!("exit-code={code}\n"), words.to_owned());
     assert_eq!(act(folder.path(), &[("BELLWETHER_BASE", "origin/main")]), told(1, found));
+    let summary = std::fs::read_to_string(folder.path().join(".bellwether/summary.md")).unwrap();
+    assert!(summary.starts_with("## Behaviour diff") && summary.contains("now reverts"), "{summary}");
     for file in ["bellwether.sarif", "report.html", "lcov.info", "corpus", "findings"] {
         assert!(folder.path().join(".bellwether").join(file).exists(), "{file}");
     }

@@ -13,7 +13,7 @@ use crate::{
     seed::any_seed,
 };
 use bellwether::{
-    compile::{self, Build, Compiler, IncrementalCompiler, Toolchain, programs_in},
+    compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, programs_in},
     corpus::{exchange::Exchange, store::CorpusStore},
     finding::ignore_mistakes,
     fuzz::{Campaign, Options, Pool},
@@ -215,7 +215,9 @@ impl BuildLoop {
             self.forget(&project, order.generation);
         }
         let campaign = self.campaign(&project, order.paused);
-        let rebases = campaign.as_ref().is_some_and(|campaign| self.turns(campaign, &build, &project.config));
+        let rebases = campaign
+            .as_ref()
+            .is_some_and(|campaign| self.turns(campaign, &build, &project.config) || self.committed.has_arrived());
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
             campaign.set_committed(self.committed(&project, &build, order.trusted));
         }
@@ -235,9 +237,21 @@ impl BuildLoop {
     /// What the upgradeable contracts of a build were in the last commit.
     fn committed(&mut self, project: &Project, build: &Arc<Build>, trusted: bool) -> Option<Arc<Build>> {
         let cache = compile::cache_folder(project);
-        let (toolchain, trusted_as) = (&self.toolchain, &self.enclosing.trusted_as);
-        let compiler = || Compiler::sharing(toolchain, &cache, &project.root, trusted_as, trusted);
-        self.committed.of(project, build, trusted, compiler)
+        let (root, trusted_as, events) = (project.root.clone(), self.enclosing.trusted_as.clone(), self.events.clone());
+        // With its own solc and thread, so that no save waits for it.
+        let compiler =
+            move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &trusted_as, trusted);
+        self.committed.of(project, build, trusted, compiler, |compile| {
+            let started = std::thread::Builder::new().name("last-commit".to_owned()).spawn(move || {
+                compile();
+                events.tell(ProjectEvent::Compiler(CompilerEvent::Ready));
+            });
+            if let Err(error) = started {
+                tracing::error!(
+                    "storage layouts are not compared with the last commit: cannot start a thread: {error}"
+                );
+            }
+        })
     }
 
     /// Removes what only a trusted workspace may name, or put on PATH. Returns descriptions of it.
