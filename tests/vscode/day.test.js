@@ -148,12 +148,12 @@ step("the hover tells the story, and nothing twice", async () => {
 });
 
 step("coverage stands beside the lines, and in the view for it", async () => {
-  const gutter = "Bellwether: Show or Hide Coverage beside the Lines";
+  const gutter = "Bellwether: Toggle Gutter Coverage";
   await editor.command(gutter);
   await editor.gutterShows("failing.svg");
   await editor.gutterShows("reached.svg");
   await editor.picture("4-coverage");
-  await editor.command("Bellwether: Show What Was Reached in the Coverage View");
+  await editor.command("Bellwether: Open Coverage View");
   const file = editor.page.locator(".test-coverage-list-item", { hasText: "Vault.sol" }).first();
   await file.waitFor();
   await editor.picture("4-coverage-view");
@@ -294,11 +294,11 @@ step("it can be paused and resumed", async () => {
 step("messages to and from the server are shown, or not, at one command", async () => {
   const traced = () => output().match(/Received notification 'bellwether\/status'/g)?.length ?? 0;
   assert.equal(traced(), 0, output());
-  await editor.command("Bellwether: Show or Hide Messages to and from the Server");
+  await editor.command("Bellwether: Toggle Protocol Trace");
   await editor.replaceEnd(vault, MENDED, `${MENDED} `);
   await until(traced);
   await editor.picture("9-trace");
-  await editor.command("Bellwether: Show or Hide Messages to and from the Server");
+  await editor.command("Bellwether: Toggle Protocol Trace");
   await editor.hidePanel();
   await editor.replaceEnd(vault, `${MENDED} `, MENDED);
   await editor.statusSays("bellwether: quiet");

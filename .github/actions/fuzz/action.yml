@@ -1,5 +1,5 @@
 name: Bellwether
-description: Fuzzes the Solidity of a repository, and reports what it finds where reviewers see it.
+description: Fuzzes Solidity contracts and reports findings to code scanning.
 author: Bellwether
 
 inputs:
@@ -8,17 +8,17 @@ inputs:
     default: "."
   mode:
     description: >-
-      `code-change`: fails only on what a pull request brings, and fuzzes that first. `batch`: fuzzes all, for long, and fails on
-      everything. `prune`: fuzzes nothing, and keeps what of the corpus reaches something. `coverage`: starts from the corpus, reports what is reached, and fails on nothing that it finds.
+      `code-change`: fuzzes changed code first, fails only on new findings, and writes the behaviour diff to the job summary.
+      `batch`: fails on any finding. `prune`: minimises the corpus. `coverage`: reports coverage, and findings do not fail the job.
     default: code-change
   seconds:
-    description: How long to fuzz at most. It ends earlier where nothing new shows up.
+    description: The time limit for fuzzing, and again for the behaviour diff. Except in `batch`, a run ends at a coverage plateau.
     default: "600"
   base:
     description: The revision that a change is compared with, in `code-change`. By default the branch that a pull request goes to.
     default: ""
   trust:
-    description: Whether programs that the project itself names may be run. Never set this for pull requests of strangers.
+    description: Whether programs that the project itself names may be run. Never set this for pull requests from forks.
     default: "false"
   version:
     description: The release of Bellwether, such as `v0.1.0`. By default the one that this action is taken from. Not used where `bellwether` is on PATH.
@@ -27,7 +27,7 @@ inputs:
     description: The name of the cache, the code scanning category and the artifact. By default each `path` has its own.
     default: ""
   upload:
-    description: Whether to send results to GitHub's code scanning, and the page to the run's artifacts.
+    description: Whether to send results to GitHub's code scanning, and the HTML report to the run's artifacts.
     default: "true"
 
 outputs:
