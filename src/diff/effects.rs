@@ -129,8 +129,21 @@ impl Comparison<'_> {
             let stored = slots.flat_map(|slot| {
                 let preimages = &[&old.preimages[..], &new.preimages].concat();
                 let [before, after] = self.sides.map(|side| side.after.slot(address, slot));
-                let named = Slots { layout, preimages, name }.describe(slot, before, after).into_iter();
-                named.map(move |(name, old, new)| Stored { address, name, values: [old, new], slot: Some(slot) })
+                let slots = Slots { layout, preimages, name };
+                let pairs = slots
+                    .values(slot, before)
+                    .into_iter()
+                    .zip(slots.values(slot, after))
+                    .filter(|(old, new)| old != new);
+                let mut named =
+                    Vec::from_iter(pairs.map(|((name, old), (_, new))| (name, [old, new].map(|it| exact(&it)))));
+                if named.is_empty() {
+                    named.push((
+                        format!("slot {}", short(&format!("{slot:#x}"))),
+                        [before, after].map(|word| word.to_string()),
+                    ));
+                }
+                named.into_iter().map(move |(name, values)| Stored { address, name, values, slot: Some(slot) })
             });
             return stored.collect();
         };
@@ -141,7 +154,7 @@ impl Comparison<'_> {
         let [Some(old), Some(new)] = changed else { return Vec::new() };
         let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
         let names = names.into_iter().filter(|name| old.get(*name).map(|it| it.0) != new.get(*name).map(|it| it.0));
-        let values = |name| [&old, &new].map(|side| side.get(name).map_or("unchanged".to_owned(), |it| it.1.clone()));
+        let values = |name| [&old, &new].map(|side| side.get(name).map_or("unchanged".to_owned(), exact));
         names.map(|name| Stored { address, name: name.clone(), values: values(name), slot: None }).collect()
     }
 
@@ -150,7 +163,7 @@ impl Comparison<'_> {
         let names = &|address| account_name(self.harness, address);
         let signatures = [&self.builds.baseline.build, &self.builds.build].map(|build| Signatures::of(build));
         let (CallTarget::Account(callee, data) | CallTarget::Create(callee, data)) = &self.call.target;
-        [0, 1].map(|side| {
+        let mut described = [0, 1].map(|side| {
             let (outcome, other) = (&self.sides[side].outcome, &self.sides[1 - side].outcome);
             let mut lines = match kind {
                 ChangeKind::Assets => {
@@ -187,7 +200,19 @@ impl Comparison<'_> {
             };
             lines.truncate(MAX_LINES);
             lines
-        })
+        });
+        // Long values are abbreviated, which can hide the difference.
+        let [old, new] = self.sides.map(|Effects { outcome, .. }| match kind {
+            ChangeKind::Events => outcome.logs.iter().flat_map(|log| log.data.data.to_vec()).collect(),
+            _ => outcome.output[outcome.output.len() % 32..].to_vec(),
+        });
+        let words = old.chunks(32).zip(new.chunks(32)).find(|(old, new)| old != new);
+        if let Some((old, new)) = words.filter(|_| described[0].first() == described[1].first()) {
+            for (line, word) in described.iter_mut().filter_map(|lines| lines.first_mut()).zip([old, new]) {
+                *line += &format!(" [exactly {}]", U256::from_be_slice(word));
+            }
+        }
+        described
     }
 
     /// For each side, what a test checks to tell it from the other.
@@ -231,6 +256,11 @@ fn changed(
         changed.extend(after.into_iter().filter(|it| !before.contains(it) && layouts.compares(&it.0)));
     }
     Some(changed)
+}
+
+/// A value in words, without rounding: two values may differ by one wei.
+fn exact((word, text): &(U256, String)) -> String {
+    if text.starts_with('≈') { word.to_string() } else { text.clone() }
 }
 
 fn account(harness: &Harness, address: Address) -> String {

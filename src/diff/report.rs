@@ -93,6 +93,12 @@ impl Diff {
         self.found.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Whether some edit has no change yet.
+    pub(crate) fn has_unchanged_edit(&self) -> bool {
+        let changes = &self.found().changes;
+        (0..self.builds.edits.len()).any(|edit| changes.values().all(|change| !change.edits.contains(&edit)))
+    }
+
     /// Whether a group has no example yet, and needs one.
     pub(super) fn wants(&self, group: &Group) -> bool {
         let changes = &self.found().changes;

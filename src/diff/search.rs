@@ -13,7 +13,7 @@ use crate::{
     evm::Branch,
     finding::Shrinker,
     harness::{Harness, HarnessKind},
-    input::{Field, Generator, Sequence, Transaction},
+    input::{Deed, Field, Generator, Reaction, Sequence, Transaction},
     world::users,
 };
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
@@ -36,6 +36,8 @@ const MAX_ATTEMPTS: u32 = 8;
 const SHORT_SETUP: usize = 6;
 /// Transactions and gas of one turn.
 const TURN: (u64, u64) = (256, 40_000_000);
+/// Turns are this many times longer while an edit has no change yet and the search makes progress.
+const EAGER: u64 = 4;
 
 /// The search of one world.
 pub(crate) struct DiffSearch {
@@ -56,6 +58,8 @@ pub(crate) struct DiffSearch {
     separate: Prefixes,
     attempts: BTreeMap<Group, u32>,
     shrinking: VecDeque<(Group, Shrinker)>,
+    /// Sequences of new changes, for the oracles to judge.
+    pub(crate) found: Vec<Sequence>,
     /// Turns since the last new path or change.
     pub(crate) stale_turns: u64,
 }
@@ -83,6 +87,7 @@ impl DiffSearch {
             separate: Prefixes::default(),
             attempts: BTreeMap::new(),
             shrinking: VecDeque::new(),
+            found: Vec::new(),
             stale_turns: 0,
         }
     }
@@ -115,7 +120,10 @@ impl DiffSearch {
         }
         let (diff, harness) = (self.diff.clone(), self.harness.clone());
         let lockstep = &mut Lockstep::new(&diff.builds, &harness);
-        let is_over = |lockstep: &Lockstep<'_>| lockstep.runs() >= TURN.0 || lockstep.gas >= TURN.1 || stop();
+        let is_eager = self.stale_turns <= EAGER && harness.kind() != HarnessKind::Test && diff.has_unchanged_edit();
+        let scale = if is_eager { EAGER } else { 1 };
+        let is_over =
+            |lockstep: &Lockstep<'_>| lockstep.runs() >= TURN.0 * scale || lockstep.gas >= TURN.1 * scale || stop();
         if let Some(next) = self.shrinking.pop_front() {
             self.shrink(lockstep, next, &is_over);
         } else {
@@ -133,7 +141,7 @@ impl DiffSearch {
     fn step(&mut self, lockstep: &mut Lockstep<'_>, stop: &dyn Fn() -> bool) {
         if let Some(sequence) = self.seeds.pop_front() {
             self.compare(lockstep, &sequence);
-        } else if let Some(entry) = self.entries.pop_front_if(|_| self.rng.random_ratio(31, 32)) {
+        } else if let Some(entry) = self.entries.pop_front_if(|_| self.rng.random_ratio(7, 8)) {
             if let Some(entry) = entry.upgrade().filter(|it| lockstep.runs_an_edit(&it.state.snapshot, &it.transaction))
             {
                 self.compare(lockstep, &entry.state.sequence_with(&entry.transaction));
@@ -186,6 +194,7 @@ impl DiffSearch {
             self.diff.publish(group.clone(), change);
             self.stale_turns = 0;
             if !sequence.transactions.is_empty() {
+                self.found.push(sequence.clone());
                 self.shrinking.push_back((group, Shrinker::of(sequence)));
             }
         }
@@ -198,13 +207,18 @@ impl DiffSearch {
         is_over: &dyn Fn(&Lockstep<'_>) -> bool,
     ) {
         let setup = shrinker.best().setup.clone();
-        let prefixes = if group.kind == ChangeKind::AssetGain { &mut self.separate } else { &mut self.realigned };
+
         let is_done = shrinker.run(&self.harness, |candidate| {
             if candidate.transactions.is_empty() || setup.steps().len() > SHORT_SETUP && candidate.setup != setup {
                 return Some(false);
             }
-            let steps = (!is_over(lockstep)).then(|| lockstep.run(candidate, prefixes))?;
-            Some(group.shown_by(lockstep, candidate, &steps).is_some())
+            (!is_over(lockstep)).then_some(())?;
+            let mut shows = |prefixes| {
+                let steps = lockstep.run(candidate, prefixes);
+                group.shown_by(lockstep, candidate, &steps).is_some()
+            };
+            // The last call must differ by itself, and also after the earlier calls' own differences.
+            Some(shows(&mut self.separate) && (group.kind == ChangeKind::AssetGain || shows(&mut self.realigned)))
         });
         if !is_done {
             self.shrinking.push_front((group, shrinker));
@@ -219,7 +233,7 @@ impl DiffSearch {
         let is_test =
             |call: &Transaction| self.harness.kind() == HarnessKind::Test || self.harness.is_test_call(call.call);
         let start = self.starts.choose(rng)?;
-        match rng.random_range(0..if is_test(&last) { 1 } else { 12 }) {
+        match rng.random_range(0..if is_test(&last) { 1 } else { 13 }) {
             0..=3 => {
                 let field = self.generator.mutate_transaction(rng, calls.last_mut()?)?;
                 (!is_test(&last) || matches!(field, Field::Argument { .. })).then_some(())?;
@@ -242,12 +256,23 @@ impl DiffSearch {
             10 => {
                 *calls.last_mut()? = Transaction { sender: last.sender, ..self.generator.transaction(rng, last.call) }
             }
+            11 => {
+                // A dropped reentrancy guard shows only if a callee calls back.
+                let callees =
+                    Vec::from_iter(users().filter(|it| *it == last.sender || last.names(*it, &self.harness.calls)));
+                let inner = Transaction {
+                    reaction: None,
+                    ..self.pool.choose(rng)?.transactions.last().filter(|it| !is_test(it))?.clone()
+                };
+                calls.last_mut()?.reaction =
+                    Some(Box::new(Reaction::new(*callees.choose(rng)?, Deed::Call(Box::new(inner)))));
+            }
             _ => {
                 sequence = start.clone();
                 sequence.transactions.push(last);
             }
         }
-        (sequence.transactions.len() <= MAX_CALLS).then_some(sequence)
+        (sequence.transactions.len() <= MAX_CALLS && self.harness.calls.allows_all(&sequence)).then_some(sequence)
     }
 
     /// Picks a condition that the edit changed, added or removed, and a number that may decide it.

@@ -132,6 +132,14 @@ fn gas_code_hashes_and_created_addresses_are_no_difference() {
 }
 
 #[test]
+fn a_difference_of_one_wei_is_not_rounded_away() {
+    let source = "contract A { uint n;\nfunction set() external { n = 7**40 + 1; }\nfunction get() external pure returns (uint) { return 7**40 + 1; } }";
+    let (_, report) = diff_in("", source, &[("+ 1", "+ 2")]);
+    assert_eq!(kinds(&report), ["hint get return-data", "hint set storage"]);
+    assert!(report.changes.iter().all(|it| it.after[0].contains(&(7_u128.pow(40) + 2).to_string())));
+}
+
+#[test]
 fn a_linked_library_is_replaced() {
     let user = "//- src/User.sol\nimport './A.sol';\ncontract User { function get() external pure returns (uint) { return A.one(); } }";
     let (_, report) =

@@ -121,7 +121,7 @@ impl<'a> Editor<'a> {
         let text = Vec::from_iter(titles).join(" | ");
         save(client, &path, &original);
         client.next_build();
-        std::thread::sleep(PAUSE / 4);
+        std::thread::sleep(PAUSE / 2);
         client.discard_unread();
         (answer != Some(false)).then_some(Reaction { shown, text })
     }

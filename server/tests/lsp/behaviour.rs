@@ -38,7 +38,7 @@ fn is_warning(shown: &[Value]) -> bool {
 fn without_git_a_change_since_opening_is_shown_pinned_and_accepted() {
     let project = Project::files(&[("Fees.sol", SOURCE), ("bellwether.toml", "")]);
     let (mut client, file, unguarded) = (open(&project), project.path("Fees.sol"), SOURCE.replace(GUARD, ""));
-    client.status("idle");
+    client.status_with(|status| status["contracts"] == 1, "the first build");
     client.change(&file, json!([{ "text": unguarded }]));
     client.save(&file, &unguarded);
     let range = client.diagnostics_with(&file, "a warning", is_warning)[0]["range"].clone();

@@ -143,7 +143,8 @@ fn body_of<'t, 'a>(function: &'t [Token<'a>]) -> &'t [Token<'a>] {
 
 fn alike(one: &[Token<'_>], other: &[Token<'_>]) -> bool {
     fn text<'a>(token: &Token<'a>) -> &'a str {
-        if token.is_string() {
+        // A message ends with a line number, which moves.
+        if token.is_string() && token.text.contains(':') {
             token.text.trim_end_matches(|c: char| c.is_ascii_digit() || c == '"')
         } else {
             token.text

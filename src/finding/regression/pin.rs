@@ -1,6 +1,8 @@
 //! The checks of a test that pins what a call does.
 
 use super::layout::Lines;
+use crate::input::print::solidity_string;
+use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
 
 /// Something that holds after the last call.
@@ -29,10 +31,7 @@ impl Pin {
                 Assertion::Ends(success, output) => {
                     after.require(if *success { "success" } else { "!success" }, message);
                     if let Some(output) = output {
-                        after.require(
-                            &format!("keccak256(result) == keccak256(hex\"{}\")", hex::encode(output)),
-                            message,
-                        );
+                        after.require(&format!("keccak256(result) == keccak256({})", expression(output)), message);
                     }
                 }
                 Assertion::Balance(account, wei) => {
@@ -59,5 +58,21 @@ impl Pin {
         let all =
             [("_wordAt", include_str!("support/word_at.sol")), ("_eventsHash", include_str!("support/events.sol"))];
         all.into_iter().filter(|(name, _)| self.after.contains(name))
+    }
+}
+
+/// Return or revert data as Solidity: readable if it is a revert string or a few words.
+fn expression(data: &[u8]) -> String {
+    let reason = data.strip_prefix(&keccak256("Error(string)")[..4]).and_then(|encoded| {
+        let value = DynSolType::String.abi_decode(encoded).ok().filter(|value| value.abi_encode() == encoded)?;
+        value.as_str().map(solidity_string)
+    });
+    match (reason, data.len()) {
+        (Some(reason), _) => format!("abi.encodeWithSignature(\"Error(string)\", {reason})"),
+        (None, 32 | 64 | 96 | 128) => {
+            let words = data.chunks(32).map(|word| format!("uint256({})", U256::from_be_slice(word)));
+            format!("abi.encode({})", Vec::from_iter(words).join(", "))
+        }
+        _ => format!("hex\"{}\"", hex::encode(data)),
     }
 }

@@ -9,9 +9,12 @@ use crate::{
 };
 use std::sync::{Arc, PoisonError};
 
+/// Worlds whose first turn runs on the calling thread. Heuristic.
+const FIRST_TURNS: usize = 4;
+
 impl Campaign {
     /// Compares the behaviour of `build` with `baseline`, until the next rebase or call. Does nothing unless the campaign was last
-    /// rebased to `build`. `on_change` is called on a fuzzing thread for each new or shrunk change, and must not block.
+    /// rebased to `build`. `on_change` is called on any thread for each new or shrunk change, and must not block.
     pub fn compare(&self, baseline: Arc<Build>, build: &Arc<Build>, on_change: impl Fn() + Send + Sync + 'static) {
         let (generation, sessions) = {
             let _turning = self.begin_turning();
@@ -27,7 +30,16 @@ impl Campaign {
         let affected = sessions.into_values().filter(|session| diff.applies_to(&session.harness));
         let earlier = earlier.as_ref().map(|(diff, _)| &**diff);
         let differs = affected.map(|session| Differ::new(session, diff.clone(), earlier, Arc::downgrade(&wanted)));
-        self.queue.add(generation, differs.map(|differ| Task::diff(differ, generation)).collect());
+        let mut differs = Vec::from_iter(differs);
+        // Most edits show on the first sequences, which need not wait for every fuzzer's turn.
+        differs
+            .sort_by_key(|differ| (differ.session.harness.suite().is_none(), differ.session.harness.has_fixed_setup()));
+        let stop = || self.queue.generation() != generation || !diff.has_unchanged_edit();
+        for differ in differs.iter_mut().take(if self.queue.is_paused() { 0 } else { FIRST_TURNS }).filter(|_| !stop())
+        {
+            differ.run(&stop);
+        }
+        self.queue.add(generation, differs.into_iter().map(|differ| Task::diff(differ, generation)).collect());
     }
 
     /// Ends the comparison.

@@ -15,7 +15,7 @@ const QUIET_TURNS: u64 = 256;
 const BACK_OFF: u64 = 8;
 
 pub(crate) struct Differ {
-    pub(super) session: Arc<Session>,
+    pub(crate) session: Arc<Session>,
     pub(super) search: DiffSearch,
     /// Its position in the shared corpus.
     cursor: u64,
@@ -41,11 +41,14 @@ impl Differ {
     }
 
     /// Works for one turn. Returns the transactions and the gas that it took.
-    pub(super) fn run(&mut self, stop: &dyn Fn() -> bool) -> (u64, u64) {
+    pub(crate) fn run(&mut self, stop: &dyn Fn() -> bool) -> (u64, u64) {
         let news;
         (news, self.cursor) = self.session.shared.poll(usize::MAX, self.cursor);
         self.search.receive(news);
-        self.search.run(&|| stop() || self.wanted.strong_count() == 0)
+        let spent = self.search.run(&|| stop() || self.wanted.strong_count() == 0);
+        // A call that now reverts may fail a new assertion.
+        self.session.probe(&std::mem::take(&mut self.search.found));
+        spent
     }
 
     /// Turns without anything new. Those of tests count more, since their fuzzers vary the same arguments.
