@@ -55,7 +55,7 @@ pub use mutate::mutate;
 pub use property::PropertyKind;
 pub use sequence::Sequence;
 pub use setup::{Deployment, Setup, SetupStep};
-pub(crate) use test_rules::{Omission, TestRules};
+pub(crate) use test_rules::{FixedSetup, Omission, TestRules};
 pub use transaction::{Deed, Field, Reaction, Transaction};
 pub use types::{Parameter, Type};
 pub use value::{Fitting, Value, ValueSource};

@@ -8,6 +8,8 @@ use super::{
     interface::{FunctionKind, Interface},
     leaves::addresses_mut,
     sequence::Sequence,
+    setup::{Deployment, Setup, SetupStep},
+    test_rules::FixedSetup,
     transaction::{Deed, Transaction},
     value::Value,
 };
@@ -64,7 +66,9 @@ impl CallTable {
 
     /// Converts a sequence that was stored under another configuration of Echidna or Medusa, or by an earlier release.
     pub(crate) fn conform(&self, mut sequence: Sequence) -> Sequence {
-        let Some((tests, setup)) = self.test_rules().and_then(|tests| Some((tests, tests.setup.clone()?))) else {
+        let Some((tests, setup)) =
+            self.test_rules().and_then(|tests| Some((tests, self.setup_of(tests.setup.as_ref()?))))
+        else {
             return sequence;
         };
         if !self.allows_all(&sequence) {
@@ -81,7 +85,8 @@ impl CallTable {
 
     /// Whether the harness allows a sequence as it is.
     pub(crate) fn allows_all(&self, Sequence { setup, transactions }: &Sequence) -> bool {
-        if self.test_rules().and_then(|tests| tests.setup.as_ref()).is_some_and(|fixed| fixed != setup) {
+        if self.test_rules().and_then(|tests| tests.setup.as_ref()).is_some_and(|fixed| self.setup_of(fixed) != *setup)
+        {
             return false;
         }
         let Some((last, before)) = transactions.split_last() else { return true };
@@ -93,6 +98,25 @@ impl CallTable {
         self.rules().max_calls.is_none_or(|most| calls <= most)
             && before.iter().all(|transaction| self.property(transaction.call).is_none())
             && transactions.iter().all(|transaction| self.allows(transaction))
+    }
+
+    /// The steps of a fixed setup.
+    pub(crate) fn setup_of(&self, fixed: &FixedSetup) -> Setup {
+        let sender = fixed.deployer;
+        let deployments = fixed.deployments.iter().cloned().filter_map(|(address, arguments, value)| {
+            Some(SetupStep::Deploy(Deployment { instance: self.at(address)?, arguments, sender, value }))
+        });
+        let (arguments, value, env, at, reaction) = Default::default();
+        let call = fixed.set_up.map(CallId::main).map(|call| Transaction {
+            call,
+            arguments,
+            sender,
+            value,
+            env,
+            at,
+            reaction,
+        });
+        Setup::new(deployments.chain(call.map(SetupStep::Call)).collect()).expect("the harness is deployed once")
     }
 
     /// The rows of a table test.

@@ -1,6 +1,6 @@
 //! [`TestRules`] are what a test harness prescribes beyond its [`CallRules`](super::CallRules): fixed inputs, and tests that do not run.
 
-use super::{interface::FunctionId, setup::Setup, value::Value};
+use super::{interface::FunctionId, value::Value};
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeMap;
 
@@ -20,9 +20,19 @@ pub(crate) struct TestRules {
     /// Whether the functions are handlers, which clamp their arguments, and not production code.
     pub(crate) has_handlers: bool,
     /// The setup, where a configuration of Echidna or Medusa fixes it.
-    pub(crate) setup: Option<Setup>,
+    pub(crate) setup: Option<FixedSetup>,
     /// The counterparts of the accounts in sequences that were stored for an inferred world.
     pub(crate) moved: BTreeMap<Address, Address>,
+}
+
+/// A setup that does not vary.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct FixedSetup {
+    pub(crate) deployer: Address,
+    /// The address of each instance, with the arguments and the wei for its constructor.
+    pub(crate) deployments: Vec<(Address, Vec<Value>, U256)>,
+    /// The function that is called afterwards.
+    pub(crate) set_up: Option<FunctionId>,
 }
 
 /// Why a test is not called.

@@ -5,10 +5,7 @@ use crate::{
     code::Programs,
     compile::{Build, ContractId},
     evm::{Call, CallTarget, Status},
-    input::{
-        BlockReads, CallId, CallTable, Deployment, EnvStep, Fitting, InstanceId, Origin, Setup, SetupStep, TestRules,
-        Transaction,
-    },
+    input::{BlockReads, CallTable, Fitting, FixedSetup, InstanceId, Origin, TestRules},
     project::{
         ChainConfig, WorldConfig,
         crytic::{CryticConfig, DEPLOYER, SENDERS, Tool},
@@ -62,7 +59,8 @@ pub(crate) fn plan(
     let (own, others): (Vec<_>, Vec<_>) = listed.iter().partition(|it| it.contract == main);
     own.into_iter().chain(others).for_each(|it| all.add(Blueprint::Contract(it.contract), it.address, None));
     let table = CallTable::new(all.instances.clone(), Fitting::new(), BlockReads::default());
-    let setup = setup(&listed, &table, config)?;
+    let fixed = setup(&listed, &table, config)?;
+    let setup = table.setup_of(&fixed);
     let mut world = world(build, programs, &all.blueprints, &listed, &table, config)?;
     let state =
         set_up(&mut world.executor(programs), &world, &table, &setup, build, programs).map_err(|(error, _)| error)?;
@@ -81,7 +79,7 @@ pub(crate) fn plan(
     };
     let tests = TestRules {
         has_handlers,
-        setup: Some(setup.clone()),
+        setup: Some(fixed),
         moved: moved(config, table.main().address),
         ..TestRules::default()
     };
@@ -150,9 +148,8 @@ fn listed(build: &Build, main: ContractId, config: &CryticConfig) -> Result<Vec<
     Ok(listed)
 }
 
-fn setup(listed: &[Listed], table: &CallTable, config: &CryticConfig) -> Result<Setup, WorldError> {
-    let sender = config.deployer();
-    let mut steps = Vec::new();
+fn setup(listed: &[Listed], table: &CallTable, config: &CryticConfig) -> Result<FixedSetup, WorldError> {
+    let mut deployments = Vec::new();
     for Listed { address, value, .. } in listed {
         let instance = table.at(*address).expect("each listed contract is an instance");
         let (name, constructor) = (&table.instance(instance).contract, &table.instance(instance).interface.constructor);
@@ -161,22 +158,11 @@ fn setup(listed: &[Listed], table: &CallTable, config: &CryticConfig) -> Result<
             .map_err(|problem| mistake(config, format!("in the constructor arguments of {name}, {problem}")))?;
         // A file that serves several harnesses funds those that take ether.
         let value = if constructor.is_payable() { *value } else { U256::ZERO };
-        steps.push(SetupStep::Deploy(Deployment { instance, arguments, sender, value }));
+        deployments.push((*address, arguments, value));
     }
     let function = |signature| table.main().interface.by_signature(signature);
-    if let Some(set_up) = function("IS_TEST()").and(function("setUp()")).filter(|_| config.tool == Tool::Echidna) {
-        let (call, env) = (CallId::main(set_up.id), EnvStep::default());
-        steps.push(SetupStep::Call(Transaction {
-            call,
-            arguments: Vec::new(),
-            sender,
-            value: U256::ZERO,
-            env,
-            at: None,
-            reaction: None,
-        }));
-    }
-    Ok(Setup::new(steps).expect("the harness is deployed once"))
+    let set_up = function("IS_TEST()").and(function("setUp()")).filter(|_| config.tool == Tool::Echidna);
+    Ok(FixedSetup { deployer: config.deployer(), deployments, set_up: set_up.map(|function| function.id) })
 }
 
 /// The chain before the setup.
