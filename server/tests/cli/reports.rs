@@ -476,7 +476,7 @@ fn what_is_known_and_what_is_ignored_is_told_so_in_each_form() {
         results.iter().map(|result| (&result["baselineState"], &result["suppressions"][0]["justification"])).collect();
     assert_eq!(told, [(&"unchanged".into(), &Value::Null), (&"new".into(), &"a puzzle".into())]);
     let junit = run("junit");
-    assert!(junit.contains("failures=\"0\" errors=\"0\" skipped=\"2\""), "{junit}");
+    assert!(junit.contains("skipped=\"2\" failures=\"0\" errors=\"0\""), "{junit}");
     assert!(junit.contains("<skipped message=\"known, in the baseline: assertion can fail"), "{junit}");
     assert!(junit.contains("<skipped message=\"ignored: a puzzle\"/>"), "{junit}");
     let page = folder.path().join("page.html");
