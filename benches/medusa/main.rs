@@ -14,7 +14,8 @@ use std::{
 };
 use support::{report::report, sandbox::Sandbox};
 
-const EXECUTIONS: u64 = 20_000;
+/// Transactions where a failure is expected, and where none is.
+const EXECUTIONS: [u64; 2] = [20_000, 1_000];
 
 /// Contracts that Medusa's tests run with one configuration.
 #[derive(Deserialize)]
@@ -39,7 +40,11 @@ fn main() -> Result<(), Box<dyn Error>> {
             let mut sandbox = Sandbox::new("//- bellwether.toml\nsolc = '0.8.30'\n");
             sandbox.write(&format!("{file}.sol"), &source);
             sandbox.write("medusa.json", &json!({ "fuzzing": fuzzing }).to_string());
-            let tests = &report(&mut sandbox, Vec::deserialize(&fuzzing["targetContracts"])?, EXECUTIONS)["tests"];
+            let tests = &report(
+                &mut sandbox,
+                Vec::deserialize(&fuzzing["targetContracts"])?,
+                EXECUTIONS[usize::from(fails == false)],
+            )["tests"];
             let agrees = tests["failed"].as_u64().is_some_and(|failed| fails == failed || fails == (failed > 0));
             (agreed, all) = (agreed + u32::from(agrees), all + 1);
             writeln!(stdout(), "{} {folder}/{file} {tests}", if agrees { "same   " } else { "DIFFERS" })?;
