@@ -2,9 +2,10 @@
 
 use super::violation::Place;
 use crate::{
-    compile::Build,
+    compile::{Build, OperationKind},
+    evm::Wrap,
     harness::{Harness, HarnessKind},
-    project::name_words,
+    project::{PlaceNames, name_words},
 };
 
 const HARNESSES: [&str; 11] = [
@@ -21,6 +22,9 @@ const HARNESSES: [&str; 11] = [
     "properties",
 ];
 const NAMES: [&str; 6] = ["wrapping", "unchecked", "unsafe", "overflow", "overflowing", "raw"];
+const ACCUMULATORS: [&str; 3] = ["cumulative", "cumulatives", "growth"];
+/// Bits of a packed timestamp. Heuristic.
+const MAX_CLOCK_BITS: u16 = 40;
 const WRAPS: [&str; 8] =
     ["overflow", "overflows", "underflow", "underflows", "wrap", "wraps", "wrapping", "wraparound"];
 const APPROVES: [&str; 7] =
@@ -38,8 +42,12 @@ pub(crate) fn is_harness(harness: &Harness) -> bool {
 }
 
 /// Why wrapping looks intended at a place, if it does.
-pub(super) fn wrapping(build: &Build, place: Place) -> Option<String> {
-    let function = place.names(build).function;
+pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<String> {
+    let PlaceNames { function, expression, .. } = place.names(build);
+    let is_clock = wrap.ty.bits <= MAX_CLOCK_BITS && has_any(expression, &["time", "timestamp"]);
+    if wrap.kind != OperationKind::Narrow && (is_clock || has_any(expression, &ACCUMULATORS)) {
+        return Some("the operands' names suggest an accumulator or a clock that is meant to wrap".to_owned());
+    }
     if has_any(function, &NAMES) {
         return Some(format!("the name `{function}` suggests that wrapping is intended"));
     }

@@ -55,7 +55,9 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// # Errors
     ///
     /// Why a test does not see it, as it follows "because ".
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str>;
+    fn evidence(&self, _violation: &Violation, _replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        Err("a test cannot observe the difference")
+    }
 }
 
 /// The facts that an oracle reads.

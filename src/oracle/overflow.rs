@@ -91,7 +91,7 @@ impl Oracle for Overflow {
         } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
         }
-        if let Some(reason) = intent::wrapping(&trial.harness().build, violation.place) {
+        if let Some(reason) = intent::wrapping(&trial.harness().build, violation.place, &difference.wrap) {
             trial.lower(Level::Information, reason);
         }
         let is_told = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);

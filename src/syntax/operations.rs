@@ -405,18 +405,9 @@ fn is_negation(node: Tree<'_>) -> bool {
     (node.operator() == "-" && is_zero(left)) || left.operator() == "~" || right.operator() == "~"
 }
 
-/// Bits of a moment that goes around in our century, or in the next; chosen by hand.
-const MAX_MOMENT_BITS: u16 = 40;
-
-/// Whether it is arithmetic of counters that go around, of which only differences count: `outside = global - outside` turns one around,
-/// exchanges say `cumulative` and `growth`, and moments of few bits are told by their names.
+/// Whether it flips an accumulator of which only differences count: `outside = global - outside`.
 fn is_of_a_counter(node: Tree<'_>, around: &Around<'_>) -> bool {
-    let [left, right] = sides(node);
-    let is_turned = node.operator() == "-" && around.turned.is_some_and(|target| is_same(right, target));
-    let names = [left, right].map(|side| side.last_name().to_lowercase());
-    let is_called = |words: &[&str]| names.iter().any(|name| words.iter().any(|word| name.contains(word)));
-    let is_short = integer(node).is_some_and(|ty| ty.bits <= MAX_MOMENT_BITS);
-    is_turned || is_called(&["cumulative", "growth"]) || (is_short && is_called(&["time"]))
+    node.operator() == "-" && around.turned.is_some_and(|target| is_same(sides(node)[1], target))
 }
 
 /// Whether two expressions name the same variable.

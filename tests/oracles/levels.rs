@@ -29,6 +29,12 @@ fn names_and_comments_lower_an_overflow_by_whole_words() {
 }
 
 #[test]
+fn an_overflow_of_an_accumulator_is_information() {
+    let source = "contract A { uint256 feeGrowth; function sub(uint256 n) external { unchecked { feeGrowth -= n; } } }";
+    check(source, "alice: sub(1)", "information[overflow]", "meant to wrap.");
+}
+
+#[test]
 fn an_overflow_of_the_owner_is_information() {
     let source = "contract A { address owner = msg.sender; uint8 supply = 200;
         function mint(uint8 n) external { require(msg.sender == owner); unchecked { supply += n; } } }";
