@@ -4,7 +4,7 @@
 
 use crate::{
     campaign::{build, options, run},
-    support::report::line,
+    support::report::{line, say},
 };
 use bellwether::{
     compile::{Build, SourceRange, Span},
@@ -46,6 +46,7 @@ pub fn measure(folder: &Path, executions: u64, wanted: impl Fn(&str) -> bool) ->
     let mut rows: BTreeMap<&str, [usize; 3]> = BTreeMap::new();
     let mut misses: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for file in files.iter().filter(|file| wanted(&file.path)) {
+        say(&file.path);
         let root = tempfile::tempdir()?;
         fs::copy(folder.join(&file.path), root.path().join("Labelled.sol"))?;
         let project = Project::load(root.path())?;

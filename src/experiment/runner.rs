@@ -8,10 +8,14 @@ use super::{
     stub,
 };
 use crate::{
-    evm::{Executor, Snapshot},
+    evm::{Executor, Snapshot, Status},
     harness::{Action, Harness},
 };
+use revm::context::result::HaltReason;
 use std::{cell::OnceCell, rc::Rc};
+
+/// The gas that counts as one transaction of the budget. Heuristic.
+const TRANSACTION_GAS: u64 = 200_000;
 
 /// Executes scenarios. After a run, its executor holds the detailed observation of the last call.
 #[derive(Debug)]
@@ -22,12 +26,14 @@ pub(crate) struct Runner<'a> {
     /// The start of the previous run, and its records up to the first override.
     previous: Option<(Rc<Snapshot>, Vec<Rc<Record>>)>,
     budget: u64,
+    /// The gas of the calls so far, apart from what an invalid instruction burns at once.
+    gas: u64,
 }
 
 impl<'a> Runner<'a> {
     /// A runner that starts no run after `budget` transactions, `balanceOf` calls included.
     pub(crate) fn new(harness: &'a Harness, executor: Executor, budget: u64) -> Self {
-        Self { harness, executor, balances: Balances::default(), previous: None, budget }
+        Self { harness, executor, balances: Balances::default(), previous: None, budget, gas: 0 }
     }
 
     /// The transactions executed so far.
@@ -36,7 +42,7 @@ impl<'a> Runner<'a> {
     }
 
     pub(crate) fn is_exhausted(&self) -> bool {
-        self.runs() >= self.budget
+        self.runs().max(self.gas / TRANSACTION_GAS) >= self.budget
     }
 
     /// Runs a scenario; `None` if it has no call, an override is impossible or the budget is spent.
@@ -100,6 +106,9 @@ impl<'a> Runner<'a> {
         let outcome = self.executor.run(&before, &call);
         self.executor.set_detailed(false);
         self.executor.saturate(None);
+        if matches!(outcome.status, Status::Success | Status::Revert | Status::Halt(HaltReason::OutOfGas(_))) {
+            self.gas = self.gas.saturating_add(outcome.gas);
+        }
         let after = self.executor.after().clone();
         Some(Record { transaction, outcome, before, after, ledger: OnceCell::new() })
     }

@@ -21,7 +21,7 @@ const HARNESSES: [&str; 11] = [
     "property",
     "properties",
 ];
-const NAMES: [&str; 6] = ["wrapping", "unchecked", "unsafe", "overflow", "overflowing", "raw"];
+const NAMES: [&str; 7] = ["wrap", "wrapping", "unchecked", "unsafe", "overflow", "overflowing", "raw"];
 const ACCUMULATORS: [&str; 3] = ["cumulative", "cumulatives", "growth"];
 /// Bits of a packed timestamp. Heuristic.
 const MAX_CLOCK_BITS: u16 = 40;

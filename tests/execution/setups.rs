@@ -164,7 +164,7 @@ fn what_a_setup_makes_is_fuzzed_there_as_well() {
             Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), token.mint(owner, 777), deposit(777)
               An assertion states what always holds, and this sequence breaks it.
             Vault in VaultTest, line 49: ether-theft: anyone can take ether: VaultTest.setUp(), collect{value: 1 wei}(), empty(alice)
-              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
     assert_eq!(ended.errors, Vec::<String>::new());

@@ -1,11 +1,18 @@
 //! What people without a role can do to a contract, and near misses that are meant that way.
 
-use crate::support::{sandbox::Sandbox, told};
+use crate::support::{campaign::fuzz_build, sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
 /// Compares what is found in a contract, as level, oracle, line, message and reason.
 fn check(contract: &str, expected: Expect) {
     check_sources(&[("src/A.sol", &format!("pragma solidity ^0.8.0;\n{contract}"))], expected);
+}
+
+/// The same with a small budget, for a proxy that can delegate to itself until the gas runs out.
+fn check_recursive(contract: &str, expected: Expect) {
+    let ended = fuzz_build(&Sandbox::single(contract).build(), &Default::default(), 1, 2_000);
+    assert!(!ended.progress.is_empty(), "{:?}", ended.errors);
+    expected.assert_eq(&told::text(&ended.findings));
 }
 
 fn check_sources(sources: &[(&str, &str)], expected: Expect) {
@@ -127,7 +134,7 @@ fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
 
 #[test]
 fn whoever_a_proxy_is_made_for_may_replace_its_code() {
-    check(
+    check_recursive(
         "contract A { address admin; address code;
             constructor(address to, address by) { require(to.code.length > 0); code = to; admin = by; }
             function upgrade(address to) external { require(msg.sender == admin); require(to.code.length > 0); code = to; }
@@ -217,7 +224,7 @@ fn only_listed_code_is_delegated_to() {
 
 #[test]
 fn a_caller_chooses_the_code_of_what_they_create() {
-    check(
+    check_recursive(
         "contract Wallet { address code;
             constructor(address code_) { code = code_; (bool ok,) = code.delegatecall(\"\"); require(ok); }
             fallback() external payable { (bool ok,) = code.delegatecall(msg.data); require(ok); } }
@@ -230,7 +237,7 @@ fn a_caller_chooses_the_code_of_what_they_create() {
 
 #[test]
 fn a_beacon_that_is_not_known_chooses_the_code() {
-    check(
+    check_recursive(
         "interface Beacon { function implementation() external view returns (address); }
          contract A { Beacon beacon; uint256 public total;
             constructor(Beacon beacon_) { beacon = beacon_; }

@@ -53,6 +53,8 @@ fn a_hash_of_the_block_decides_whose_guess_is_right() {
                 uint8 answer = uint8(uint256(keccak256(abi.encodePacked(blockhash(block.number - 1), block.timestamp))));
                 if (n == answer) payable(msg.sender).transfer(2 ether); } }",
         expect![[r#"
+            warning[block-number] 6: the block decides who is paid here: guess{value: 1 ether}(94)
+              owner is paid. 1 block later the same call succeeds as well, and owner is not; the sender can predict the block's values.
             warning[timestamp] 6: the time of the block decides who is paid here: guess{value: 1 ether}(94)
               owner is paid. In a block 1 second later the same call succeeds as well, and owner is not; the proposer of a block chooses its time.
         "#]],
@@ -191,7 +193,10 @@ fn what_is_only_stored_or_logged_decides_nothing() {
                 height = block.number;
                 emit Paid(block.timestamp, block.number);
                 payable(msg.sender).transfer(amount); } }",
-        expect![[""]],
+        expect![[r#"
+            information[block-number] 3: block value is a predictable source of randomness: pay()
+              Over the next blocks, the same call stores a value that rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. No payout was shown to depend on it.
+        "#]],
     );
 }
 

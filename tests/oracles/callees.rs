@@ -80,7 +80,7 @@ fn a_contract_is_asked_for_something_before_it_fails() {
 }
 
 #[test]
-fn a_failure_that_is_looked_at_is_no_finding() {
+fn a_failure_that_is_looked_at_is_no_warning() {
     check(
         &format!(
             "{CALLED} uint256 public failed; event Failed(bool success, bytes reason);
@@ -107,18 +107,24 @@ fn a_failure_that_is_looked_at_is_no_finding() {
                 try b.add(number) {{}} catch {{}}
                 count++; }} }}"
         ),
-        expect![[""]],
+        expect![[r#"
+            information[exception-disorder] 22: failure of the called contract goes unnoticed: compare(11)
+              The callee reverts. With a callee that succeeds and returns the same data, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
+        "#]],
     );
 }
 
 #[test]
-fn where_nothing_else_happens_nothing_is_to_be_noticed() {
+fn an_ignored_failure_without_a_loss_is_information() {
     check(
         &format!(
             "{CALLED} function add(uint256 number) external {{
                 address(b).call(abi.encodeCall(b.add, number)); }} }}"
         ),
-        expect![[""]],
+        expect![[r#"
+            information[exception-disorder] 5: failure of the called contract goes unnoticed: add(11)
+              The callee reverts. With a callee that succeeds and returns the same data, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
+        "#]],
     );
 }
 
@@ -148,7 +154,7 @@ fn ether_moves_where_the_code_goes_on() {
             error[arbitrary-jump] 7: call can go on anywhere in the code: run{value: 1 wei}()
               Any unprivileged account can make the call, and its input controls the jump destination.
             error[ether-theft] 8: anyone can take ether: run{value: 21474836320 wei}(), take()
-              Any unprivileged account can do this at no cost, and each takes the whole balance, here 21474836320 wei.
+              The net gain of alice is 21474836320 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
 }

@@ -1,5 +1,6 @@
 //! Ether that anyone can take, and what is paid by design: what is told of each, with its reason.
 
+use crate::given;
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
@@ -16,19 +17,21 @@ fn check_file(source: &str, expected: Expect) {
 
 #[test]
 fn anyone_takes_all() {
-    check(
+    given::check(
+        "deposit{value: 1}(); alice: sweep()",
         "contract A { function deposit() external payable {}
             function sweep() external { payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[ether-theft] 3: anyone can take ether: deposit{value: 1 wei}(), sweep()
-              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
 }
 
 #[test]
 fn whoever_comes_first_becomes_the_owner() {
-    check(
+    given::check(
+        "receive{value: 1}(); alice: claim(); alice: take()",
         "contract Once { address owner;
             receive() external payable {}
             function claim() external { require(owner == address(0), \"too late\"); owner = msg.sender; }
@@ -37,19 +40,20 @@ fn whoever_comes_first_becomes_the_owner() {
                 payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             warning[ether-theft] 7: anyone can take ether: receive{value: 1 wei}(), claim(), take()
-              The first unprivileged account to call can do this at no cost, and takes the whole balance, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. The first unprivileged account to call can do this, and takes more when others deposit more.
         "#]],
     );
 }
 
 #[test]
 fn anyone_says_how_much() {
-    check(
+    given::check(
+        "deposit{value: 1}(); alice: take(1)",
         "contract A { function deposit() external payable {}
             function take(uint256 amount) external { payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 3: anyone can take ether: deposit{value: 1 wei}(), take(1)
-              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
     );
 }
@@ -63,7 +67,7 @@ fn anyone_becomes_the_owner() {
             function sweep() external { require(msg.sender == owner); payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
             error[ether-theft] 5: anyone can take ether: init(), sweep()
-              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
 }
@@ -88,7 +92,8 @@ fn what_is_paid_by_design_is_no_theft() {
 
 #[test]
 fn what_is_due_to_somebody_else_is_taken() {
-    check(
+    given::check(
+        "assign{value: 1}(owner); alice: claimFor(owner)",
         "contract A { mapping(address => uint256) public due;
             function assign(address heir) external payable { due[heir] += msg.value; }
             function claimFor(address heir) external {
@@ -98,7 +103,7 @@ fn what_is_due_to_somebody_else_is_taken() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 8: anyone can take ether: assign{value: 1 wei}(owner), claimFor(owner)
-              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
 }
@@ -119,7 +124,8 @@ fn whoever_pays_somebody_their_due_takes_nothing() {
 
 #[test]
 fn how_much_was_said_before() {
-    check(
+    given::check(
+        "receive{value: 1}(); alice: submit(alice, 1); alice: confirm(); alice: execute()",
         "contract A { address to; uint256 value; uint256 votes;
             receive() external payable {}
             function submit(address to_, uint256 value_) external { (to, value, votes) = (to_, value_, 0); }
@@ -127,14 +133,15 @@ fn how_much_was_said_before() {
             function execute() external { require(votes > 0); votes = 0; payable(to).transfer(value); } }",
         expect![[r#"
             error[ether-theft] 6: anyone can take ether: receive{value: 1 wei}(), submit(alice, 1), confirm(), execute()
-              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
     );
 }
 
 #[test]
 fn all_that_others_paid_in_is_taken() {
-    check(
+    given::check(
+        "receive{value: 1e15}(); alice: init(); alice: collect()",
         "contract A { address owner; uint256 collected;
             function init() external { owner = msg.sender; }
             receive() external payable { require(msg.value >= 0.001 ether); collected += msg.value; }
@@ -145,7 +152,7 @@ fn all_that_others_paid_in_is_taken() {
                 payable(owner).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 9: anyone can take ether: receive{value: 0.001 ether}(), init(), collect()
-              Any unprivileged account can do this at no cost, and each takes the whole balance, here 0.001 ether.
+              The net gain of alice is 0.001 ether; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
 }
@@ -179,8 +186,8 @@ fn a_copy_of_a_booking_is_closed() {
         expect![[r#"
             information[compiler-check] 7: index can be out of bounds: cancel(0)
               The same call also fails right after setup, so no earlier call caused the failure.
-            error[ether-theft] 10: anyone can take ether: book{value: 1 wei}(), book{value: 1 wei}(), cancel(1), cancel(1)
-              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 1 wei.
+            error[ether-theft] 10: anyone can take ether: book{value: 1 wei}(), book{value: 1 wei}(), cancel(0), cancel(0)
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and is paid again each time it repeats the call.
         "#]],
     );
 }
@@ -211,7 +218,8 @@ fn a_gift_of_one_size_is_no_theft() {
 
 #[test]
 fn one_payment_is_booked_twice() {
-    check(
+    given::check(
+        "pay{value: 1}(); alice: payTwice{value: 1}(); alice: take()",
         "contract A { mapping(address => uint256) public due;
             function pay() public payable { due[msg.sender] += msg.value; }
             function payTwice() external payable { pay(); pay(); }
@@ -221,7 +229,7 @@ fn one_payment_is_booked_twice() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             error[ether-theft] 8: anyone can take ether: pay{value: 1 wei}(), payTwice{value: 1 wei}(), take()
-              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 2 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses its profit, without risk or delay.
         "#]],
     );
 }
@@ -241,14 +249,15 @@ fn what_was_had_for_nothing_is_paid_back() {
             warning[overflow] 4: conversion can lose digits: buy{value: 1 gwei}(4294967297)
               4294967297 does not fit into uint32, and 1 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 9: anyone can take ether: buy{value: 1 gwei}(1), buy{value: 1 gwei}(9223372041149743105), refund(2)
-              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 2 gwei.
+              The net gain of alice is 1 gwei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses its profit, without risk or delay.
         "#]],
     );
 }
 
 #[test]
 fn whoever_was_named_by_nobody_takes_what_another_one_was_named_for() {
-    check(
+    given::check(
+        "fund{value: 1}(bob); bob: dispute(1); alice: award(1, 1)",
         "contract A { struct Deal { address buyer; address seller; uint256 amount; bool open; }
             mapping(uint256 => Deal) public deals; uint256 public count;
             function fund(address seller) external payable {
@@ -262,8 +271,8 @@ fn whoever_was_named_by_nobody_takes_what_another_one_was_named_for() {
                 deals[id].amount -= amount;
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
-            error[ether-theft] 13: anyone can take ether: fund{value: 1 wei}(alice), dispute(1), award(1, 1)
-              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
+            error[ether-theft] 13: anyone can take ether: fund{value: 1 wei}(bob), dispute(1), award(1, 1)
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
     );
 }
@@ -284,7 +293,8 @@ fn what_an_owner_allowed_one_user_after_the_other_is_no_theft() {
 
 #[test]
 fn a_payment_that_is_not_booked_is_made_again() {
-    check(
+    given::check(
+        "deposit{value: 1}(); alice: deposit{value: 1}(); alice: refund(); alice: refund()",
         "contract A { mapping(address => uint256) balances;
             function deposit() external payable { balances[msg.sender] += msg.value; }
             function withdraw(uint256 amount) external {
@@ -294,7 +304,7 @@ fn a_payment_that_is_not_booked_is_made_again() {
             function refund() external { payable(msg.sender).transfer(balances[msg.sender]); } }",
         expect![[r#"
             error[ether-theft] 8: anyone can take ether: deposit{value: 1 wei}(), deposit{value: 1 wei}(), refund(), refund()
-              Any unprivileged account can do this, for a profit of its choice. The attack needs no delay and works in each of the next blocks; the final payout is 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses its profit, without risk or delay.
         "#]],
     );
 }
@@ -421,7 +431,10 @@ fn an_answer_that_is_its_senders_own_cannot_be_copied() {
                 require(word == code, \"wrong\");
                 code = uint256(blockhash(block.number - 1));
                 payable(msg.sender).transfer(1 ether); } }",
-        expect![[""]],
+        expect![[r#"
+            information[block-number] 26: block value is a predictable source of randomness: receive{value: 1 ether}(), open(123456)
+              Over the next blocks, the same call stores a value that rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. No payout was shown to depend on it.
+        "#]],
     );
 }
 
@@ -510,9 +523,9 @@ fn several_items_are_sold_for_the_price_of_one_and_paid_for_one_by_one() {
     check(
         &sale("PRICE", "PRICE"),
         expect![[r#"
-        error[ether-theft] 5: anyone can take ether: buy{value: 0.01 ether}(1), buy{value: 0.01 ether}(2), refund(), refund()
-          Any unprivileged account can do this, and receives 0.01 ether more than it deposited. Repeating the calls at the same timestamp takes as much from other accounts' deposits each time and leaves storage unchanged.
-    "#]],
+            error[ether-theft] 5: anyone can take ether: buy{value: 0.01 ether}(1), buy{value: 0.01 ether}(2), refund(), refund()
+              The net gain of alice is 0.01 ether; without the attacker's calls, it is 0. Any unprivileged account can do this, and profits again each time it repeats its calls.
+        "#]],
     );
     check(&sale("PRICE * count", "PRICE"), expect![[""]]);
     check(&sale("PRICE", "PRICE / 3"), expect![[""]]);

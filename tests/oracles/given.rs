@@ -1,5 +1,6 @@
 //! Triage of a given call sequence, without any search.
 
+use crate::support::{sandbox::Sandbox, told};
 use bellwether::{
     code::Programs,
     compile::Build,
@@ -10,6 +11,7 @@ use bellwether::{
     project::Config,
     world::{ACTORS, World},
 };
+use expect_test::Expect;
 use std::sync::Arc;
 
 /// The findings at the last of these calls, which are written as in `bellwether.toml` and separated by semicolons.
@@ -46,6 +48,13 @@ pub fn findings(build: &Arc<Build>, contract: &str, calls: &str) -> Vec<Arc<Find
         .ok()
     });
     finding::distinct(&described.map(Arc::new).collect::<Vec<_>>()).into_iter().cloned().collect()
+}
+
+/// Compares the findings of these calls on the last contract of a source.
+pub fn check(calls: &str, source: &str, expected: Expect) {
+    let build = Sandbox::new(&format!("//- src/A.sol\npragma solidity ^0.8.0;\n{source}")).build();
+    let last = build.contracts.iter().max_by_key(|contract| contract.span.start).unwrap();
+    expected.assert_eq(&told::text(&findings(&build, &last.name, calls)));
 }
 
 /// Their levels and oracles: `error[overflow]`.

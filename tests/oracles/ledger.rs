@@ -48,6 +48,16 @@ fn a_one_off_gift_is_reported_only_if_it_comes_out_of_a_deposit() {
     assert_eq!(bank(take, "bob: receive{value: 9000}(); alice: take(0)"), "");
 }
 
+#[test]
+fn the_order_of_numbered_deposits_does_not_matter() {
+    let source = "contract Bank { uint256[] due; address[] holder;
+        function deposit() external payable { due.push(msg.value); holder.push(msg.sender); }
+        function take(uint256 id) external {
+            require(holder[id] == msg.sender); delete holder[id]; payable(msg.sender).transfer(2 * due[id]); } }";
+    let calls = "alice: deposit{value: 5}(); bob: deposit{value: 9}(); alice: take(0)";
+    assert_eq!(verdict(&Sandbox::single(source).build(), "Bank", calls), THEFT);
+}
+
 /// A vault whose `take` forgets to check the depositor, and whose `leave` checks it.
 fn vault(token: &str, transfer: &str, calls: &str) -> String {
     let source = format!(

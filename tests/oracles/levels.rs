@@ -51,12 +51,12 @@ fn an_ignored_result_without_a_loss_is_information() {
 #[test]
 fn an_old_assert_that_guards_input_is_information_outside_a_harness() {
     let body = "{ uint total; function guard(uint n) public { assert(n < 10); total += n; }
-        function invariant(uint n) public { total += n; assert(total < 10); } }";
+        function add(uint n) public { total += n; assert(total < 10); } }";
     let build =
         Sandbox::new(&format!("//- A.sol\npragma solidity ^0.4.24; contract A {body} contract EchidnaA {body}"))
             .build();
     assert_eq!(verdict(&build, "A", "guard(10)"), "information[assertion]");
-    assert_eq!(verdict(&build, "A", "invariant(10)"), "error[assertion]");
+    assert_eq!(verdict(&build, "A", "add(10)"), "error[assertion]");
     assert_eq!(verdict(&build, "EchidnaA", "guard(10)"), "error[assertion]");
 }
 
@@ -87,8 +87,8 @@ fn an_unrealistic_answer_of_a_mock_is_information() {
     let source = "interface IRate { function rate() external view returns (uint256); }
         contract A { IRate source; constructor(IRate source_) { source = source_; }
         function sync() external view { uint256 rate = source.rate(); assert(rate != 7 && rate < 1e60); } }";
-    check(source, "source.rate() returns 1e70; sync()", "information[assertion]", "from a mock to `rate`.");
-    check(source, "source.rate() returns 7; sync()", "error[assertion]", "breaks it.");
+    check(source, "rate.rate() returns 1e70; sync()", "information[assertion]", "from a mock to `rate`.");
+    check(source, "rate.rate() returns 7; sync()", "error[assertion]", "breaks it.");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Arithmetic that goes around, and near misses that are meant that way or that nobody can do.
 
+use crate::given;
 use crate::support::{sandbox::Sandbox, slow, told};
 use expect_test::{Expect, expect};
 
@@ -27,7 +28,7 @@ fn a_price_that_is_cut_lets_many_be_had_for_nothing() {
             warning[overflow] 4: conversion can lose digits: craft(2^81)
               ≈2.417e39 does not fit into uint96, and 0 is left of it. With 2^96 − 1, the uint96 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 7: anyone can take ether: craft{value: 1 wei}(2^81), craft(2^81), leave(1)
-              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 wei.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
     );
 }
@@ -182,7 +183,7 @@ fn an_amount_that_is_paid_goes_around() {
                 unchecked { payable(msg.sender).transfer(count * 2); } } }",
         expect![[r#"
             error[ether-theft] 5: anyone can take ether: pay{value: 101 wei}(0), pay{value: 101 wei}(51)
-              Any unprivileged account can do this, and receives 1 wei more than it deposited. Repeating the calls at the same timestamp takes as much from other accounts' deposits each time and leaves storage unchanged.
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and profits again each time it repeats its calls.
             error[overflow] 5: product can wrap around: pay{value: 101 wei}(2^255)
               2^255 * 2 is 2^256, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
         "#]],
@@ -249,12 +250,16 @@ fn the_operands_are_tested_before() {
 
 #[test]
 fn only_the_owner_adds() {
-    check(
+    given::check(
+        "add(1e77); add(1e77)",
         "contract A { address owner = msg.sender; uint256 public total;
             function add(uint256 amount) external {
                 require(msg.sender == owner);
                 unchecked { total += amount; } } }",
-        expect![[""]],
+        expect![[r#"
+            information[overflow] 5: arithmetic can overflow in a privileged call: add(1), add(2^256 − 1)
+              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: only a privileged account can trigger it.
+        "#]],
     );
 }
 
@@ -268,7 +273,10 @@ fn only_the_owner_hands_out_more_than_anybody_has() {
                 require(balances[msg.sender] >= amount);
                 balances[msg.sender] -= amount;
                 unchecked { balances[to] += amount; } } }",
-        expect![[""]],
+        expect![[r#"
+            information[overflow] 8: sum can wrap around: set(2^255), claim(), claim(), give(owner, 2^255)
+              2^255 + 2^255 is 2^256, which wraps to 0 in uint256. `balances[owner]` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: it needs an amount above 2^112 from a privileged account.
+        "#]],
     );
 }
 
@@ -388,7 +396,10 @@ fn counters_of_which_only_differences_count() {
             function add(uint256 amount) external { unchecked {
                 total += amount; // overflow is desired
             } } }",
-        expect![""],
+        expect![[r#"
+            information[overflow] 9: sum can wrap around: elapsed(0, 1), add(2^256 − 1)
+              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: a comment says that wrapping is intended.
+        "#]],
     );
 }
 
@@ -675,11 +686,15 @@ fn what_is_cut_is_a_price() {
 
 #[test]
 fn functions_that_say_so_go_around() {
-    check(
+    given::check(
+        "alice: add(1e77); alice: add(1e77)",
         "contract A { uint256 public total;
             function wrapAdd(uint256 a, uint256 b) internal pure returns (uint256) { unchecked { return a + b; } }
             function add(uint256 amount) external { total = wrapAdd(total, amount); } }",
-        expect![[""]],
+        expect![[r#"
+            error[overflow] 3: sum can wrap around: add(1), add(2^256 − 1)
+              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Every user can do it.
+        "#]],
     );
 }
 

@@ -58,8 +58,8 @@ fn a_bonus_that_is_never_crossed_off() {
     thefts(
         &bonus("", ""),
         expect![[r#"
-            error[ether-theft] 30: anyone can take tokens: fund(5), lock(10), claim()
-              Any unprivileged account can do this. Repeating the call at the same timestamp pays 11 of `token` each time and leaves storage unchanged, so the attacker ends with a profit.
+            error[ether-theft] 30: anyone can take tokens: fund(1), lock(10), claim()
+              The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and is paid again each time it repeats the call.
         "#]],
     );
 }
@@ -94,7 +94,7 @@ fn tickets_are_given_back_that_are_given_back_already() {
         &tickets("require(paid[msg.sender] >= n * 100);", ""),
         expect![[r#"
             error[ether-theft] 13: anyone can take ether: buy{value: 100 wei}(1), buy{value: 100 wei}(1), giveBack(1), giveBack(1)
-              Any unprivileged account can do this. Repeating the call at the same timestamp pays 100 wei each time and leaves storage unchanged, so the attacker ends with a profit.
+              The net gain of alice is 100 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses its profit, without risk or delay.
         "#]],
     );
 }
@@ -181,9 +181,9 @@ fn a_deposit_that_others_paid_for_what_has_other_numbers() {
     thefts(
         &tools(""),
         expect![[r#"
-        error[ether-theft] 13: anyone can take ether: borrow{value: 5 wei}(0), borrow{value: 5 wei}(1), giveBack(1), giveBack(1)
-          Any unprivileged account can do this. Repeating the call at the same timestamp pays 5 wei each time and leaves storage unchanged, so the attacker ends with a profit.
-    "#]],
+            error[ether-theft] 13: anyone can take ether: borrow{value: 5 wei}(0), borrow{value: 5 wei}(1), giveBack(1), giveBack(1)
+              The net gain of alice is 5 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and is paid again each time it repeats the call.
+        "#]],
     );
 }
 

@@ -44,6 +44,8 @@ fn the_books_are_written_after_the_payment_before_0_8() {
         expect![[r#"
             error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice, when called, calls it again)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
+            error[overflow] 7: difference can wrap around: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice, when called, calls it again)
+              0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with 0, the uint256 that is nearest to it, the same call makes it 0. Every user can do it.
         "#]],
     );
 }
@@ -216,7 +218,7 @@ fn whoever_gets_a_token_asks_for_another_one() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: take() (alice, when called, calls it again)
-              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
+              `balanceOf[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -264,9 +266,9 @@ fn whoever_is_paid_back_buys_another_one() {
     check(
         &sale("pay_back(); note();"),
         expect![[r#"
-        error[reentrancy] 4: payment can be re-entered for a gain: mint{value: 101 wei}() (alice, when called, calls it again)
-          Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
-    "#]],
+            error[reentrancy] 4: payment can be re-entered for a gain: mint{value: 101 wei}() (alice, when called, calls it again)
+              `balanceOf[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
+        "#]],
     );
 }
 
@@ -403,7 +405,7 @@ fn what_is_lent_is_paid_back_as_a_deposit() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}())
-              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
+              The net gain of alice is -1 wei; without reentrancy, it is -2 wei. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -445,7 +447,7 @@ fn what_was_supplied_is_read_before_a_hook_and_written_after_it() {
         ),
         expect![[r#"
             error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), supply(1), supply(1) (alice, when called, calls redeem(1))
-              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
+              `supplied[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -490,7 +492,7 @@ fn a_loan_is_taken_while_what_it_is_given_for_goes() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: mint{value: 1 gwei}(), give(pawnbroker, 0), pawnbroker.fund{value: 1000 wei}(), pawnbroker.take(0) (alice, when called, calls pawnbroker.borrow())
-              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
+              `pawnbroker: debts[alice]` ends at 1000; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -706,7 +708,7 @@ fn a_borrower_answers_what_the_lender_wants_and_pays_back_as_a_deposit() {
         &lender(""),
         expect![[r#"
             error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}(), and answers 0x4391…8dd9)
-              Without reentrancy, no order of the same calls, with or without one of them, leaves the attacker as much ether and internal balance: the re-entered function reads stale state.
+              The net gain of alice is -1 wei; without reentrancy, it is -2 wei. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }

@@ -18,7 +18,7 @@ fn a_sweep_that_anyone_may_make_is_a_theft() {
             function sweep(uint256 amount) external { token.transfer(msg.sender, amount); } }",
         expect![[r#"
             error[ether-theft] 19: anyone can take tokens: deposit(1), sweep(1)
-              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 of `token`.
+              The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
     );
 }
@@ -33,7 +33,7 @@ fn all_that_others_paid_in_is_a_theft() {
             function close() external { token.transfer(msg.sender, token.balanceOf(address(this))); } }",
         expect![[r#"
             error[ether-theft] 19: anyone can take tokens: deposit(1), close()
-              Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 of `token`.
+              The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
 }
@@ -47,7 +47,7 @@ fn tokens_of_whoever_approved_a_contract_are_taken_through_it() {
             function pay(address from, address to, uint256 amount) external { token.transferFrom(from, to, amount); paid += amount; } }",
         expect![[r#"
             error[ether-theft] 18: anyone can take tokens: pay(owner, alice, 1)
-              Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 of `token`.
+              The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes what belongs to another account.
         "#]],
     );
 }
@@ -58,7 +58,7 @@ fn a_token_that_asks_for_no_allowance_is_taken_from_its_owners() {
         information[frozen-ether] 3: ether is frozen: buy{value: 1 wei}()
           Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         error[ether-theft] 8: anyone can take tokens: buy{value: 1 wei}(), transferFrom(owner, alice, 1)
-          Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 of `loose`.
+          The net gain of alice is 1 of `loose`; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
     "#]].assert_eq(&told::findings(&mut Sandbox::single(
         "contract Loose {
             event Transfer(address indexed from, address indexed to, uint256 amount);
@@ -87,7 +87,7 @@ fn told_of_dues(condition: &str) -> String {
 fn a_part_of_what_is_due_to_somebody_else_is_taken() {
     expect![[r#"
         error[ether-theft] 20: anyone can take tokens: token.approve(dues, 1), token.mint(owner, 1), open(1), divide(owner, 1), take()
-          Any unprivileged account can do this at no cost, and each takes an amount of its choice, here 1 token.
+          The net gain of alice is 1 of the token; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
     "#]].assert_eq(&told_of_dues(""));
 }
 

@@ -223,16 +223,16 @@ const PRODUCT: (&str, &str) =
     ("src/Counter.sol", "contract Counter { uint256 public n; function up() external { n++; } }");
 
 #[test]
-fn what_a_mock_lets_others_do_is_for_information_but_what_it_states_counts() {
+fn findings_in_a_mock_are_information() {
     check_mock(
         &[PRODUCT],
         &[],
         expect![[r#"
-        error[assertion] 3: assertion can fail: pay(), pay(), pay()
-          An assertion states what always holds.
-        information[ether-theft] 4: anyone can take ether: take()
-          Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 ether. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
-    "#]],
+            information[assertion] 3: assertion can fail: pay(), pay(), pay()
+              An assertion states what always holds. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+            information[ether-theft] 4: anyone can take ether: take()
+              The net gain of alice is 1 ether; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+        "#]],
     );
 }
 
@@ -254,8 +254,8 @@ fn what_a_mock_asserts_of_the_contract_that_calls_it_is_for_information() {
     expect![[r#"
         information[assertion] 3: assertion can fail: pay(-1)
           An assertion states what always holds. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
-        error[assertion] 4: assertion can fail: check(7)
-          An assertion states what always holds.
+        information[assertion] 4: assertion can fail: check(7)
+          An assertion states what always holds. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
     "#]].assert_eq(&told::findings_under(&mut sandbox, &Config::default()));
 }
 
@@ -323,8 +323,8 @@ fn a_function_of_a_mock_that_is_there_to_fail_is_for_information() {
     expect![[r#"
         information[assertion] 2: assertion can fail: fails()
           An assertion states what always holds, and this sequence breaks it. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
-        error[assertion] 3: assertion can fail: failsLater(), failsLater(), failsLater()
-          An assertion states what always holds, and this sequence breaks it.
+        information[assertion] 3: assertion can fail: failsLater(), failsLater(), failsLater()
+          An assertion states what always holds, and this sequence breaks it. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
     "#]].assert_eq(&told::findings(&mut sandbox));
 }
 
@@ -334,11 +334,11 @@ fn a_mock_with_no_product_beside_it_is_told_like_one() {
         &[],
         &[],
         expect![[r#"
-        error[assertion] 3: assertion can fail: pay(), pay(), pay()
-          An assertion states what always holds.
-        error[ether-theft] 4: anyone can take ether: take()
-          Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 wei.
-    "#]],
+            error[assertion] 3: assertion can fail: pay(), pay(), pay()
+              An assertion states what always holds.
+            error[ether-theft] 4: anyone can take ether: take()
+              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+        "#]],
     );
 }
 
@@ -348,10 +348,10 @@ fn a_mock_that_is_included_is_told_like_a_product() {
         &[PRODUCT],
         &["src/mocks"],
         expect![[r#"
-        error[assertion] 3: assertion can fail: pay(), pay(), pay()
-          An assertion states what always holds.
-        error[ether-theft] 4: anyone can take ether: take()
-          Any unprivileged account can do this at no cost, and each takes the whole balance, here 1 ether.
-    "#]],
+            error[assertion] 3: assertion can fail: pay(), pay(), pay()
+              An assertion states what always holds.
+            error[ether-theft] 4: anyone can take ether: take()
+              The net gain of alice is 1 ether; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+        "#]],
     );
 }

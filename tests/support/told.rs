@@ -31,7 +31,8 @@ pub fn findings_of_recording(sandbox: &mut Sandbox, name: &str) -> String {
     text(&super::counterexamples::replay(name, &sandbox.build(), &Config::default(), 1_000).findings)
 }
 
-fn text(found: &[Arc<Finding>]) -> String {
+/// Each finding as level, oracle, line, message and reason.
+pub fn text(found: &[Arc<Finding>]) -> String {
     let told = found.iter().map(|finding| {
         let (level, oracle, line) = (finding.level.name(), finding.violation.oracle, finding.lines.line);
         format!("{level}[{oracle}] {line}: {}\n  {}\n", finding.message, finding.because)

@@ -62,7 +62,7 @@ impl Payout {
                 continue;
             }
             total.merge(ledger);
-            has_stake |= !call.value.is_zero() || ledger.has_loss(&[self.attacker]) || self.pays_token(record);
+            has_stake |= ledger.has_loss(&[self.attacker]) || self.is_paid_for(record);
             if call.call != run.last().transaction.call {
                 elsewhere += ledger.change(self.asset, self.attacker).max(Amount::ZERO);
             }
@@ -85,7 +85,9 @@ impl Payout {
         received.filter(|(_, amount)| amount.is_positive()).map(|(at, amount)| (at, magnitude(amount))).collect()
     }
 
-    fn pays_token(self, record: &Record) -> bool {
-        Transfer::all(&record.outcome.logs).any(|it| it.from == self.attacker && !it.amount.is_zero())
+    /// Whether the attacker pays ether or tokens in a call of its own, even if the call pays more back.
+    pub(super) fn is_paid_for(self, record: &Record) -> bool {
+        !record.transaction.value.is_zero()
+            || Transfer::all(&record.outcome.logs).any(|it| it.from == self.attacker && !it.amount.is_zero())
     }
 }

@@ -232,9 +232,12 @@ fn is_ahead(trial: &mut Trial<'_>, attack: &Scenario, person: Address, violation
     if pays && flatten::expects_callback(trial, attack) {
         return None;
     }
-    // The first order in which the outer call works is the most instructive one.
-    let closest =
-        all.into_iter().find(|it| it.counterfactual.records.get(open).is_none_or(|record| record.succeeded()))?;
+    // A gain explains more than a smaller loss, and an order that works more than one that reverts.
+    let closest = all.into_iter().min_by_key(|it| {
+        let is_loss =
+            matches!(it.divergences[0], Divergence::Balance { changes: [actual, _], .. } if !actual.is_positive());
+        (is_loss, it.counterfactual.records.get(open).is_some_and(|record| !record.succeeded()))
+    })?;
     trial.prove(Proof::new(FLATTENED, closest));
     Some(())
 }

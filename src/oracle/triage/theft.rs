@@ -12,7 +12,7 @@ use crate::{
     experiment::{
         Amounts, Asset, Divergence, Experiment,
         Intervention::{self, Delay, Drop, Insert, Postpone, Repeat, Replace, Scale},
-        Observable, Override, Relation, Scenario, Select,
+        Observable, Override, Relation, Scenario, Select, map_amounts,
     },
     input::{BlockWords, EnvStep, FunctionKind, Transaction, Type},
     oracle::{proof::Proof, trial::Trial, violation::Violation},
@@ -122,7 +122,15 @@ impl Attack {
         let own = positions(&answers_first, |_, it| {
             it.sender == attacker && table.function(it.call).kind != FunctionKind::Answer
         });
-        [trial.vary(&answers_first, &[Postpone(own)]), answers_first].into_iter().find_map(|scenario| {
+        let victims_first = trial.vary(&answers_first, &[Postpone(own)]);
+        // If deposits are numbered, the attacker's id grows by the number of calls that now come before it.
+        let overtaking =
+            scenario.calls.iter().skip_while(|it| it.sender != attacker).filter(|it| it.sender != attacker).count();
+        let mut renumbered = victims_first.clone();
+        map_amounts(table, renumbered.calls.last_mut()?, |id| {
+            if id < U256::from(scenario.calls.len()) { id + U256::from(overtaking) } else { id }
+        });
+        [victims_first, renumbered, answers_first].into_iter().find_map(|scenario| {
             let profit = payout.profit(trial, &scenario, &[])?;
             let first = scenario.calls.iter().position(|call| call.sender == attacker)?;
             let is_attack = !attacker::is_named(table, &scenario, attacker) && trial.shows(&scenario, &[], violation);
@@ -177,9 +185,9 @@ impl Attack {
             let richer = trial.vary(&self.scenario, enrichment.as_slice());
             let Some(base) = self.payout.profit(trial, &richer, &[]) else { continue };
             let (shift, end) = (richer.calls.len() - end, richer.calls.len());
-            let mut free_calls = (self.first + shift..end)
-                .rev()
-                .filter(|at| richer.calls[*at].value.is_zero() && richer.calls[*at].sender == self.payout.attacker);
+            let mut free_calls = (self.first + shift..end).rev().filter(|at| {
+                !self.payout.is_paid_for(&base.run.records[*at]) && richer.calls[*at].sender == self.payout.attacker
+            });
             if base.gain > gain {
                 if is_unearned && is_victims && self.drains(trial, &richer, &base, enrichment.as_ref()) {
                     return Some(Share::All);
