@@ -179,9 +179,11 @@ impl<'a> Lockstep<'a> {
         let path = observations[0].edges.rotate_left(1) ^ observations[1].edges;
         let mut kinds = self.comparison(&call, sides.each_ref()).kinds();
         let has_diverged = kinds.iter().any(|kind| *kind <= ChangeKind::Assets || *kind == ChangeKind::Storage);
+        // Running out of gas where the other side needs little is a change: a loop no longer ends.
+        let is_costly = sides.iter().all(|side| side.outcome.gas > MAX_GAS / 20);
         let is_void = |Effects { outcome, .. }: &Effects| {
             let is_invalid = outcome.status == Status::Halt(HaltReason::InvalidFEOpcode);
-            outcome.is_given_up() || outcome.gas > MAX_GAS && !is_invalid && outcome.created.is_none()
+            outcome.is_given_up() || is_costly && outcome.gas > MAX_GAS && !is_invalid && outcome.created.is_none()
         };
         if sides.iter().any(is_void) || !runs_baseline && kinds.is_empty() {
             (edits, kinds) = Default::default();

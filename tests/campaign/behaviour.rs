@@ -140,6 +140,13 @@ fn a_difference_of_one_wei_is_not_rounded_away() {
 }
 
 #[test]
+fn a_loop_that_no_longer_ends_is_a_change() {
+    let source =
+        "contract A { uint[9999] a; function fill() external { uint n; for (uint i; n < 2; i++) { a[i] = 1; n++; } } }";
+    assert_eq!(kinds(&diff_in("", source, &[("n++;", "")]).1), ["hint fill now-reverts"]);
+}
+
+#[test]
 fn a_linked_library_is_replaced() {
     let user = "//- src/User.sol\nimport './A.sol';\ncontract User { function get() external pure returns (uint) { return A.one(); } }";
     let (_, report) =
