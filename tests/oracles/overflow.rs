@@ -257,8 +257,8 @@ fn only_the_owner_adds() {
                 require(msg.sender == owner);
                 unchecked { total += amount; } } }",
         expect![[r#"
-            information[overflow] 5: arithmetic can overflow in a privileged call: add(1), add(2^256 − 1)
-              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: only a privileged account can trigger it.
+            information[overflow] 5: arithmetic can overflow in a privileged call: add(1e77), add(1e77)
+              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: only a privileged account can trigger it.
         "#]],
     );
 }
@@ -397,6 +397,8 @@ fn counters_of_which_only_differences_count() {
                 total += amount; // overflow is desired
             } } }",
         expect![[r#"
+            information[overflow] 6: difference can wrap around: elapsed(0, 1), elapsed(0, 0)
+              0 - 1 is -1, which wraps to 4294967295 in uint32. `total` becomes 4294967295; with 0, the uint32 that is nearest to it, the same call makes it 0. Reported as information: the operands' names suggest an accumulator or a clock that is meant to wrap.
             information[overflow] 9: sum can wrap around: elapsed(0, 1), add(2^256 − 1)
               1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: a comment says that wrapping is intended.
         "#]],
@@ -692,8 +694,8 @@ fn functions_that_say_so_go_around() {
             function wrapAdd(uint256 a, uint256 b) internal pure returns (uint256) { unchecked { return a + b; } }
             function add(uint256 amount) external { total = wrapAdd(total, amount); } }",
         expect![[r#"
-            error[overflow] 3: sum can wrap around: add(1), add(2^256 − 1)
-              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Every user can do it.
+            information[overflow] 3: sum can wrap around: add(1e77), add(1e77)
+              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: the name `wrapAdd` suggests that wrapping is intended.
         "#]],
     );
 }

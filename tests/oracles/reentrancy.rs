@@ -405,7 +405,7 @@ fn what_is_lent_is_paid_back_as_a_deposit() {
         ),
         expect![[r#"
             error[reentrancy] 9: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}())
-              The net gain of alice is -1 wei; without reentrancy, it is -2 wei. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
+              `balances[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -708,7 +708,7 @@ fn a_borrower_answers_what_the_lender_wants_and_pays_back_as_a_deposit() {
         &lender(""),
         expect![[r#"
             error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}(), and answers 0x4391…8dd9)
-              The net gain of alice is -1 wei; without reentrancy, it is -2 wei. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
+              `balances[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }
