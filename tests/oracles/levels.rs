@@ -53,11 +53,10 @@ fn an_old_assert_that_guards_input_is_information_outside_a_harness() {
     let body = "{ uint total; function guard(uint n) public { assert(n < 10); total += n; }
         function add(uint n) public { total += n; assert(total < 10); } }";
     let build =
-        Sandbox::new(&format!("//- A.sol\npragma solidity ^0.4.24; contract A {body} contract AHarness {body}"))
-            .build();
+        Sandbox::new(&format!("//- A.sol\npragma solidity ^0.4.24; contract A {body} contract MyFuzz {body}")).build();
     assert_eq!(verdict(&build, "A", "guard(10)"), "information[assertion]");
     assert_eq!(verdict(&build, "A", "add(10)"), "error[assertion]");
-    assert_eq!(verdict(&build, "AHarness", "guard(10)"), "error[assertion]");
+    assert_eq!(verdict(&build, "MyFuzz", "guard(10)"), "error[assertion]");
 }
 
 #[test]
