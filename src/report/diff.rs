@@ -1,21 +1,13 @@
 //! The output formats of a behaviour diff.
 
 use super::{
+    DiffOutput,
     path::path,
     sarif::{SCHEMA, of_line},
 };
 use crate::diff::{Change, DiffReport, Edit, EditReport};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt::Write, sync::Arc};
-
-/// The result of `bellwether diff`.
-#[derive(Debug)]
-pub struct DiffOutput<'a> {
-    report: &'a DiffReport,
-    project: &'a str,
-    base: &'a str,
-    seed: u64,
-}
 
 impl<'a> DiffOutput<'a> {
     /// `project` is the path of the project's root as the user gave it, and `base` the revision.

@@ -23,13 +23,14 @@ mod verdicts;
 pub use contract::{ContractResult, TargetResult};
 pub use count::{counted, rate};
 pub use coverage::{BranchCoverage, FileCoverage, FunctionCoverage};
-pub use diff::DiffOutput;
+
 pub use known::Known;
 pub use problem::{Problem, ProblemKind};
 
 use crate::{
     compile::{Build, ContractId},
     corpus::exchange::Counts,
+    diff::DiffReport,
     finding::{Finding, ignore_mistakes, patterns},
     fuzz::{Campaign, Event, NeverSucceeded, TestStatus, TestVerdict},
     project::{FileRole, Products, Project},
@@ -93,6 +94,15 @@ impl ReportedFinding {
     pub fn counts(&self) -> bool {
         self.known.is_none() && self.finding.is_serious()
     }
+}
+
+/// The result of `bellwether diff`.
+#[derive(Debug)]
+pub struct DiffOutput<'a> {
+    report: &'a DiffReport,
+    project: &'a str,
+    base: &'a str,
+    seed: u64,
 }
 
 impl Report {

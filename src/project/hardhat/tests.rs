@@ -2,7 +2,7 @@ use foundry_compilers::artifacts::EvmVersion;
 use semver::Version;
 
 use super::*;
-use crate::project::{CompilerConfig, SolcChoice, tree::Tree};
+use crate::project::{model::CompilerConfig, solc::SolcChoice, tree::Tree};
 
 /// A Hardhat project with this configuration and a `contracts` folder.
 fn with(config: &str) -> (Tree, Project) {
