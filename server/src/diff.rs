@@ -122,8 +122,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         Some(file) => {
             std::fs::write(file, format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(|| {
                 format!("--out {}: cannot be written; give a file in an existing folder", file.display())
-            })?
+            })?;
         }
+        None if matches!(arguments.format, Format::Json | Format::Sarif) => output::verbatim(&text),
         None => output::line(&text),
     }
     Ok(ExitCode::from(match () {
@@ -169,10 +170,10 @@ fn compare(
         match events.recv_timeout(TICK) {
             Ok(Event::Quiet { .. }) => break,
             Ok(Event::Undeployable { harness, why, .. }) => {
-                problems.push(format!("{}: {why}", harness.compiled().name))
+                problems.push(format!("{}: {why}", harness.compiled().name));
             }
             Ok(Event::Worldless { contract, why, .. }) => {
-                problems.push(format!("{}: {why}", build.contract(contract).name))
+                problems.push(format!("{}: {why}", build.contract(contract).name));
             }
             Ok(Event::Panicked { report, .. }) => bail!("internal error, please report it: {report}"),
             _ => {}

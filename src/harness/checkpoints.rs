@@ -10,23 +10,10 @@ use crate::{
 /// The steps of a run, each with the state after it.
 #[derive(Debug, Default)]
 pub struct Checkpoints {
-    /// A setup that need not be run, and the state after it.
-    after_setup: Option<(Setup, Snapshot)>,
-    /// The steps after that, or all of them.
     steps: Vec<(SetupStep, Snapshot)>,
 }
 
 impl Checkpoints {
-    /// Those of a run that begins with a setup after which the state is known.
-    pub(crate) fn after_setup(setup: Setup, state: Snapshot) -> Self {
-        Self { after_setup: Some((setup, state)), steps: Vec::new() }
-    }
-
-    /// The number of steps that are known without a state after each of them.
-    fn skipped(&self) -> usize {
-        self.after_setup.as_ref().map_or(0, |(setup, _)| setup.steps().len())
-    }
-
     /// How many of these steps the run began with, all but the last at most, and the state after them: that of the world at the
     /// `genesis` if there are none. The last step is always run.
     pub(super) fn resume(&self, genesis: &Snapshot, steps: &[Action<'_>]) -> (usize, Snapshot) {
@@ -43,30 +30,17 @@ impl Checkpoints {
 
     /// How many of these steps the run began with.
     fn common(&self, steps: &[Action<'_>]) -> usize {
-        let setup = self.after_setup.as_ref().map_or(&[][..], |(setup, _)| setup.steps());
-        let is_same = |known: &SetupStep, step: &Action<'_>| Action::of(known) == *step;
-        match steps.split_at_checked(setup.len()) {
-            Some((begin, rest)) if setup.iter().zip(begin).all(|(known, step)| is_same(known, step)) => {
-                setup.len() + self.steps.iter().zip(rest).take_while(|((known, _), step)| is_same(known, step)).count()
-            }
-            _ => 0,
-        }
+        self.steps.iter().zip(steps).take_while(|((known, _), step)| Action::of(known) == **step).count()
     }
 
     /// The state after so many steps, if it is known.
     fn state(&self, steps: usize) -> Option<&Snapshot> {
-        match steps.checked_sub(self.skipped())? {
-            0 => self.after_setup.as_ref().map(|(_, state)| state),
-            behind => self.steps.get(behind - 1).map(|(_, state)| state),
-        }
+        self.steps.get(steps.checked_sub(1)?).map(|(_, state)| state)
     }
 
     /// Forgets all steps but the first ones.
     pub(super) fn truncate(&mut self, steps: usize) {
-        match steps.checked_sub(self.skipped()) {
-            Some(steps) => self.steps.truncate(steps),
-            None => *self = Self::default(),
-        }
+        self.steps.truncate(steps);
     }
 
     /// Adds the step that follows, unless the run ends with it.
