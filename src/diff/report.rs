@@ -144,8 +144,10 @@ impl Diff {
         let (edit, sequences) = (self.builds.edits[id].clone(), tally.calls.get(&id).copied().unwrap_or(0));
         let changes: Vec<_> = changes.iter().filter(|change| change.edits.contains(&id)).cloned().collect();
         let has_code = self.lines.iter().any(|(of, _)| *of == id);
+        // The optimizer leaves some lines without code of their own. Such a line goes with the last one that has some.
+        let with_code = |line: u32| self.lines.range((id, 0)..=(id, line)).next_back();
         let is_open =
-            |line: &u32| !has_code || self.lines.contains(&(id, *line)) && !tally.reached.contains(&(id, *line));
+            |line: &u32| with_code(*line).map_or(sequences == 0 || !has_code, |it| !tally.reached.contains(it));
         let unreached: Vec<u32> = edit.lines.iter().copied().filter(is_open).collect();
         let reach = match &unreached[..] {
             [] if !tally.succeeded.contains(&id) => "; every call reverted".to_owned(),
