@@ -11,6 +11,7 @@ use tower_lsp_server::ls_types::Uri;
 
 /// The pages by their paths below `docs`: those of the oracles, and those that they link to.
 const PAGES: &[(&str, &str)] = &[
+    ("experiments.md", include_str!("../../../docs/experiments.md")),
     ("properties.md", include_str!("../../../docs/properties.md")),
     ("settings.md", include_str!("../../../docs/settings.md")),
     ("oracles/README.md", include_str!("../../../docs/oracles/README.md")),

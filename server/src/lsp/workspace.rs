@@ -246,7 +246,8 @@ mod tests {
             ("test/VaultEchidna.yaml", true),
             ("medusa.json", true),
             ("README.md", false),
-            ("Cargo.toml", false),
+            ("base.toml", true),
+            ("Cargo.lock", false),
         ] {
             let path = Path::new("/p").join(name);
             assert_eq!(is_input(&path), starts, "{name}");
