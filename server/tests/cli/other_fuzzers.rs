@@ -276,6 +276,8 @@ fn forge_starts_from_a_corpus_of_bellwether() {
 fn what_forge_kept_is_where_a_run_starts() {
     // With the number in the function, forge comes past it.
     let open = SUITE.replace("key) external {", "key) external { key = 0x6b8b4567327b23c6643c986966334873;");
+    // Only the invariant is to fail.
+    let open = open.replace("number != 0", "number == number");
     let strict = "require(lock.steps() == 0, \"stepped\");";
     let project = folder(&[("test/Lock.t.sol", &open.replace(strict, PATIENT)), ("foundry.toml", FOUNDRY)]);
     let ran = forge_invariants(project.path());

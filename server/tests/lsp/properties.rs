@@ -132,5 +132,6 @@ fn an_invariant_is_underlined_until_the_contract_is_mended() {
     assert!(place.starts_with("Jar.sol: shareOf["), "{place}");
     client.save(&jar, JAR);
     client.diagnostics_with(&test, "nothing", <[Value]>::is_empty);
-    client.shut_down();
+    // The bug is also a theft, which is reported in the other file.
+    client.shut_down_while_fuzzing();
 }
