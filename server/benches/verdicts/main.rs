@@ -1,5 +1,5 @@
 //! Compares Bellwether's verdict with the real forge's, test by test: `cargo bench --bench verdicts -- FOLDER`.
-//! Both run on a copy of the folder. Exits with 1 if they disagree. `BENCHMARKS.md` has the method.
+//! Both run on a copy of the folder. Exits with 1 if they disagree. `docs/forge-comparison.md` has the method.
 
 #![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
 
