@@ -61,9 +61,9 @@ contract FactoryBellwetherTest {
     //   6. owner: token.mint(pair, 1) → ok
     //        token: balanceOf[pair]: 2 → 3
     //   7. bob: pair.swap(1, 0, bob, 0x) → panic 0x01: assertion failed
+    //        before the revert, pair: _locked: false → true
     //        before the revert, token2: balanceOf[bob]: 0 → 1
     //        before the revert, token2: balanceOf[pair]: 2 → 1
-    //        before the revert, pair: _locked: false → true
     function test_regression_assertion_swap() public {
         bytes memory code;
 
