@@ -1,4 +1,4 @@
-//! How fast the whole loop is, beside bare revm on the very same calls, in one run: `cargo bench --bench throughput`.
+//! How fast the whole loop is, beside bare revm on the very same calls, in one run: `cargo bench --bench throughput [-- FOLDER:CONTRACT...]`.
 //!
 //! The loop fuzzes a fixture for a number of transactions with a fixed seed, and its calls are kept: in the first mode every
 //! sequence is one call from a deployed state, in the second it is what the loop makes by itself. The same calls, on the same
@@ -20,7 +20,7 @@ use std::{
 use support::{Mode, statistics::median};
 
 const SEED: u64 = 1;
-const ROUNDS: usize = 7;
+const ROUNDS: usize = 3;
 const TRANSACTIONS: u64 = 100_000;
 /// Fixture and contract: small calls, loops over storage, calls between contracts, and several transactions deep.
 const CONTRACTS: [(&str, &str); 5] = [
@@ -33,7 +33,12 @@ const CONTRACTS: [(&str, &str); 5] = [
 
 fn main() {
     let mut out = std::io::stdout().lock();
-    let harnesses = CONTRACTS.map(|(fixture, contract)| support::harness(fixture, contract));
+    let named =
+        |word: String| word.rsplit_once(':').map(|(folder, contract)| support::harness_at(folder.as_ref(), contract));
+    let mut harnesses: Vec<_> = std::env::args().skip(1).filter_map(named).collect();
+    if harnesses.is_empty() {
+        harnesses.extend(CONTRACTS.map(|(fixture, contract)| support::harness(fixture, contract)));
+    }
     for (mode, title) in [
         (Mode::Stateless, "Stateless: every sequence is one call from a deployed state"),
         (Mode::Stateful, "Stateful: the sequences that the loop makes"),

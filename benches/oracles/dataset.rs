@@ -17,10 +17,10 @@ use std::{collections::BTreeMap, error::Error, fs, path::Path};
 
 /// The oracles that match each category. Front-running and short addresses are not counted.
 const CATEGORIES: [(&str, &[&str]); 8] = [
-    ("access_control", &["ether-theft", "self-destruct", "delegatecall", "arbitrary-write"]),
+    ("access_control", &["access-control", "ether-theft", "self-destruct", "delegatecall", "arbitrary-write"]),
     ("arithmetic", &["overflow"]),
     ("bad_randomness", &["block-number", "timestamp"]),
-    ("denial_of_service", &[]),
+    ("denial_of_service", &["blocked-exit"]),
     ("other", &["uninitialized-storage"]),
     ("reentrancy", &["reentrancy"]),
     ("time_manipulation", &["timestamp"]),
@@ -64,7 +64,7 @@ pub fn measure(folder: &Path, executions: u64, wanted: impl Fn(&str) -> bool) ->
             let cause = match (&ended, level) {
                 (_, Some(level)) if level <= Level::Warning => continue,
                 (_, Some(_)) => "Found, but below warning",
-                _ if oracles.is_empty() => "No oracle for the category",
+
                 (None, _) => "Not compiled",
                 (Some(ended), _) if !ended.errors.is_empty() => "A contract of the file was not deployed",
                 _ if matching.next().is_some() => "The oracle reports another function only",

@@ -63,7 +63,8 @@ impl Group {
             }
             ChangeKind::AccessOpened => {
                 let is_it = Self { kind: self.kind, ..group(last)? } == *self;
-                (is_it && risk::opens_access(lockstep, step, transaction)).then_some(last)
+                (is_it && risk::opens_access(lockstep, &steps[sequence.setup.steps().len()..last], step, transaction))
+                    .then_some(last)
             }
             _ => (group(last)? == *self).then_some(last),
         }

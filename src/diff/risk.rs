@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     evm::{Call, TEST_ADDRESS},
-    experiment::{Balances, Ledger},
+    experiment::{Balances, Ledger, Transfer},
     harness::Harness,
     input::{Sequence, Transaction},
     world::{INITIAL_BALANCE, World, users},
@@ -20,7 +20,12 @@ const STRANGER: Address = address!("0x00000000000000000000000000000000a77ac4e2")
 const MAX_CANDIDATES: usize = 16;
 
 /// Whether the baseline allows this call only to a privileged account, and the current build allows it to anyone.
-pub(super) fn opens_access(lockstep: &mut Lockstep<'_>, step: &Step, transaction: &Transaction) -> bool {
+pub(super) fn opens_access(
+    lockstep: &mut Lockstep<'_>,
+    earlier: &[Arc<Step>],
+    step: &Step,
+    transaction: &Transaction,
+) -> bool {
     let harness = lockstep.harness;
     if step.kinds != [ChangeKind::NowSucceeds] || !harness.calls.can_change_state(transaction.call) {
         return false;
@@ -31,9 +36,17 @@ pub(super) fn opens_access(lockstep: &mut Lockstep<'_>, step: &Step, transaction
     };
     let instances = harness.calls.instances().iter().map(|instance| instance.address);
     let privileged = [World::owner(), TEST_ADDRESS].into_iter().chain(harness.world.people.clone()).chain(instances);
+    // What an account may do after a deposit is no privilege.
+    let has_paid = |account: Address| {
+        earlier.iter().any(|it| {
+            it.call.sender == account
+                && (!it.call.value.is_zero()
+                    || Transfer::all(&it.sides[0].outcome.logs).any(|paid| paid.from == account))
+        })
+    };
     succeeds(1, STRANGER)
         && !users().chain([STRANGER]).any(|user| succeeds(0, user))
-        && privileged.take(MAX_CANDIDATES).any(|account| succeeds(0, account))
+        && privileged.take(MAX_CANDIDATES).any(|account| !has_paid(account) && succeeds(0, account))
 }
 
 /// Whether the sender of the last call is a user whom no constructor or privileged call of the contract names.

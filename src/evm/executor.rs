@@ -9,11 +9,15 @@ use super::{
     instrument,
     instruments::Instruments,
     moment::{Moment, START},
-    observation::{FailureKind, Observation, TraceStep},
+    observation::{FailureKind, MAX_BRANCHES, Observation, TraceStep},
     outcome::{Outcome, Status},
     recorder::{FrameEnd, Recorder},
     scripted::Scripted,
     snapshot::Snapshot,
+};
+use super::{
+    shadow::Shadow,
+    signatures::{ECRECOVER, Signature, Signatures, has_placeholder},
 };
 use crate::{
     code::{ProgramId, Programs},
@@ -21,6 +25,7 @@ use crate::{
 };
 use alloy_primitives::{Address, Bytes, TxKind, U256};
 use foundry_compilers::artifacts::EvmVersion;
+use revm::interpreter::{CallOutcome, Gas, InterpreterResult};
 use revm::{
     Context,
     bytecode::opcode,
@@ -45,6 +50,10 @@ use std::{cell::OnceCell, convert::Infallible, sync::Arc};
 
 /// Gas limit of one call; chosen by hand. It is enough for real transactions, and an endless loop ends within milliseconds.
 pub(crate) const CALL_GAS: u64 = 10_000_000;
+/// The gas limit with which a call is repeated if it runs out of [`CALL_GAS`]: more than a mainnet transaction may use (EIP-7825).
+const RETRY_GAS: u64 = 30_000_000;
+/// The price of `ecrecover`.
+const ECRECOVER_GAS: u64 = 3_000;
 /// Gas limit of one creation; chosen by hand. It also pays for code above the size limit, at 200 gas a byte.
 pub(crate) const CREATE_GAS: u64 = 400_000_000;
 
@@ -134,7 +143,14 @@ impl Executor {
             precompiles: EthPrecompiles::new(spec),
             frame_stack: FrameStack::new_prealloc(8),
         };
-        let evm = Observed { inner, substitute: None, instruments, creates_at: Address::ZERO };
+        let evm = Observed {
+            inner,
+            substitute: None,
+            shadow: None,
+            signatures: Signatures::default(),
+            instruments,
+            creates_at: Address::ZERO,
+        };
         Self {
             evm,
             tape: None,
@@ -240,13 +256,61 @@ impl Executor {
 
     /// Runs `call` on `state`, which stays as it is. The account that is a contract during it stays one afterwards.
     pub fn run(&mut self, state: &Snapshot, call: &Call) -> Outcome {
+        let gas = state.chain().map_or(self.call_gas, |chain| chain.call_gas);
+        let outcome = self.run_with_gas(state, call, gas);
+        let is_default = gas == CALL_GAS && state.chain().is_none() && matches!(call.target, CallTarget::Account(..));
+        // A loop that computes has more branches than real work of this cost, which is mostly storage.
+        let is_work =
+            (1..MAX_BRANCHES).contains(&self.observation().branches.len()) && !self.observation().writes.is_empty();
+        if is_default && is_work && call.scripted.is_none() && !self.succeeded && self.lacks_gas(&outcome, gas) {
+            return self.run_with_gas(state, call, RETRY_GAS);
+        }
+        outcome
+    }
+
+    /// Whether the last call may end differently with more gas than `limit`.
+    pub(crate) fn lacks_gas(&self, outcome: &Outcome, limit: u64) -> bool {
+        let is_burnt = |kind| matches!(kind, FailureKind::Invalid | FailureKind::WildJump { .. });
+        outcome.gas > limit / 4 * 3 && !self.observation().failures.iter().any(|failure| is_burnt(failure.kind))
+    }
+
+    /// Runs a call while `shadow` follows it.
+    pub(crate) fn trace(&mut self, state: &Snapshot, call: &Call, shadow: Box<Shadow>) -> Box<Shadow> {
+        self.evm.shadow = Some(shadow);
+        self.run(state, call);
+        self.evm.shadow.take().unwrap_or_default()
+    }
+
+    /// The signatures that replaced the placeholders of the last call.
+    pub(crate) fn signatures(&self) -> &[Signature] {
+        &self.evm.signatures.made
+    }
+
+    /// Whether the last call used `ecrecover`.
+    pub(crate) fn recovered(&self) -> bool {
+        self.evm.signatures.recovers
+    }
+
+    /// Runs a call with this gas limit. One with signature placeholders runs twice: for the digests, then signed.
+    pub(crate) fn run_with_gas(&mut self, state: &Snapshot, call: &Call, gas: u64) -> Outcome {
         self.runs += 1;
         if let Some(tape) = &mut self.tape {
             tape.push((state.clone(), call.clone()));
         }
+        let (CallTarget::Account(_, data) | CallTarget::Create(_, data)) = &call.target;
+        self.evm.signatures = if has_placeholder(data) { Signatures::capturing() } else { Signatures::default() };
+        let outcome = self.transact(state, call, data.clone(), gas);
+        let Some(signed) = self.evm.signatures.sign(data) else { return outcome };
+        let shadow = self.evm.shadow.take();
+        let outcome = self.transact(state, call, signed.into(), gas);
+        self.evm.shadow = shadow;
+        outcome
+    }
+
+    fn transact(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {
         let chain = state.chain();
         self.evm.set_spec(chain.and_then(|chain| chain.evm_version).map_or(self.spec, spec));
-        let call_gas = chain.map_or(self.call_gas, |chain| chain.call_gas);
+
         let ctx = &mut self.evm.inner.ctx;
         (ctx.cfg.chain_id, ctx.block.gas_limit) =
             chain.map_or((1, u64::MAX), |chain| (chain.chain_id, chain.block_gas_limit));
@@ -265,11 +329,11 @@ impl Executor {
         ctx.block.prevrandao = Some(call.moment.prevrandao.into());
         ctx.block.basefee = call.moment.base_fee;
         ctx.block.beneficiary = call.moment.coinbase;
-        let (kind, data, gas_limit) = match &call.target {
-            CallTarget::Account(address, data) => (TxKind::Call(*address), data.clone(), call_gas),
-            CallTarget::Create(address, code) => {
+        let (kind, gas_limit) = match &call.target {
+            CallTarget::Account(address, _) => (TxKind::Call(*address), call_gas),
+            CallTarget::Create(address, _) => {
                 self.evm.creates_at = *address;
-                (TxKind::Create, code.clone(), CREATE_GAS.max(call_gas))
+                (TxKind::Create, CREATE_GAS.max(call_gas))
             }
         };
         ctx.tx =
@@ -392,6 +456,8 @@ fn spec(version: EvmVersion) -> SpecId {
 struct Observed {
     inner: Inner,
     substitute: Option<Substitute>,
+    shadow: Option<Box<Shadow>>,
+    signatures: Signatures,
     instruments: bool,
     /// The address at which a transaction that creates a contract creates it.
     creates_at: Address,
@@ -419,6 +485,20 @@ impl Observed {
                 Some(result)
             }
         }
+    }
+
+    /// Answers a call of `ecrecover` for a signature that the executor made.
+    fn recover(&mut self, input: &FrameInput) -> Option<FrameResult> {
+        let FrameInput::Call(call) = input else { return None };
+        if call.bytecode_address != ECRECOVER || call.transfers_value() {
+            return None;
+        }
+        let signer = self.signatures.recover(&call.input.as_bytes(&self.inner.ctx))?;
+        let mut gas = Gas::new(call.gas_limit);
+        gas.record_regular_cost(ECRECOVER_GAS).then(|| {
+            let result = InterpreterResult::new(InstructionResult::Return, signer.into_word().into(), gas);
+            FrameResult::Call(CallOutcome::new(result, call.return_memory_offset.clone()))
+        })
     }
 
     /// The running frame called a cheatcode that is not there.
@@ -510,6 +590,7 @@ impl EvmTr for Observed {
         }
         let cheats = self.inner.ctx.chain.cheats.is_some();
         let answer = if cheats { self.open(&mut init) } else { None };
+        let answer = answer.or_else(|| self.recover(&init.frame_input));
         // After a prank has set the creator.
         if let (FrameInput::Create(create), Some(substitute)) = (&mut init.frame_input, &self.substitute) {
             substitute(create.init_code()).apply(create);
@@ -556,12 +637,16 @@ impl EvmTr for Observed {
     }
 
     fn frame_run(&mut self) -> Result<FrameInitOrResult<Self::Frame>, ContextError<Infallible>> {
-        if !self.inner.ctx.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions()) {
+        let watches = self.inner.ctx.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions());
+        let shadow = self.shadow.as_mut().filter(|shadow| !watches && !shadow.is_full());
+        if !watches && shadow.is_none() {
             return self.inner.frame_run();
         }
         let (machine, frame) = (&mut self.inner.ctx, self.inner.frame_stack.get());
-        let action =
-            cheatcodes::run_stepwise(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth + 1);
+        let action = match shadow {
+            Some(shadow) => shadow.run(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth),
+            None => cheatcodes::run_stepwise(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth + 1),
+        };
         let next = frame.process_next_action::<_, ContextError<Infallible>>(machine, action)?;
         frame.set_finished(next.is_result());
         Ok(next)

@@ -22,7 +22,10 @@ use crate::{
 };
 use alloy_primitives::{Address, B256, Bytes, Log, U256, map::HashMap};
 use revm::bytecode::opcode;
-use std::sync::Arc;
+use std::{
+    cell::RefCell,
+    sync::{Arc, Weak},
+};
 
 /// Reads, writes and hashes that are kept of one run, each; chosen by hand.
 const MAX_SLOT_ACCESSES: usize = 4096;
@@ -77,6 +80,22 @@ struct BranchSite {
 }
 
 impl Table {
+    /// The table of a program. The executors of a thread share it, since each experiment has an executor of its own.
+    fn of(program: &Arc<Program>) -> Arc<Self> {
+        thread_local! {
+            static TABLES: RefCell<Vec<(Weak<Program>, Weak<Table>)>> = RefCell::default();
+        }
+        TABLES.with_borrow_mut(|tables| {
+            tables.retain(|(_, table)| table.strong_count() > 0);
+            let known = tables.iter().find(|(known, _)| known.as_ptr() == Arc::as_ptr(program));
+            known.and_then(|(_, table)| table.upgrade()).unwrap_or_else(|| {
+                let table = Arc::new(Self::new(program));
+                tables.push((Arc::downgrade(program), Arc::downgrade(&table)));
+                table
+            })
+        })
+    }
+
     fn new(program: &Program) -> Self {
         let size = program.code.len();
         let mut site = vec![NONE; size];
@@ -386,7 +405,7 @@ impl Recorder {
         if place == next {
             let code = self.programs.get(ProgramId(program));
             self.seen_programs.push(Stamped {
-                table: Arc::new(Table::new(code)),
+                table: Table::of(code),
                 visited: vec![0; code.blocks.len()],
                 crossed: vec![0; code.conditions.branches.len() * 2],
             });

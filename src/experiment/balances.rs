@@ -98,10 +98,21 @@ impl Balances {
             Asset::Erc1155(_, id) => [&hex!("00fdd58e")[..], &holder.into_word()[..], &id.to_be_bytes::<32>()].concat(),
             _ => [&hex!("70a08231")[..], &holder.into_word()[..]].concat(),
         };
+        self.ask(harness, (state, moment), holder, CallTarget::Account(token, data.into()))
+    }
+
+    /// The one word that a getter returns.
+    pub(super) fn ask(
+        &mut self,
+        harness: &Harness,
+        (state, moment): (&Snapshot, Moment),
+        sender: Address,
+        target: CallTarget,
+    ) -> Option<U256> {
         let executor = self.executor.get_or_insert_with(|| harness.executor());
         executor.set_call_gas(READ_GAS);
-        let target = CallTarget::Account(token, data.into());
-        let outcome = executor.run(state, &Call { sender: holder, target, value: U256::ZERO, moment, scripted: None });
+
+        let outcome = executor.run(state, &Call { sender, target, value: U256::ZERO, moment, scripted: None });
         (outcome.status == Status::Success && outcome.output.len() == 32).then(|| U256::from_be_slice(&outcome.output))
     }
 }

@@ -1,6 +1,8 @@
 //! A [`Ledger`] holds the net balance changes of ether, ERC-20, ERC-721 and ERC-1155 tokens. It executes nothing.
 
 use crate::evm::{TRANSFER_BATCH, TRANSFER_SINGLE};
+use crate::harness::Harness;
+use crate::input::{brief::short, print::amount};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, B256, Log, U256, U512, aliases::I512, b256};
 use std::collections::BTreeMap;
@@ -28,6 +30,23 @@ pub(crate) enum Asset {
 }
 
 impl Asset {
+    pub(crate) fn name(self, harness: &Harness) -> String {
+        self.token().map_or_else(
+            || "ether".to_owned(),
+            |token| harness.name_of(token).map_or_else(|| "the token".to_owned(), |name| format!("`{name}`")),
+        )
+    }
+
+    /// An amount of it, for people.
+    pub(crate) fn text(self, harness: &Harness, units: U256) -> String {
+        let number = short(&units.to_string());
+        match self {
+            Self::Ether => amount(units),
+            Self::Erc20(_) | Self::Erc721(_) => format!("{number} of {}", self.name(harness)),
+            Self::Erc1155(_, id) => format!("{number} of id {} of {}", short(&id.to_string()), self.name(harness)),
+        }
+    }
+
     /// The token contract; `None` for ether.
     pub(crate) fn token(self) -> Option<Address> {
         match self {

@@ -3,6 +3,7 @@
 
 mod balances;
 mod intervention;
+mod law;
 mod ledger;
 mod observable;
 mod relation;
@@ -13,6 +14,7 @@ mod stub;
 pub(crate) use self::{
     balances::Balances,
     intervention::{Amounts, Intervention, Override, Scenario, Select, map_accounts, map_amounts},
+    law::{Law, Query, Term},
     ledger::{Amount, Asset, Ledger, Transfer, magnitude},
     observable::{Divergence, Observable},
     relation::{Compared, Experiment, Relation},

@@ -8,9 +8,10 @@ use super::{
     stub,
 };
 use crate::{
-    evm::{Executor, Snapshot, Status},
+    evm::{CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS},
     harness::{Action, Harness},
 };
+use alloy_primitives::{Address, U256};
 use revm::context::result::HaltReason;
 use std::{cell::OnceCell, rc::Rc};
 
@@ -75,6 +76,11 @@ impl<'a> Runner<'a> {
         record
             .ledger
             .get_or_init(|| self.balances.ledger(self.harness, &record.before, &record.after, &record.outcome.logs))
+    }
+
+    /// The one word that a getter returns.
+    pub(super) fn ask(&mut self, state: &Snapshot, moment: Moment, contract: Address, data: Vec<u8>) -> Option<U256> {
+        self.balances.ask(self.harness, (state, moment), TEST_ADDRESS, CallTarget::Account(contract, data.into()))
     }
 
     /// The ledger of a whole run.

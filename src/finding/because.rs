@@ -21,6 +21,7 @@ pub(super) fn because(harness: &Harness, weight: &Weight, notes: &Notes, compari
     // The other grounds state the values themselves.
     let proof = notes.proof.as_ref().filter(|_| matches!(weight.grounds, Grounds::Always(_) | Grounds::Taken { .. }));
     let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
+    sentences.extend(notes.breach.iter().map(|breach| breach.loss.clone()));
     sentences.push(told(harness, &weight.grounds, comparison));
     if matches!(weight.grounds, Grounds::Wraps(_)) && notes.caveats.is_empty() {
         sentences.push("Every user can do it.".to_owned());

@@ -117,11 +117,21 @@ pub fn describe(
     let (mut finding, mut attack) = describe_as_it_is(harness, oracles, sequence, violation, level, discovery)?;
     let is_attack = attack.is_some();
     for _ in 0..MAX_ATTACKS {
-        let Some(transactions) = attack.filter(|attack| *attack != finding.sequence.transactions) else { break };
+        let Some(transactions) = attack.clone().filter(|attack| *attack != finding.sequence.transactions) else {
+            break;
+        };
         let shown_by = Sequence { transactions, ..finding.sequence.clone() };
         // In the world of this sequence it may not succeed.
         let Ok(attacked) = describe_as_it_is(harness, oracles, shown_by, violation, level, discovery) else { break };
         (finding, attack) = attacked;
+    }
+    if finding.notes.breach.is_some() {
+        // Its explanation and its law are about the attack, and about no other sequence.
+        return if attack.as_ref() == Some(&finding.sequence.transactions) {
+            Ok(finding)
+        } else {
+            Err(Unproven::NotClaimed)
+        };
     }
     // The shrinker does not see the calls that an attack adds.
     let merged = is_attack.then(|| merged_repeats(harness, &finding.sequence)).flatten();
@@ -170,10 +180,11 @@ fn describe_as_it_is(
     let last = sequence.transactions.last().zip(before.zip(start));
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
     let (weight, notes) = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
-    let call_site = call_site(harness, executor.observation(), violation.place);
+    let breach = notes.breach.as_ref();
+    let call_site = breach.map(|it| it.place).or_else(|| call_site(harness, executor.observation(), violation.place));
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
-    let what = told_cause(harness, violation.cause);
+    let what = breach.map_or_else(|| told_cause(harness, violation.cause), |it| it.title.to_owned());
     let comparison = compared(harness, &violation, &weight.grounds);
     let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &passed), &violation);
     let finding = Finding {

@@ -2,8 +2,9 @@
 
 use super::model::Finding;
 use crate::{
+    compile::SourceRange,
     harness::HarnessKind,
-    oracle::{Cause, PlaceKind, Violation, is_layout_change},
+    oracle::{Cause, PlaceKind, SAMPLED, is_layout_change},
     project::Level,
 };
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
@@ -17,7 +18,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     let mut places: BTreeMap<_, Vec<&Arc<Finding>>> = BTreeMap::new();
     for finding in findings.into_iter().filter(|finding| finding.level != Level::Off) {
         // One line of a dependency is one finding, whichever contracts call it.
-        let Violation { place, oracle, .. } = finding.violation;
+        let (place, oracle) = (finding.own_place(), finding.violation.oracle);
         let place = (&finding.harness.build.source(place.source).name, place.span, oracle);
         places.entry(place).or_default().push(finding);
     }
@@ -40,6 +41,7 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     let mut all: Vec<&Arc<Finding>> = places.into_values().filter_map(first).collect();
     let known = all.clone();
     all.retain(|finding| finding.level < Level::Information || !known.iter().any(|other| covers(other, finding)));
+    all.retain(|finding| !known.iter().any(|other| explains(other, finding)));
     all.sort_by_key(|&finding| (&finding.file, finding.span));
     let precise: Vec<&Arc<Finding>> = all.iter().copied().filter(|finding| !is_vague(finding)).collect();
     let tells_more = |vague: &Finding| {
@@ -62,6 +64,22 @@ fn covers(finding: &Finding, minor: &Finding) -> bool {
         && rank(finding) < rank(minor)
         && (finding.related().iter().any(|it| is_there(it.0))
             || minor.is_provisional() && is_there((finding.violation.place.source, finding.violation.place.span)))
+}
+
+/// Whether a finding already reports the bug behind an exploit: it is as serious, and in a function that the exploit calls.
+fn explains(cause: &Finding, exploit: &Finding) -> bool {
+    let (harness, place) = (&exploit.harness, cause.place());
+    let order = |it: &Finding| SAMPLED.iter().position(|id| *id == it.violation.oracle);
+    let is_there =
+        |(source, span): SourceRange| harness.build.source(source).name == cause.file && span.contains(place.span);
+    let ends_alike = || {
+        let last = |it: &Finding| it.sequence.transactions.last().map(|call| call.call);
+        cause.harness.key() == harness.key() && last(cause) == last(exploit)
+    };
+    order(cause) < order(exploit)
+        && cause.level <= exploit.level
+        && (ends_alike()
+            || exploit.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)).any(is_there))
 }
 
 /// Whether the failing line belongs to the contract that was fuzzed.

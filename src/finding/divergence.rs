@@ -5,7 +5,7 @@ use crate::{
     evm::Preimage,
     experiment::{Amount, Asset, Divergence, magnitude},
     harness::Harness,
-    input::{InstanceId, brief::short, print::amount},
+    input::InstanceId,
     oracle::Proof,
 };
 use alloy_primitives::{Address, U256};
@@ -48,12 +48,6 @@ pub(super) fn variable(
 }
 
 fn change(harness: &Harness, asset: Asset, change: Amount) -> String {
-    let (sign, units) = (if change.is_negative() { "-" } else { "" }, short(&magnitude(change).to_string()));
-    let token = |token| name(harness, token).map_or_else(|| "the token".to_owned(), |name| format!("`{name}`"));
-    match asset {
-        _ if change.is_zero() => units,
-        Asset::Ether => format!("{sign}{}", amount(magnitude(change))),
-        Asset::Erc20(at) | Asset::Erc721(at) => format!("{sign}{units} of {}", token(at)),
-        Asset::Erc1155(at, id) => format!("{sign}{units} of id {} of {}", short(&id.to_string()), token(at)),
-    }
+    let sign = if change.is_negative() { "-" } else { "" };
+    if change.is_zero() { "0".to_owned() } else { format!("{sign}{}", asset.text(harness, magnitude(change))) }
 }

@@ -108,9 +108,15 @@ impl Finding {
         self.call_site.unwrap_or(self.violation.place)
     }
 
+    /// The place that tells it apart from others: the function at fault, or else that of its violation.
+    pub(super) fn own_place(&self) -> Place {
+        self.notes.breach.as_ref().map_or(self.violation.place, |it| it.place)
+    }
+
     /// The file and line in a dependency where it fails, if it is shown elsewhere.
     pub fn dependency_line(&self) -> Option<(&str, u32)> {
-        let Place { source, span, .. } = self.call_site.and(Some(self.violation.place))?;
+        let Place { source, span, .. } =
+            self.call_site.filter(|_| self.notes.breach.is_none()).and(Some(self.violation.place))?;
         let source = self.harness.build.source(source);
         Some((&source.name, source.lines.line(span.start)))
     }
@@ -146,7 +152,7 @@ impl Finding {
 
     fn judged_by(&self, config: &Config) -> (Level, Option<Ignored>) {
         let (build, violation) = (&self.harness.build, &self.violation);
-        let level = config.level_at(violation.oracle, &violation.place.names(build)).max(self.most);
+        let level = config.level_at(violation.oracle, &self.own_place().names(build)).max(self.most);
         let mut places = std::iter::once(violation.place).chain(self.call_site);
         (
             level,

@@ -30,6 +30,8 @@ use std::collections::BTreeSet;
 
 /// Candidates that are tried at most; chosen by hand.
 const MAX_TRIES: usize = 4000;
+/// Arguments of a sequence up to which each is changed to make up for a removed call. That takes quadratic time. Heuristic.
+const MAX_COMPENSATED: usize = 32;
 /// The largest word that is tried for itself in a test; chosen by hand.
 const MOST_FOLDED: u64 = 20;
 /// Where words begin to be large; chosen by hand.
@@ -233,7 +235,7 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
         let mut size = self.best.transactions.len().saturating_sub(1);
         while size > 0 {
             let mut start = 0;
-            while start + size < self.best.transactions.len() {
+            while start + size < self.best.transactions.len() && !self.interrupted {
                 let mut candidate = self.best.clone();
                 candidate.transactions.drain(start..start + size);
                 // Time that passed must still pass, and a counter that a removed call raised may have to be lowered
@@ -242,6 +244,9 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
                     || self.keep(self.with_delay_moved(candidate.clone(), start, size))
                     || self.keep_renumbered(&candidate, size)
                     || (size == 1
+                        && !self.interrupted
+                        && candidate.transactions.iter().map(|it| it.arguments.len()).sum::<usize>()
+                            <= MAX_COMPENSATED
                         && (self.keep_merged(&candidate, start)
                             || self.keep_with_one_step(&candidate)
                             || self.keep_with_extreme(&candidate)));

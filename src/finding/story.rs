@@ -411,14 +411,7 @@ fn time(call: &Transaction) -> String {
 
 /// The name of an account of the world. The main instance is named like its contract, in lower case, unless a test names it.
 pub(crate) fn name(harness: &Harness, address: Address) -> Option<String> {
-    match World::account(address, &harness.calls) {
-        Account::Actor(actor) => Some(actor.name.to_owned()),
-        Account::Instance(InstanceId::MAIN) if !harness.has_fixed_setup() || harness.crytic().is_some() => {
-            Some(harness.compiled().name.to_lowercase())
-        }
-        Account::Instance(id) => Some(harness.calls.instance(id).name.clone()),
-        Account::Literal(address) => harness.world.name(address).map(str::to_owned),
-    }
+    harness.name_of(address)
 }
 
 pub(super) fn sender(name: &dyn Fn(Address) -> Option<String>, address: Address) -> String {

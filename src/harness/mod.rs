@@ -15,10 +15,12 @@ use crate::{
     code::{ProgramId, Programs, Stage},
     compile::{Build, Contract, ContractId, NodeKind, Span},
     evm::{Call, Executor, Moment, Outcome, Snapshot, Status},
-    input::{BlockReads, CallId, CallTable, FunctionKind, InstanceId, Interface, Origin, Sequence, Setup},
+    input::{
+        BlockReads, CallId, CallTable, FunctionKind, InstanceId, Interface, Origin, Sequence, Setup, takes_signature,
+    },
     project::{Config, WorldConfig, crytic::CryticConfig},
     world::{
-        Blueprint, Plan, Plans, World, WorldError,
+        Account, Blueprint, Plan, Plans, World, WorldError,
         crytic::config_of,
         foundry::{SetUpWorld, is_suite},
         inherited_definition, minimal_proxy_of,
@@ -147,7 +149,9 @@ impl Harness {
         let code = code_of(&build, &programs, &contracts);
         let kind = HarnessKind::of(&build, contract);
         let crytic = config_of(&build, contract);
-        let calls = Arc::new(calls.with_block_reads(block_reads(&programs, &code)));
+        let mut calls = calls.with_block_reads(block_reads(&programs, &code));
+        calls.signs = kind == HarnessKind::Contract && checks_signatures(&build, contract, &calls);
+        let calls = Arc::new(calls);
         let reads_origin = reads(&programs, &code, opcode::ORIGIN);
         Ok(Self {
             build,
@@ -179,12 +183,14 @@ impl Harness {
         let code = code_of(build, programs, &contracts);
         let block_reads = block_reads(programs, &code);
         let reads_origin = reads(programs, &code, opcode::ORIGIN);
+        let mut calls = calls.with_block_reads(block_reads);
+        calls.signs = checks_signatures(build, contract, &calls);
         Some(Self {
             build: build.clone(),
             programs: programs.clone(),
             contract,
             world,
-            calls: Arc::new(calls.with_block_reads(block_reads)),
+            calls: Arc::new(calls),
             setup,
             configured_calls,
             blueprints,
@@ -241,6 +247,18 @@ impl Harness {
     /// The configuration of an Echidna or Medusa harness.
     pub(crate) fn crytic(&self) -> Option<&CryticConfig> {
         self.crytic.as_deref()
+    }
+
+    /// The name of an account in findings.
+    pub(crate) fn name_of(&self, address: Address) -> Option<String> {
+        match World::account(address, &self.calls) {
+            Account::Actor(actor) => Some(actor.name.to_owned()),
+            Account::Instance(InstanceId::MAIN) if !self.has_fixed_setup() || self.crytic().is_some() => {
+                Some(self.compiled().name.to_lowercase())
+            }
+            Account::Instance(id) => Some(self.calls.instance(id).name.clone()),
+            Account::Literal(address) => self.world.name(address).map(str::to_owned),
+        }
     }
 
     /// Its identity over builds.
@@ -523,6 +541,14 @@ fn code_of(build: &Build, programs: &Programs, contracts: &[ContractId]) -> BTre
         }
     }
     found
+}
+
+/// Whether a contract takes signatures, or has code from a file that uses `ecrecover`.
+fn checks_signatures(build: &Build, contract: ContractId, calls: &CallTable) -> bool {
+    let mut sources: Vec<_> = build.contract(contract).runtime.map.iter().filter_map(|it| it.source).collect();
+    sources.dedup();
+    calls.main().interface.functions.iter().any(|it| takes_signature(&it.inputs))
+        || BTreeSet::from_iter(sources).into_iter().any(|id| build.source(id).text.contains("ecrecover("))
 }
 
 /// The fields of a block that the programs read.

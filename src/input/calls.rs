@@ -125,6 +125,8 @@ pub struct CallTable {
     test_rules: Option<Arc<TestRules>>,
     /// The instances that the planned setup does not deploy. Stored sequences may.
     unused: BTreeSet<InstanceId>,
+    /// Whether the main instance may check signatures.
+    pub(crate) signs: bool,
 }
 
 impl CallTable {
@@ -156,6 +158,7 @@ impl CallTable {
             rules: CallRules::default(),
             test_rules: None,
             unused: BTreeSet::new(),
+            signs: false,
         }
     }
 

@@ -1,6 +1,7 @@
 //! Encoding: values as ABI calldata (heads, then tails), and calldata back as values. It knows values and types, not
 //! selectors; [`super::Transaction`] puts those in front.
 
+use super::raw_string;
 use alloy_primitives::{Address, B256, Function, I256, U256};
 
 use super::number;
@@ -83,8 +84,8 @@ fn encode_static(value: &Value, out: &mut Vec<u8>) {
 
 fn encode_tail(value: &Value, out: &mut Vec<u8>) {
     let packed = match value {
-        Value::Bytes(bytes) => bytes,
-        Value::String(string) => string.as_bytes(),
+        Value::Bytes(bytes) => bytes.into(),
+        Value::String(string) => raw_string::to_bytes(string),
         Value::Array(items) => {
             out.extend_from_slice(&U256::from(items.len()).to_be_bytes::<32>());
             return encode(items, out);
@@ -93,7 +94,7 @@ fn encode_tail(value: &Value, out: &mut Vec<u8>) {
         _ => return,
     };
     out.extend_from_slice(&U256::from(packed.len()).to_be_bytes::<32>());
-    out.extend_from_slice(packed);
+    out.extend_from_slice(&packed);
     out.resize(out.len() + packed.len().wrapping_neg() % 32, 0);
 }
 
@@ -135,7 +136,7 @@ impl<'a> Decoder<'a> {
             }
             Type::Function => Value::Function(Function::from_slice(&bytes[..24])),
             Type::Bytes => Value::Bytes(self.packed(at).to_vec()),
-            Type::String => Value::String(String::from_utf8_lossy(self.packed(at)).into_owned()),
+            Type::String => Value::String(raw_string::from_bytes(self.packed(at))),
             Type::Array(inner) => {
                 let start = at.saturating_add(32);
                 let there = self.data.len().saturating_sub(start) / (32 * inner.head_words().max(1));

@@ -1,6 +1,8 @@
 //! A [`Generator`] draws whole calls for one world (arguments, sender, ether, time) and changes one parameter of a call. It
 //! knows which senders exist and what they can pay. It does not know sequences, energy or coverage.
 
+use super::words::{Position, ValuePart};
+use super::{raw_string, signed};
 use std::sync::Arc;
 
 use alloy_primitives::{Address, U256};
@@ -128,7 +130,10 @@ impl Generator {
         if call.target != InstanceId::MAIN {
             self.concern_main(rng, function, &mut arguments);
         }
-        self.hand_on(rng, &function.inputs, &mut arguments, self.calls.instance(call.target).address);
+        self.hand_on(rng, &function.inputs, &mut arguments, self.calls.instance(call.target).address, 0);
+        if self.calls.signs && call.target == InstanceId::MAIN && rng.random_ratio(3, 4) {
+            signed::sign(rng, &function.inputs, &mut arguments);
+        }
         Transaction {
             call,
             arguments,
@@ -335,7 +340,7 @@ impl Generator {
                 U256::from(unit) * U256::from(rng.random_range(1..=10u32))
             }
             84..94 => number::number(rng, 96, &self.dictionary),
-            94..97 => self.max_value,
+            94..97 => self.usual_value(),
             _ => number::random(rng, 256),
         };
         self.affordable(value)
@@ -343,10 +348,12 @@ impl Generator {
 
     /// The amount, reduced to at most [`Generator::max_value`].
     fn affordable(&self, value: U256) -> U256 {
-        match self.max_value.checked_add(U256::ONE) {
-            Some(modulus) if value > self.max_value => value % modulus,
-            _ => value,
-        }
+        value % (self.usual_value() + U256::ONE)
+    }
+
+    /// The most ether that is drawn at random. Larger amounts soon empty the senders, so only the solver asks for them.
+    fn usual_value(&self) -> U256 {
+        self.max_value.min(U256::from(10_000 * ETHER))
     }
 
     /// Some time, with the blocks that usually pass in it.
@@ -382,7 +389,20 @@ impl Generator {
         let first = rng.random_range(0..count as u32) as usize;
         let mut places = (0..count).map(|i| (first + i) % count);
         let index = places.find(|i| !function.inputs[*i].ty.is_constant())?;
-        let position = mutate(&mut arguments[index], &function.inputs[index].ty, rng, &self.source())?;
+        let content = || Position { part: ValuePart::Content, ..Position::WORD };
+        let position = match &mut arguments[index] {
+            Value::String(text) if self.calls.test_rules().is_none() && rng.random_ratio(1, 8) => {
+                raw_string::corrupt(rng, text);
+                content()
+            }
+            value => {
+                if self.mutate_inner_call(rng, value) {
+                    content()
+                } else {
+                    mutate(value, &function.inputs[index].ty, rng, &self.source())?
+                }
+            }
+        };
         Some(Field::Argument { index: u16::try_from(index).ok()?, position })
     }
 

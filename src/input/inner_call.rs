@@ -7,11 +7,12 @@ use rand::seq::IndexedRandom;
 use rand::{Rng, RngExt};
 
 use super::calls::CallId;
-use super::encode::encode;
+use super::encode::{decode, encode};
 use super::generate::Generator;
 use super::interface::FunctionKind;
+use super::mutate::mutate;
 use super::types::{Parameter, Type};
-use super::value::{Value, arguments};
+use super::value::{MAX_BYTES, Value, arguments};
 
 /// Of so many calls with bytes, one hands on a call; chosen by hand.
 const HANDED_ON: u32 = 4;
@@ -19,6 +20,10 @@ const HANDED_ON: u32 = 4;
 const EQUALLY_LONG: u32 = 2;
 /// Of so many lists of calls, one has the same call several times; chosen by hand. What is paid once may count for each of them.
 const REPEATED: u32 = 3;
+/// How deep inner calls are nested below the first. Heuristic.
+const MAX_DEPTH: usize = 1;
+/// Calls in one list at most. Heuristic.
+const MAX_CALLS: usize = 8;
 
 impl Generator {
     /// Now and then, makes lists among the values equally long, and makes bytes calldata for the address beside them. A call for
@@ -29,6 +34,7 @@ impl Generator {
         parameters: &[Parameter],
         values: &mut [Value],
         own: Address,
+        depth: usize,
     ) {
         if parameters.iter().filter(|parameter| matches!(parameter.ty, Type::Array(_))).count() > 1
             && rng.random_range(0..EQUALLY_LONG) == 0
@@ -37,12 +43,12 @@ impl Generator {
         }
         for (value, parameter) in values.iter_mut().zip(parameters) {
             match (value, &parameter.ty) {
-                (Value::Tuple(items), Type::Tuple { fields, .. }) => self.hand_on(rng, fields, items, own),
+                (Value::Tuple(items), Type::Tuple { fields, .. }) => self.hand_on(rng, fields, items, own, depth),
                 (Value::Array(items), Type::Array(inner)) => {
                     let Type::Tuple { fields, .. } = &**inner else { continue };
                     for item in items {
                         let Value::Tuple(items) = item else { continue };
-                        self.hand_on(rng, fields, items, own);
+                        self.hand_on(rng, fields, items, own, depth);
                     }
                 }
                 _ => {}
@@ -50,7 +56,7 @@ impl Generator {
         }
         let data: Vec<usize> = (0..parameters.len()).filter(|at| is_data(&parameters[*at])).collect();
         let Some(&data) = data.choose(rng) else { return };
-        if rng.random_range(0..HANDED_ON) > 0 {
+        if depth > MAX_DEPTH || depth == 0 && rng.random_range(0..HANDED_ON) > 0 {
             return;
         }
         // The address that stands nearest before the data is called with it.
@@ -66,9 +72,9 @@ impl Generator {
         };
         let is_repeated = count > 1 && rng.random_range(0..REPEATED) == 0;
         let mut first = None;
-        for at in 0..count {
+        for at in 0..count.min(MAX_CALLS) {
             let repeated = first.clone().filter(|_| is_repeated);
-            let drawn = repeated.or_else(|| self.inner_call(rng, target.is_none().then_some(own)));
+            let drawn = repeated.or_else(|| self.inner_call(rng, target.is_none().then_some(own), depth));
             let Some((address, calldata)) = drawn else { return };
             first.get_or_insert_with(|| (address, calldata.clone()));
             set(&mut values[data], at, Value::Bytes(calldata));
@@ -79,7 +85,12 @@ impl Generator {
     }
 
     /// A call of an instance, half of the time of the main one or of that `at` this address, as its address and calldata.
-    fn inner_call<R: Rng + ?Sized>(&self, rng: &mut R, at: Option<Address>) -> Option<(Address, Vec<u8>)> {
+    fn inner_call<R: Rng + ?Sized>(
+        &self,
+        rng: &mut R,
+        at: Option<Address>,
+        depth: usize,
+    ) -> Option<(Address, Vec<u8>)> {
         let calls = &self.calls;
         let is_possible = |call: &CallId| !calls.is_created(call.target) && !is_fallback(calls.function(*call).kind);
         let possible: Vec<CallId> = calls.state_changing().iter().copied().filter(is_possible).collect();
@@ -92,8 +103,31 @@ impl Generator {
         };
         let function = calls.function(*call);
         let mut calldata = function.selector?.to_vec();
-        encode(&arguments(&function.inputs, rng, &self.source()), &mut calldata);
+        let mut values = arguments(&function.inputs, rng, &self.source());
+        self.hand_on(rng, &function.inputs, &mut values, calls.instance(call.target).address, depth + 1);
+        encode(&values, &mut calldata);
         Some((calls.instance(call.target).address, calldata))
+    }
+
+    /// Mutates one typed argument of the call that a value encodes, or that one of its items does. `false` if nothing changed.
+    pub(super) fn mutate_inner_call<R: Rng + ?Sized>(&self, rng: &mut R, value: &mut Value) -> bool {
+        let bytes = match value {
+            Value::Bytes(bytes) => bytes,
+            Value::Array(items) | Value::Tuple(items) => {
+                return items.iter_mut().any(|it| self.mutate_inner_call(rng, it));
+            }
+            _ => return false,
+        };
+        let known =
+            |selector: &[u8; 4]| self.calls.instances().iter().find_map(|it| it.interface.by_selector(*selector));
+        let function = bytes.first_chunk().and_then(known).filter(|it| !it.inputs.is_empty() && rng.random());
+        let Some(function) = function else { return false };
+        let mut values = decode(&function.inputs, &bytes[4..]);
+        let at = rng.random_range(0..values.len());
+        mutate(&mut values[at], &function.inputs[at].ty, rng, &self.source());
+        let mut changed = bytes[..4].to_vec();
+        encode(&values, &mut changed);
+        changed.len() <= MAX_BYTES && std::mem::replace(bytes, changed) != *bytes
     }
 
     /// Gives all lists the length of the shortest that is not empty: long lists have more words to be right.

@@ -1,6 +1,8 @@
 //! The text of values, amounts and calls for people, and as Solidity expressions. It is not read back (that is `text`). Whole
 //! test files are written elsewhere.
 
+use super::raw_string;
+use crate::evm::signatures::{PLACEHOLDER_S, Signer};
 use std::fmt::Write;
 
 use alloy_primitives::{Address, I256, U256, hex};
@@ -31,12 +33,31 @@ pub fn brief(value: &Value, ty: &Type, names: Names<'_>) -> String {
     displayed(value, ty, names, &|whole| short(&whole))
 }
 
+/// The name of a signature placeholder.
+fn signature(value: &Value) -> Option<String> {
+    match value {
+        Value::FixedBytes(PLACEHOLDER_S, _) => Some("<s>".to_owned()),
+        Value::FixedBytes(word, _) => Some(format!("<r of {}>", Signer::of_placeholder(&word[..])?.name)),
+        Value::Bytes(bytes) if !bytes.is_empty() => {
+            let names: Option<Vec<_>> = bytes.chunks(65).map(|it| Some(Signer::of_placeholder(it)?.name)).collect();
+            Some(format!("<signed by {}>", names?.join(", ")))
+        }
+        _ => None,
+    }
+}
+
 fn displayed(value: &Value, ty: &Type, names: Names<'_>, word: &dyn Fn(String) -> String) -> String {
+    if let Some(signature) = signature(value) {
+        return signature;
+    }
     let list = |items: &[Value], inner: &Type| -> String {
         items.iter().map(|item| displayed(item, inner, names, word)).collect::<Vec<_>>().join(", ")
     };
     match (value, ty) {
         (Value::Address(address), _) => names(*address).unwrap_or_else(|| word(address.to_string())),
+        (Value::String(string), _) if raw_string::is_raw(string) => {
+            format!("\"{}\"", raw_string::to_bytes(string).escape_ascii())
+        }
         (Value::String(string), _) => format!("{string:?}"),
         (Value::Array(items), Type::Array(inner)) | (Value::FixedArray(items), Type::FixedArray(inner, _)) => {
             format!("[{}]", list(items, inner))
@@ -153,6 +174,9 @@ pub fn solidity_literal(value: &Value, ty: &Type, names: Names<'_>) -> Option<St
         (Value::FixedBytes(word, n), _) => format!("bytes{n}(hex\"{}\")", hex::encode(&word[..*n])),
         (Value::Function(pointer), _) => format!("bytes24(hex\"{}\")", hex::encode(pointer)),
         (Value::Bytes(bytes), _) => format!("hex\"{}\"", hex::encode(bytes)),
+        (Value::String(string), _) if raw_string::is_raw(string) => {
+            format!("string(bytes(hex\"{}\"))", hex::encode(raw_string::to_bytes(string)))
+        }
         (Value::String(string), _) => solidity_string(string),
         _ => return None,
     })

@@ -71,6 +71,11 @@ impl<'a> Execution<'a> {
         attacker::tells_success(self.slot_after(account, attacker::SUCCESS_SLOT)) && self.before().has_code(account)
     }
 
+    /// Whether it used `ecrecover`.
+    pub(super) fn recovered(&self) -> bool {
+        self.executor.recovered()
+    }
+
     /// The observation.
     pub fn observation(&self) -> &Observation {
         self.executor.observation()

@@ -58,11 +58,16 @@ impl Oracle for FrozenEther {
         }
         let Some(visit) = execution.observation().blocks.first() else { return };
         let (build, program) = (execution.build, execution.programs.get(visit.program));
-        if is_own(build, program) && !may_send(execution.programs, visit.program) {
-            let contract = build.contract(program.contract);
-            let span =
-                Definition::at(&build.source(contract.source).text, contract.span).head().unwrap_or(contract.span);
-            violations.add(Place::of(build, contract.source, span), Cause::Other("ether is frozen"));
+        let place = violations.places.frozen.entry(visit.program).or_insert_with(|| {
+            (is_own(build, program) && !may_send(execution.programs, visit.program)).then(|| {
+                let contract = build.contract(program.contract);
+                let span =
+                    Definition::at(&build.source(contract.source).text, contract.span).head().unwrap_or(contract.span);
+                Place::of(build, contract.source, span)
+            })
+        });
+        if let Some(place) = *place {
+            violations.add(place, Cause::Other("ether is frozen"));
         }
     }
 

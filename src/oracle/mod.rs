@@ -2,6 +2,7 @@
 //! not know how they came about or what becomes of its verdicts. Each oracle has a file, and a line in the list below
 //! (CONTRIBUTING.md, "Adding an oracle").
 
+mod access_control;
 mod arbitrary_jump;
 pub(crate) mod arbitrary_write;
 mod assertion;
@@ -9,6 +10,7 @@ mod assertion_mode;
 mod attack;
 mod block_number;
 mod block_payment;
+mod blocked_exit;
 mod check;
 mod checked_arithmetic;
 mod compat;
@@ -18,6 +20,7 @@ mod ether_theft;
 mod evidence;
 mod exception_disorder;
 mod execution;
+mod exploit;
 mod frozen_ether;
 mod getter;
 mod intent;
@@ -27,6 +30,7 @@ mod layout_collision;
 mod meta;
 mod overflow;
 mod place;
+mod profit;
 mod proof;
 mod property;
 mod reentrancy;
@@ -34,8 +38,10 @@ mod requirement;
 mod self_destruct;
 mod set;
 mod settings;
+mod signature_replay;
 mod slot_collision;
 mod timestamp;
+mod token_standard;
 mod triage;
 mod trial;
 mod unchecked_call;
@@ -74,7 +80,7 @@ pub(crate) use self::{
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
     proof::{Notes, Proof},
-    set::is_stated,
+    set::{SAMPLED, is_stated},
     triage::callbacks::OpenCall,
     trial::LastCall,
 };
@@ -103,6 +109,11 @@ static ORACLES: &[&dyn Oracle] = &[
     &uninitialized_storage::UninitializedStorage,
     &overflow::Overflow,
     &property::PropertyHolds,
+    &access_control::AccessControl,
+    &token_standard::TokenStandard,
+    &blocked_exit::BlockedExit,
+    &profit::Profit,
+    &signature_replay::SignatureReplay,
 ];
 
 /// All oracles.

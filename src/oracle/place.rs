@@ -45,6 +45,8 @@ pub(super) struct Places {
     invalids: Option<Invalids>,
     /// The instructions that read a block value, by program.
     pub(super) block_reads: BTreeMap<ProgramId, Vec<BlockRead>>,
+    /// The head of each contract that cannot send ether.
+    pub(super) frozen: BTreeMap<ProgramId, Option<Place>>,
 }
 
 /// Blocks that the walk back looks at; chosen by hand. A check in generated code may be several blocks long.

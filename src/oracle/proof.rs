@@ -2,10 +2,11 @@
 //! runs, and the regression test asserts its relation. Neither knows which oracle ran the experiment.
 
 use super::evidence::{Evidence, Getter, Replay, StoredWord};
+use super::violation::Place;
 use crate::{
     compile::SourceRange,
     evm::Preimage,
-    experiment::{Asset, Compared, Divergence, Relation},
+    experiment::{Asset, Compared, Divergence, Law, Relation},
     input::InstanceId,
     project::Level,
 };
@@ -15,10 +16,25 @@ use alloy_primitives::{Log, U256};
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Notes {
     pub(crate) proof: Option<Proof>,
+    pub(crate) breach: Option<Breach>,
     /// The levels at which the finding is capped, each with the reason.
     pub(crate) caveats: Vec<(Level, String)>,
     /// Other code that contributes to the bug, each with its role.
     pub(crate) related: Vec<(SourceRange, &'static str)>,
+}
+
+/// A law that the last call breaks.
+#[derive(Debug, Clone)]
+pub(crate) struct Breach {
+    pub(crate) title: &'static str,
+    /// Who loses what.
+    pub(crate) loss: String,
+    /// The function at fault, where the finding is shown.
+    pub(crate) place: Place,
+    /// `None` if a test cannot observe it.
+    pub(crate) law: Option<Law>,
+    /// The number of calls at the end of the sequence that a fix may reject.
+    pub(crate) free_calls: usize,
 }
 
 /// A violated relation between two runs.

@@ -26,6 +26,13 @@ use std::sync::Arc;
 /// The oracles that judge what people state themselves.
 const STATED: [&str; 2] = ["assertion", PROPERTY];
 
+/// The oracles that build attacks around ordinary calls. A fuzzer shows them only a sample of its transactions.
+pub(crate) const SAMPLED: [&str; 5] =
+    ["access-control", "token-standard", "blocked-exit", "profit", "signature-replay"];
+/// The oracles that report what an account does without consent. A signature is consent.
+const UNAUTHORISED: [&str; 6] =
+    ["access-control", "arbitrary-jump", "arbitrary-write", "delegatecall", "ether-theft", "self-destruct"];
+
 /// Whether an oracle judges what people state themselves.
 pub(crate) fn is_stated(oracle: &str) -> bool {
     STATED.contains(&oracle)
@@ -38,13 +45,15 @@ pub struct OracleSet {
     programs: Arc<Programs>,
     /// The contract with its world, where it is known.
     harness: Option<Arc<Harness>>,
-    /// The oracles, each with whether it judges transactions in which nothing failed.
-    oracles: Vec<(&'static dyn Oracle, bool)>,
+    /// The oracles, each with whether it judges transactions in which nothing failed, and its position in [`SAMPLED`].
+    oracles: Vec<(&'static dyn Oracle, bool, Option<usize>)>,
     /// The instruments that any of them needs.
     instruments: Instruments,
     places: Places,
     /// Transactions that were run to weigh violations, and that nobody asked for yet.
     trial_runs: u64,
+    /// All such transactions.
+    runs: u64,
     /// Calls that trials make again.
     made: MadeCalls,
 }
@@ -60,7 +69,7 @@ impl OracleSet {
                 let sites = programs.arithmetic(&build);
                 instruments.arithmetic = (!sites.is_empty()).then(|| sites.clone());
             }
-            (oracle, needs.every_transaction)
+            (oracle, needs.every_transaction, SAMPLED.iter().position(|id| *id == oracle.meta().id))
         });
         let oracles = oracles.collect();
         Self {
@@ -71,6 +80,7 @@ impl OracleSet {
             instruments,
             places: Places::default(),
             trial_runs: 0,
+            runs: 0,
             made: MadeCalls::default(),
         }
     }
@@ -79,10 +89,11 @@ impl OracleSet {
     /// reach: only what people state themselves is judged there.
     pub fn of(harness: &Arc<Harness>, oracles: impl Iterator<Item = &'static dyn Oracle>) -> Self {
         let is_test = harness.calls.has_handlers();
-        let is_judge = |id: &str| !is_test || is_stated(id);
+        let is_product = harness.kind() == HarnessKind::Contract && !harness.build.is_wrapper(harness.contract);
+        let is_judge = |id: &str| (!is_test || is_stated(id)) && (is_product || !SAMPLED.contains(&id));
         let oracles = oracles.filter(|oracle| is_judge(oracle.meta().id) && oracle.applies_to(&harness.calls));
         let mut set = Self::new(harness.build.clone(), harness.programs.clone(), oracles);
-        for (oracle, every_transaction) in &mut set.oracles {
+        for (oracle, every_transaction, _) in &mut set.oracles {
             *every_transaction |= oracle.judges_all(&harness.calls);
         }
         Self { harness: Some(harness.clone()), ..set }
@@ -96,13 +107,30 @@ impl OracleSet {
     /// The violations of the last transaction of the executor, given its outcome. It costs nothing if nothing failed and no
     /// oracle judges every transaction.
     pub fn judge(&mut self, executor: &Executor, outcome: &Outcome) -> Vec<Violation> {
-        self.judge_failures(executor, outcome).into_iter().map(|(_, violation)| violation).collect()
+        self.judge_without(Default::default(), executor, outcome)
+    }
+
+    /// The same without some of the [`SAMPLED`] oracles.
+    pub(crate) fn judge_without(
+        &mut self,
+        skipped: [bool; SAMPLED.len()],
+        executor: &Executor,
+        outcome: &Outcome,
+    ) -> Vec<Violation> {
+        self.judge_failures(skipped, executor, outcome).into_iter().map(|(_, violation)| violation).collect()
     }
 
     /// The same, each with the index of the failure that it judges.
-    fn judge_failures(&mut self, executor: &Executor, outcome: &Outcome) -> Vec<(usize, Violation)> {
+    fn judge_failures(
+        &mut self,
+        skipped: [bool; SAMPLED.len()],
+        executor: &Executor,
+        outcome: &Outcome,
+    ) -> Vec<(usize, Violation)> {
         let failed = !executor.observation().failures.is_empty();
-        let is_asked = |(_, every_transaction): &&(&dyn Oracle, bool)| failed || *every_transaction;
+        let is_asked = |(_, every_transaction, sampled): &&(&dyn Oracle, bool, Option<usize>)| {
+            (failed || *every_transaction) && !sampled.is_some_and(|at| skipped[at])
+        };
         if !self.oracles.iter().any(|oracle| is_asked(&oracle)) {
             return Vec::new();
         }
@@ -113,7 +141,7 @@ impl OracleSet {
         let is_property = harness.is_some_and(|harness| called_property(harness, execution.call).is_some());
         let is_test = harness.is_some_and(|harness| harness.kind() == HarnessKind::Test);
         let mut violations = Violations::new(&mut self.places);
-        for (oracle, _) in self.oracles.iter().filter(is_asked) {
+        for (oracle, ..) in self.oracles.iter().filter(is_asked) {
             if oracle.meta().id != PROPERTY && is_property && !is_test {
                 continue;
             }
@@ -132,16 +160,29 @@ impl OracleSet {
         sequence: &Sequence,
         last: Option<LastCall<'_>>,
     ) -> Option<(Weight, Notes)> {
-        let (oracle, _) = self.oracles.iter().find(|(oracle, _)| oracle.meta().id == violation.oracle).copied()?;
+        let (oracle, ..) = self.oracles.iter().find(|(oracle, ..)| oracle.meta().id == violation.oracle).copied()?;
+        let has_consent = |calls: &[Transaction]| {
+            harness.calls.signs
+                && UNAUTHORISED.contains(&violation.oracle)
+                && calls.iter().any(|it| it.is_signed(&harness.calls))
+        };
+        if last.as_ref().is_some_and(|last| has_consent(std::slice::from_ref(last.transaction))) {
+            return None;
+        }
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
         let made = std::mem::take(&mut self.made);
-        let mut judge = |executor: &Executor, outcome: &Outcome| self.judge_failures(executor, outcome);
+        let mut judge =
+            |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
         let mut trial = Trial::new(harness, executor, &mut judge, sequence, last, &made);
-        let weight = oracle.weigh(violation, &mut trial);
+        let weight = oracle
+            .weigh(violation, &mut trial)
+            .filter(|it| !has_consent(it.attack.as_ref().unwrap_or(&sequence.transactions)));
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
         let weight = weight.filter(|_| is_stated(violation.oracle) || !trial.runner.is_exhausted());
-        if let Some(weight) = weight.as_ref().filter(|it| it.most < Level::Information && !trial.runner.is_exhausted())
+        if let Some(weight) = weight
+            .as_ref()
+            .filter(|it| it.most < Level::Information && trial.notes.breach.is_none() && !trial.runner.is_exhausted())
         {
             caveats::impossible_answers(
                 &mut trial,
@@ -153,6 +194,7 @@ impl OracleSet {
         drop(trial);
         self.made = made;
         self.trial_runs += runs;
+        self.runs += runs;
         weight.map(|weight| {
             (Weight { most: notes.caveats.iter().map(|it| it.0).fold(weight.most, Level::max), ..weight }, notes)
         })
@@ -161,6 +203,11 @@ impl OracleSet {
     /// Notes a call that led to a new state: trials make it again while another one is open.
     pub(crate) fn note_made(&mut self, transaction: &Transaction, calls: &CallTable) {
         self.made.note(transaction, calls);
+    }
+
+    /// The number of transactions that were run to weigh violations.
+    pub(crate) fn runs(&self) -> u64 {
+        self.runs
     }
 
     /// The calls that led to new states.
@@ -184,7 +231,7 @@ impl OracleSet {
         if let Some(execution) =
             Execution::last(&self.build, &self.programs, self.harness.as_deref(), executor, outcome)
         {
-            self.oracles.iter().for_each(|(oracle, _)| oracle.goals(&execution, &mut goals));
+            self.oracles.iter().for_each(|(oracle, ..)| oracle.goals(&execution, &mut goals));
         }
         goals
     }

@@ -12,6 +12,7 @@ use crate::{
     input::{MadeCalls, Sequence, Setup, Transaction},
     project::Level,
 };
+use alloy_primitives::Address;
 use std::{ops::ControlFlow, rc::Rc};
 
 /// Transactions that the experiments on one violation may run. Heuristic.
@@ -124,6 +125,10 @@ impl<'a> Trial<'a> {
         }
         let whole = self.start.iter().filter(|_| own.steps().len() >= planned.steps().len());
         self.planned.iter().chain(whole).cloned().collect()
+    }
+
+    pub(super) fn name(&self, account: Address) -> String {
+        self.harness.name_of(account).unwrap_or_else(|| account.to_string())
     }
 
     /// A scenario after interventions.

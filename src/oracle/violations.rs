@@ -12,7 +12,7 @@ use revm::bytecode::opcode;
 /// The verdicts of all oracles on one transaction, while they are asked one after another.
 #[derive(Debug)]
 pub struct Violations<'a> {
-    places: &'a mut Places,
+    pub(super) places: &'a mut Places,
     /// The place and cause of each failing check, by the index of the failure, as far as an oracle asked.
     checks: Vec<Option<Option<(Place, Cause)>>>,
     /// The place of the contract's own call that each failure is about, likewise.

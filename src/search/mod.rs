@@ -36,6 +36,7 @@ mod reach;
 mod runner;
 mod setup_words;
 mod storage;
+mod trace;
 mod variable;
 mod writers;
 
@@ -44,3 +45,4 @@ pub(crate) use knowledge::{PackedSlots, Search, Switches};
 pub(crate) use objective_search::Reached;
 pub(crate) use queue::TargetDistance;
 pub(crate) use runner::{KeepState, Lent, Runner};
+pub(crate) use trace::Trace;

@@ -6,8 +6,10 @@
 mod curve;
 mod difference;
 mod integer;
+mod invert;
 mod linear;
 mod modular;
+mod propagate;
 mod repair;
 mod secant;
 mod work_budget;
@@ -25,3 +27,4 @@ pub use work_budget::WorkBudget;
 pub(crate) use difference::{signed, unsigned, word};
 pub(crate) use linear::centered;
 pub(crate) use modular::{inverse, mask};
+pub(crate) use propagate::{MAX_INPUTS, propagate};

@@ -1,6 +1,7 @@
 //! The actors: everybody who sends transactions, each with a name, an address and a role.
 
 use crate::evm::TEST_ADDRESS;
+use crate::evm::signatures::SIGNERS;
 use alloy_primitives::{Address, U256, address};
 
 /// The role of an actor. What only the deployer can do does not count as an attack.
@@ -38,9 +39,10 @@ pub const STRANGERS_CONTRACT: Address = address!("0x5712a49e72c0d8be41f6093bd52e
 /// Its code: `STOP`.
 pub(super) const CODE_OF_STRANGERS_CONTRACT: [u8; 1] = [0];
 
-/// Whether this is an account that deploys: the actor, a test contract, or the deployer of Echidna and Medusa.
+/// Whether this is an account that deploys: the actor, the first signer, a test contract, or the deployer of Echidna and Medusa.
 pub fn is_deployer(account: Address) -> bool {
     account == TEST_ADDRESS
+        || account == SIGNERS[0].address
         || account == crate::project::crytic::DEPLOYER
         || ACTORS.iter().any(|actor| actor.role == ActorRole::Deployer && actor.address == account)
 }

@@ -11,6 +11,7 @@ use crate::{
     evm::{
         Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, Call, CallTarget, DEFAULT_SENDER, Executor, START, Snapshot,
         Status, TEST_GAS,
+        signatures::{SIGNERS, Signer},
     },
     input::{CallTable, InstanceId, Setup, Transaction},
     project::{ChainConfig, TestConfig},
@@ -202,7 +203,8 @@ impl World {
         for actor in ACTORS {
             genesis = genesis.with_balance(actor.address, INITIAL_BALANCE);
         }
-        genesis = genesis.with_balance(LIBRARY_DEPLOYER, INITIAL_BALANCE);
+        genesis =
+            genesis.with_balance(LIBRARY_DEPLOYER, INITIAL_BALANCE).with_balance(SIGNERS[0].address, INITIAL_BALANCE);
         genesis = genesis.with_code(STRANGERS_CONTRACT, CODE_OF_STRANGERS_CONTRACT.into());
         let mut linker = Linker { build, programs, addresses: BTreeMap::new() };
         for contract in blueprints.iter().flat_map(Blueprint::code) {
@@ -299,7 +301,7 @@ impl World {
 
     /// The name of the library at this address, of who calls tests, or of somebody whom a test contract knows.
     pub fn name(&self, address: Address) -> Option<&str> {
-        self.names.get(&address).map(String::as_str)
+        self.names.get(&address).map(String::as_str).or_else(|| Some(Signer::at(address)?.name))
     }
 }
 

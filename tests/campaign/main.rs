@@ -10,6 +10,7 @@ mod findings;
 mod fixtures;
 mod golden;
 mod incremental;
+mod inputs;
 mod lookahead;
 mod pool;
 mod rebase;

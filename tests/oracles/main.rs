@@ -9,7 +9,7 @@ mod callees;
 mod checks;
 mod collisions;
 mod ether_theft;
-mod given;
+mod exploits;
 mod ledger;
 mod levels;
 mod metamorphic;
@@ -24,3 +24,5 @@ mod storage;
 mod token_theft;
 mod upgrades;
 mod weights;
+
+use support::given;

@@ -4,6 +4,7 @@
 #![cfg(unix)]
 
 mod contracts;
+mod exploits;
 mod inherited;
 mod oracles;
 mod placement;

@@ -7,6 +7,7 @@ use super::{
     haskell,
     json::{address, count, field, optional, word},
 };
+use crate::input::raw_string;
 use crate::input::{FunctionKind, Parameter, Type, Value, encode::encode};
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{B256, I256, keccak256};
@@ -104,7 +105,7 @@ fn typed(json: &Json, depth: usize) -> Option<(DynSolType, Value)> {
         "AbiBytesDynamic" => (DynSolType::Bytes, Value::Bytes(haskell::read(contents.as_str()?)?)),
         "AbiString" => {
             let text = haskell::read(contents.as_str()?)?;
-            (DynSolType::String, Value::String(String::from_utf8_lossy(&text).into_owned()))
+            (DynSolType::String, Value::String(raw_string::from_bytes(&text)))
         }
         "AbiArrayDynamic" => {
             let [ty, items] = contents.as_array()?.as_slice() else { return None };
@@ -187,7 +188,7 @@ fn valued(value: &Value, ty: &Type) -> Option<Json> {
         (Value::Int(number, bits), _) => ("AbiInt", json!([bits, number.to_string()])),
         (Value::FixedBytes(word, length), _) => ("AbiBytes", json!([length, haskell::show(&word[..*length])])),
         (Value::Bytes(bytes), _) => ("AbiBytesDynamic", json!(haskell::show(bytes))),
-        (Value::String(text), _) => ("AbiString", json!(haskell::show(text.as_bytes()))),
+        (Value::String(text), _) => ("AbiString", json!(haskell::show(&raw_string::to_bytes(text)))),
         (Value::Array(all), Type::Array(inner)) => ("AbiArrayDynamic", json!([typing(inner)?, items(all, inner)?])),
         (Value::FixedArray(all), Type::FixedArray(inner, length)) => {
             ("AbiArray", json!([length, typing(inner)?, items(all, inner)?]))

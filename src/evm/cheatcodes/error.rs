@@ -8,7 +8,7 @@ const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
 
 /// Why a cheatcode reverts.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum CheatError {
+pub(in crate::evm) enum CheatError {
     /// A sentence, behind the name of the cheatcode.
     Message(Cow<'static, str>),
     /// A sentence of a failed assertion, which stands for itself.

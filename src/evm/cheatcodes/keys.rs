@@ -93,7 +93,7 @@ fn public(key: &SigningKey) -> [U256; 2] {
 }
 
 /// The account of a private key.
-pub(super) fn account_of(key: &SigningKey) -> Address {
+pub(in crate::evm) fn account_of(key: &SigningKey) -> Address {
     Address::from_word(keccak256(returns::words(&public(key))))
 }
 
@@ -103,10 +103,10 @@ fn addr(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 }
 
 /// A signature.
-pub(super) struct Signed {
-    pub(super) is_odd: bool,
-    pub(super) r: U256,
-    pub(super) s: U256,
+pub(in crate::evm) struct Signed {
+    pub(in crate::evm) is_odd: bool,
+    pub(in crate::evm) r: U256,
+    pub(in crate::evm) s: U256,
 }
 
 impl Signed {
@@ -116,7 +116,7 @@ impl Signed {
     }
 
     /// A signature of a digest, with the nonce of RFC 6979.
-    pub(super) fn of(key: &SigningKey, digest: B256) -> Result<Self, CheatError> {
+    pub(in crate::evm) fn of(key: &SigningKey, digest: B256) -> Result<Self, CheatError> {
         let signed = key.sign_prehash_recoverable(digest.as_slice());
         let (signature, id) = signed.map_err(|_| CheatError::new("this digest cannot be signed"))?;
         Ok(Self::read(&signature, id))

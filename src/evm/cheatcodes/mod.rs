@@ -27,7 +27,7 @@ mod host;
 mod interface;
 mod journal;
 mod json;
-mod keys;
+pub(super) mod keys;
 mod mapping;
 mod mnemonic;
 mod mock;

@@ -8,7 +8,7 @@ use super::{
     write::{Call, CallBack, Does, Expect, Form, QUESTION, Reacting, Suite},
 };
 use crate::{
-    evm::{DEFAULT_SENDER, Snapshot, TEST_ADDRESS},
+    evm::{DEFAULT_SENDER, Snapshot, TEST_ADDRESS, signatures::Signature},
     finding::story::wait,
     harness::{Action, Harness},
     input::{Deed, FunctionKind, InstanceId, Parameter, Reaction, Transaction, Value},
@@ -150,6 +150,9 @@ impl<'a> Writer<'a> {
         let stop = step.before.stop_cheatcode().filter(|_| self.may_prank);
         let form = match is_test {
             true => self.test_function(transaction, expect, stop.is_some()),
+            false if !step.signatures.is_empty() => {
+                Form::LowLevel(step.signatures.iter().fold(self.data(transaction), signed))
+            }
             false => {
                 let is_typed =
                     step.before.has_code(callee) && !matches!(expect, Expect::Finding(it) if reads_result(it));
@@ -259,6 +262,15 @@ impl<'a> Writer<'a> {
         let mut names = std::iter::once(plain.clone()).chain(numbered);
         names.find(|name| !self.named.values().any(|taken| taken == name)).unwrap_or(plain)
     }
+}
+
+/// The calldata with one more placeholder signed.
+fn signed(data: Data, Signature { signer, digest, r_at, v_at, .. }: &Signature) -> Data {
+    let key = format!("{:#x}", signer.secret);
+    Data::Encoded(
+        "_sign",
+        vec![data.expression(), key, digest.to_string(), r_at.to_string(), v_at.unwrap_or(0).to_string()],
+    )
 }
 
 /// The variable that holds the address of an instance.

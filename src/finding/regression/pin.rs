@@ -1,6 +1,7 @@
 //! The checks of a test that pins what a call does.
 
-use super::layout::Lines;
+use super::layout::{Data, Lines};
+use crate::experiment::{Law, Term};
 use crate::input::print::solidity_string;
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
@@ -14,6 +15,7 @@ pub(crate) enum Assertion {
     /// An account, a slot and its word.
     Stores(Address, U256, U256),
     Emits(Vec<Log>),
+    Obeys(Law),
 }
 
 /// The statements before and after the last call, which sets `success` and `result`.
@@ -40,6 +42,14 @@ impl Pin {
                 Assertion::Stores(account, slot, word) => {
                     after.require(&format!("_wordAt({}, {slot}) == {word}", name(*account)), message);
                 }
+                Assertion::Obeys(Law::Reverts) => after.require("!success", message),
+                Assertion::Obeys(Law::Succeeds) => after.require("success", message),
+                Assertion::Obeys(law @ (Law::Equal(left, right) | Law::AtMost(left, right))) => {
+                    after.line("if (!success) return;");
+                    let [left, right] = [left, right].map(|side| term(side, &name, &mut before, &mut after));
+                    let operator = if matches!(law, Law::Equal(..)) { "==" } else { "<=" };
+                    after.require(&format!("{left} {operator} {right}"), message);
+                }
                 Assertion::Emits(logs) => {
                     before.line("_recordEvents();");
                     let digest = logs.iter().fold(B256::ZERO, |digest, log| {
@@ -55,9 +65,40 @@ impl Pin {
 
     /// The name and text of each support function that it calls.
     pub(super) fn support(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
-        let all =
-            [("_wordAt", include_str!("support/word_at.sol")), ("_eventsHash", include_str!("support/events.sol"))];
-        all.into_iter().filter(|(name, _)| self.after.contains(name))
+        let all = [
+            ("_ask", include_str!("support/ask.sol")),
+            ("_wordAt", include_str!("support/word_at.sol")),
+            ("_eventsHash", include_str!("support/events.sol")),
+        ];
+        all.into_iter().filter(|(name, _)| self.before.contains(name) || self.after.contains(name))
+    }
+}
+
+/// A term as an expression of type `uint256`. Each getter result gets a variable before or after the call.
+fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: &mut Lines) -> String {
+    match it {
+        Term::Number(number) => format!("uint256({number})"),
+        Term::Account(account) => format!("uint160({})", name(*account)),
+        Term::Returned => "abi.decode(result, (uint256))".to_owned(),
+        Term::Ether(account) => format!("{}.balance", name(*account)),
+        Term::Sum(terms) => Vec::from_iter(terms.iter().map(|it| term(it, name, before, after))).join(" + "),
+        Term::Before(query) | Term::After(query) => {
+            let arguments = query.arguments.iter().map(|it| match it {
+                Term::Account(account) => name(*account),
+                _ => term(it, name, before, after),
+            });
+            let data = Data::Encoded(
+                "abi.encodeWithSignature",
+                [solidity_string(query.signature)].into_iter().chain(arguments).collect(),
+            );
+            let (lines, when) = if matches!(it, Term::Before(_)) { (before, "Before") } else { (after, "After") };
+            let mut variable = format!("{}{when}", query.signature.split('(').next().unwrap_or_default());
+            while lines.text.contains(&variable) {
+                variable.push('2');
+            }
+            lines.call(&format!("uint256 {variable} = _ask"), &[name(query.contract), data.expression()], ";");
+            variable
+        }
     }
 }
 

@@ -15,7 +15,10 @@ use super::{
 };
 use crate::{
     compile::{Contract, Source},
-    evm::{Snapshot, TEST_ADDRESS},
+    evm::{
+        Snapshot, TEST_ADDRESS,
+        signatures::{SIGNERS, Signer},
+    },
     finding::model::Finding,
     harness::{Harness, HarnessKind},
     input::{
@@ -59,14 +62,16 @@ impl Plan {
         let sequence = inheriting::sequence(finding);
         let replay =
             Replayed::of(&finding.harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
+        let law = finding.notes.breach.as_ref().and_then(|breach| breach.law.clone()).map(Assertion::Obeys);
         let evidence = match finding.stored {
+            None if law.is_some() => Evidence::Broken(Expected::True),
             Some(stored) => Evidence::Reads(stored),
             None => replay.evidence(finding)?,
         };
         let title = format!("Finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
         let comment = std::iter::once(title).chain(finding.summary().to_text().lines().map(str::to_owned)).collect();
         let (name, message) = (name(finding), message(finding));
-        let purpose = Purpose { name, comment, message, evidence, finding: Some(finding), assertions: &[] };
+        let purpose = Purpose { name, comment, message, evidence, finding: Some(finding), assertions: law.as_slice() };
         Self::of(path, &sequence, &replay, purpose, project)
     }
 
@@ -141,7 +146,9 @@ impl Plan {
         for (step, replayed) in setup.iter().zip(&replay.steps).filter(|_| given.is_none()) {
             let prepared = match step {
                 SetupStep::Deploy(deployment)
-                    if deployment.instance == InstanceId::MAIN && (transactions.is_empty() || !is_etched(harness)) =>
+                    if deployment.instance == InstanceId::MAIN
+                        && (transactions.is_empty()
+                            || !is_etched(harness) && Signer::at(deployment.sender).is_none()) =>
                 {
                     creation = Some(self::creation(&writer, deployment, project, alias.clone()));
                     writer.deployed(InstanceId::MAIN);
@@ -183,7 +190,8 @@ impl Plan {
             subject: subject(&writer, evidence, calls.last())?,
             question,
             calls,
-            pin: finding.is_none().then(|| Pin::new(assertions, &message, |account| writer.address(account))),
+            pin: (finding.is_none() || !assertions.is_empty())
+                .then(|| Pin::new(assertions, &message, |account| writer.address(account))),
             message,
             variables: writer.variables,
             abi: writer.abi.into_inner(),
@@ -258,6 +266,10 @@ fn expectations(finding: Option<&Finding>, transactions: &[Transaction], evidenc
         // A pinned call may follow calls that only one build accepts.
         return preparing.iter().map(|_| Expect::Any).chain([Expect::Finding(evidence)]).collect();
     };
+    if let Some(breach) = &finding.notes.breach {
+        let expect = |at| if at + breach.free_calls < transactions.len() { Expect::Success } else { Expect::Any };
+        return (0..preparing.len()).map(expect).chain([Expect::Finding(evidence)]).collect();
+    }
     let is_exploit = matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle);
     let expect = |call: &Transaction| {
         let is_test = finding.harness.calls.instance(call.call.target).address == TEST_ADDRESS;
@@ -390,7 +402,9 @@ fn accounts(harness: &Harness) -> Vec<Account> {
         address,
         balance: harness.world.genesis.balance(address),
     };
-    ACTORS.into_iter().map(account).collect()
+    let signers = SIGNERS.iter().filter(|_| harness.calls.signs);
+    let signers = signers.map(|it| Actor { name: it.name, address: it.address, ..ACTORS[0] });
+    ACTORS.into_iter().chain(signers).map(account).collect()
 }
 
 /// The contract's own name, unless the test uses that name for something else.
@@ -420,11 +434,12 @@ fn other(writer: &Writer<'_>, deployment: &Deployment, project: &Project) -> Oth
     };
     let name = instance_name(suite, harness, deployment.instance);
     let creation = Creation { sender, value: deployment.value, code };
-    let place = if World::is_at_fixed_address(deployment.instance, &harness.calls) {
-        Place::Fixed(instance.address)
-    } else {
-        Place::Nonce(deployment.instance.0)
-    };
+    let place =
+        if World::is_at_fixed_address(deployment.instance, &harness.calls) || Signer::at(deployment.sender).is_some() {
+            Place::Fixed(instance.address)
+        } else {
+            Place::Nonce(deployment.instance.0)
+        };
     Other { name, note, place, creation }
 }
 

@@ -3,7 +3,7 @@
 use super::error::RegressionError;
 use crate::{
     code::ProgramId,
-    evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status},
+    evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status, signatures::Signature},
     finding::model::Finding,
     harness::Harness,
     input::{InstanceId, Sequence},
@@ -26,6 +26,7 @@ pub(super) struct Replayed<'a> {
 pub(super) struct ReplayedStep {
     pub(super) before: Snapshot,
     pub(super) succeeded: bool,
+    pub(super) signatures: Vec<Signature>,
     pub(super) created: Option<CreatedContract>,
 }
 
@@ -67,6 +68,7 @@ impl<'a> Replayed<'a> {
             steps.push(ReplayedStep {
                 before: step.before.clone(),
                 succeeded: step.outcome.status == Status::Success,
+                signatures: step.executor.signatures().to_vec(),
                 created,
             });
             if step.left == 0 {

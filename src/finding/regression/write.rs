@@ -227,6 +227,7 @@ pub(super) struct CallBack {
 /// A support function that some tests call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Support {
+    Sign,
     Create,
     Deploy,
     AddressFrom,
@@ -381,8 +382,9 @@ impl Test {
     /// The support functions that it calls.
     pub(super) fn support(&self) -> Vec<Support> {
         let body = self.body();
-        let create =
-            [Support::Create, Support::Deploy, Support::AddressFrom].into_iter().filter(|it| uses(&body, it.name()));
+        let create = [Support::Create, Support::Deploy, Support::AddressFrom, Support::Sign]
+            .into_iter()
+            .filter(|it| uses(&body, it.name()));
         let reactions = || self.calls.iter().filter_map(|call| call.reaction.as_deref());
         let mut reacts: Vec<Support> = Vec::new();
         for reaction in reactions() {
@@ -426,6 +428,7 @@ impl Support {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Create => "_create",
+            Self::Sign => "_sign",
             Self::Deploy => "_deploy",
             Self::AddressFrom => "_addressFrom",
             Self::Refuses => "_refuses",
@@ -451,6 +454,7 @@ impl Support {
 
     fn text(self) -> &'static str {
         match self {
+            Self::Sign => include_str!("support/sign.sol"),
             Self::Create => include_str!("support/create.sol"),
             Self::Deploy => include_str!("support/deploy.sol"),
             Self::AddressFrom => include_str!("support/address_from.sol"),

@@ -9,9 +9,9 @@ use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Status, spread},
     fuzz::session::{Session, seeds::as_forge_calls},
-    harness::Action,
+    harness::{Action, HarnessKind},
     input::{CallId, CallTable, Field, Parameter, Transaction, Type},
-    oracle::{WriteGoal, is_stated},
+    oracle::{SAMPLED, WriteGoal, is_stated},
     search::KeepState,
     world::is_deployer,
 };
@@ -22,6 +22,9 @@ use std::{
     hash::{Hash, Hasher},
     sync::Arc,
 };
+
+/// The most gas that a run of an experiment is taken to cost. Heuristic.
+const TRIAL_GAS: u64 = 200_000;
 
 /// What came of a transaction.
 pub(super) struct Executed {
@@ -99,15 +102,27 @@ impl Fuzzer {
         session.count();
         self.in_flight = InFlight::Call(state.clone(), transaction.clone());
         let call = session.harness.call(Action::Call(transaction), state.snapshot.moment());
-        let outcome = executor.run(&state.snapshot, &call);
+        let may_cap = !self.is_replaying && call.scripted.is_none();
+        let cap =
+            self.cost.cap(transaction.call).filter(|_| may_cap && session.harness.kind() == HarnessKind::Contract);
+        let outcome = match cap {
+            Some(cap) => executor.run_with_gas(&state.snapshot, &call, cap),
+            None => executor.run(&state.snapshot, &call),
+        };
+        self.cost.count(transaction.call, &outcome, executor.observation());
+        if cap.is_some_and(|cap| executor.lacks_gas(&outcome, cap)) {
+            // A replay with the full limit could end differently, so nothing follows from this run.
+            return Outcome { status: Status::Refused, ..outcome };
+        }
         if outcome.status == Status::Success {
             session.shared.count_success();
         }
-        if session.harness.calls.has_handlers() {
-            self.test_gas = self.test_gas.saturating_add(outcome.gas);
-        }
-        let path = executor.observation().path;
-        for violation in self.oracles.judge(executor, &outcome) {
+
+        let Observation { path, edges, .. } = *executor.observation();
+        let is_sampled = outcome.status == Status::Success && !session.is_support();
+        let skipped =
+            if is_sampled { self.sampling.skipped(transaction.call, edges, self.clock) } else { SAMPLED.map(|_| true) };
+        for violation in self.oracles.judge_without(skipped, executor, &outcome) {
             // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
             let mut calls = state.ancestors().filter_map(|state| state.from.as_ref());
             if session.harness.suite().is_some()
@@ -123,8 +138,14 @@ impl Fuzzer {
                 self.records.note_violation(transaction.call, violation);
             }
             let way = || way(state, transaction, path, &session.harness.calls);
+            let before = self.oracles.runs();
             if session.claim(violation, way) && session.confirm_call(&mut self.oracles, state, transaction, violation) {
                 session.refresh();
+            }
+            let runs = self.oracles.runs() - before;
+            self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
+            if let Some(oracle) = SAMPLED.iter().position(|id| *id == violation.oracle) {
+                self.sampling.count(transaction.call, edges, oracle, runs);
             }
         }
         outcome
@@ -151,6 +172,9 @@ impl Fuzzer {
         let session = self.session.clone();
         let harness = &session.harness;
         let outcome = self.run_and_judge(executor, state, &transaction);
+        if outcome.status == Status::Refused && outcome.gas > 0 {
+            return Executed { succeeded: false, next: None };
+        }
         self.record(executor, state, &transaction, &outcome);
         let observation = executor.observation();
         let covers_more = session.cover(observation);

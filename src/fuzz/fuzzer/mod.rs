@@ -1,6 +1,7 @@
 //! One worker's fuzzing loop and its stages.
 
 mod budget;
+mod cost;
 mod created;
 mod execute;
 mod guidance;
@@ -12,6 +13,7 @@ mod receive;
 mod refusal;
 mod rerun;
 mod reuse;
+mod sampling;
 mod share;
 mod stages;
 mod steer;

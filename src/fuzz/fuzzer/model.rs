@@ -2,13 +2,14 @@
 //! search and the schedule. A single fuzzer is deterministic for a given seed. Each of its steps is a stage (`stages/`).
 
 use super::{
-    guidance::Guidance, property_reads::PropertyReads, rerun::Rerun, share::SearchShare, unanswered::Unanswered,
-    unpaid::UnpaidCall, wanted_keys::WantedKeys, withdrawals::Withdrawals,
+    cost::Cost, guidance::Guidance, property_reads::PropertyReads, rerun::Rerun, sampling::Sampling,
+    share::SearchShare, unanswered::Unanswered, unpaid::UnpaidCall, wanted_keys::WantedKeys, withdrawals::Withdrawals,
 };
 use crate::{
     code::Stage,
     compile::ContractId,
     corpus::{LocalCorpus, State},
+    evm::signatures::SIGNERS,
     evm::{SlotWrite, spread},
     fuzz::session::{Session, call_records::CallRecords, seeds::Seeds},
     harness::{Checkpoints, Harness, HarnessKind},
@@ -16,7 +17,7 @@ use crate::{
     oracle::OracleSet,
     search::{PackedSlots, Search},
     tuning::Tuning,
-    world::{STRANGERS_CONTRACT, World},
+    world::{INITIAL_BALANCE, STRANGERS_CONTRACT, World},
 };
 use alloy_primitives::{
     Address, U256,
@@ -82,8 +83,12 @@ pub struct Fuzzer {
     pub(super) unrun_properties: Vec<(CallId, usize)>,
     /// The fuzz tests that have had too few inputs, with the numbers of accepted and rejected ones.
     pub(super) starved_tests: VecDeque<(CallId, u32, u32)>,
-    /// Gas that its calls used, if it fuzzes a test contract.
-    pub(crate) test_gas: u64,
+    pub(super) cost: Cost,
+    pub(super) sampling: Sampling,
+    /// Whether it is running a stored sequence, which gets the full gas limit.
+    pub(super) is_replaying: bool,
+    /// The stages that a benchmark switched off.
+    without: Vec<String>,
     /// The project's tests, as sequences.
     pub(super) seeds: Seeds,
     /// What each property depends on.
@@ -117,6 +122,13 @@ impl Fuzzer {
     pub fn new(session: Arc<Session>, index: usize) -> Self {
         let harness = &session.harness;
         let mut generator = Generator::new(harness.calls.clone(), harness.senders(), accounts(harness));
+        if harness.kind() == HarnessKind::Contract {
+            generator.max_value = INITIAL_BALANCE;
+        }
+        if harness.calls.signs {
+            generator.accounts.push(SIGNERS[0].address);
+            generator.senders.extend((!harness.has_fixed_setup()).then_some(SIGNERS[0].address));
+        }
         if session.techniques.dictionary {
             generator.dictionary = dictionary(&session);
         }
@@ -133,7 +145,10 @@ impl Fuzzer {
                 .flat_map(|it| (0..harness.calls.rows(it.call).map_or(1, <[_]>::len)).rev().map(|row| (it.call, row)))
                 .collect(),
             starved_tests: fuzz_tests.map(|test| (test.call, 0, 0)).collect(),
-            test_gas: 0,
+            cost: Cost::default(),
+            sampling: Sampling::default(),
+            is_replaying: false,
+            without: Vec::new(),
             seeds,
             tuning,
             oracles: session.oracles(),
@@ -194,6 +209,23 @@ impl Fuzzer {
         self.search.set_packed(packed(&session.harness));
         self.seeds.set_suites(&session.suites);
         self.session = session;
+    }
+
+    /// Switches off `inversion`, `crossover` or `live-values`, for an ablation.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without(mut self, stage: &str) -> Self {
+        self.without.push(stage.to_owned());
+        self
+    }
+
+    pub(super) fn uses(&self, stage: &str) -> bool {
+        self.without.iter().all(|name| name != stage)
+    }
+
+    /// The gas of its work so far, including triage and deployments.
+    pub(crate) fn gas(&self) -> u64 {
+        self.cost.total
     }
 
     /// The rounds until its next turn.

@@ -4,9 +4,11 @@
 use super::model::Fuzzer;
 use crate::{
     corpus::exchange::Refusal,
+    finding::last_violations,
     fuzz::session::Session,
     harness::Harness,
     input::{Generator, Sequence, SetupStep, Transaction},
+    oracle::SAMPLED,
 };
 
 /// A setup that is received may have this many times the steps of the planned one, and so many more; chosen by hand.
@@ -37,6 +39,7 @@ impl Fuzzer {
                 Ok((sequence, Some((id, shrunk)))) => {
                     handle.note_finding(&id, shrunk);
                     if !knows(&session, &id) {
+                        self.confirm_sampled(&sequence);
                         findings.push(sequence);
                     }
                 }
@@ -44,6 +47,16 @@ impl Fuzzer {
             }
         }
         session.shared.replays.add(findings, entries);
+    }
+
+    /// Shows a sequence to the sampled oracles, which a replay in the loop may skip.
+    fn confirm_sampled(&mut self, sequence: &Sequence) {
+        let harness = &self.session.harness;
+        for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
+            if SAMPLED.contains(&violation.oracle) && self.session.claim(violation, || 0) {
+                self.session.confirm(&mut self.oracles, sequence, violation);
+            }
+        }
     }
 }
 

@@ -14,8 +14,10 @@ use std::{cell::Cell, sync::Arc};
 /// Transactions in one slice. They are counted, not timed, so that one worker is deterministic; and few, so that a contract
 /// whose calls take milliseconds does not keep the others waiting. Chosen by hand.
 pub(super) const SLICE: u64 = 64;
-/// Gas in one slice of a test contract: a test does the work of many transactions. Heuristic.
+/// Gas in one slice, so that expensive contracts and tests get no more time than others. Heuristic.
 const SLICE_GAS: u64 = 8_000_000;
+/// The most turns that a task waits for an expensive slice. Heuristic.
+const MAX_OVERDRAFT: u64 = 16;
 /// Transactions by which a slice may run over to finish the step that has begun. Chosen by hand.
 pub(super) const OVERTIME: u64 = 512;
 
@@ -33,6 +35,8 @@ pub(crate) struct Task {
     pub(crate) generation: u64,
     /// Its rank, with the number of the focus for which it was computed.
     pub(crate) rank: Cell<Option<(u64, Rank)>>,
+    /// How many slices of gas its last slice took. It waits as many turns.
+    overdraft: u64,
 }
 
 /// The cost of a slice.
@@ -50,15 +54,15 @@ pub(crate) struct Spent {
 
 impl Task {
     pub(super) fn fuzz(fuzzer: Fuzzer, index: usize, generation: u64) -> Self {
-        Self { work: Work::Fuzz(Box::new(fuzzer)), index, generation, rank: Cell::new(None) }
+        Self { work: Work::Fuzz(Box::new(fuzzer)), index, generation, rank: Cell::new(None), overdraft: 0 }
     }
 
     pub(crate) fn shrink(shrinks: Shrinks, generation: u64) -> Self {
-        Self { work: Work::Shrink(Box::new(shrinks)), index: 0, generation, rank: Cell::new(None) }
+        Self { work: Work::Shrink(Box::new(shrinks)), index: 0, generation, rank: Cell::new(None), overdraft: 0 }
     }
 
     pub(crate) fn diff(differ: Differ, generation: u64) -> Self {
-        Self { work: Work::Diff(Box::new(differ)), index: 0, generation, rank: Cell::new(None) }
+        Self { work: Work::Diff(Box::new(differ)), index: 0, generation, rank: Cell::new(None), overdraft: 0 }
     }
 
     pub(crate) fn session(&self) -> &Arc<Session> {
@@ -80,7 +84,7 @@ impl Task {
     /// The rounds until its next turn: the longer a contract has shown nothing new, the more.
     pub(super) fn rounds(&self) -> u64 {
         match &self.work {
-            Work::Fuzz(fuzzer) => fuzzer.rounds(),
+            Work::Fuzz(fuzzer) => fuzzer.rounds() * self.overdraft.clamp(1, MAX_OVERDRAFT),
             Work::Shrink(_) => 1,
             Work::Diff(differ) => differ.rounds(),
         }
@@ -90,8 +94,10 @@ impl Task {
     pub(crate) fn run(&mut self, executor: &mut Executor, most: u64, stop: &dyn Fn() -> bool) -> Spent {
         match &mut self.work {
             Work::Fuzz(fuzzer) => {
-                let slice = (SLICE_GAS / (fuzzer.test_gas / fuzzer.clock.max(1)).max(1)).clamp(1, SLICE);
+                let slice = (SLICE_GAS / (fuzzer.gas() / fuzzer.clock.max(1)).max(1)).clamp(1, SLICE);
+                let before = fuzzer.gas();
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
+                self.overdraft = (fuzzer.gas() - before) / SLICE_GAS;
                 Spent { transactions, all: transactions, ..Spent::default() }
             }
             Work::Diff(differ) => {

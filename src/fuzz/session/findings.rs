@@ -2,7 +2,7 @@
 
 use crate::{
     finding::Finding,
-    oracle::{Violation, is_layout_change},
+    oracle::{SAMPLED, Violation, is_layout_change},
     project::{Config, Level},
 };
 use std::{
@@ -95,7 +95,7 @@ impl Findings {
         way: impl FnOnce() -> u64,
     ) -> bool {
         let mut claims = self.lock();
-        let all = claims.len() as u64;
+        let all = claims.keys().filter(|it| !SAMPLED.contains(&it.oracle)).count() as u64;
         match claims.entry(violation) {
             Entry::Vacant(vacant) if counts() => {
                 vacant.insert(Claim::Open);
@@ -103,6 +103,8 @@ impl Findings {
             }
             Entry::Vacant(_) => false,
             Entry::Occupied(mut known) => match known.get_mut() {
+                // The fuzzer has already sampled it.
+                Claim::PutOff(_) if SAMPLED.contains(&violation.oracle) => counts(),
                 Claim::PutOff(put_off) => {
                     put_off.times += 1;
                     let is_new_way = put_off.runs < runs / all && put_off.is_new(way());

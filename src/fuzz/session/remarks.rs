@@ -6,9 +6,12 @@ use crate::{
     evm::Outcome,
     finding::tell,
     harness::{Harness, HarnessKind},
-    input::{CallId, PropertyKind},
+    input::{CallId, InstanceId, PropertyKind},
 };
 use std::{path::PathBuf, sync::PoisonError};
+
+/// Getters without which the rules of the token standards cannot be checked.
+const TOKEN_GETTERS: [&str; 4] = ["balanceOf(address)", "allowance(address,address)", "totalAssets()", "totalSupply()"];
 
 /// Something to say about a line.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,6 +78,18 @@ impl Session {
                 && record.succeeded == 0
             {
                 say(*call, format!("`{name}` cannot be run: {why}"));
+            } else if call.target == InstanceId::MAIN
+                && harness.kind() == HarnessKind::Contract
+                && TOKEN_GETTERS.contains(&harness.calls.function(*call).signature.as_str())
+                && let Some(reverted) = record.always_reverted(MANY_CALLS)
+            {
+                let told = self.told(reverted);
+                say(
+                    *call,
+                    format!(
+                        "every call of `{name}` ended with {told}, so the token checks that read it did not run; set up its dependencies under `[world]`"
+                    ),
+                );
             } else if kind.is_none()
                 && (is_test || !rules.properties.is_empty())
                 && let Some(reverted) = record.always_reverted(MANY_CALLS)

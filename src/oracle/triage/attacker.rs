@@ -83,7 +83,7 @@ pub(super) fn in_roles(
 }
 
 /// Whether another sender passes the attacker's address, which may be a gift or an approval.
-pub(super) fn is_named(table: &CallTable, scenario: &Scenario, attacker: Address) -> bool {
+pub(in crate::oracle) fn is_named(table: &CallTable, scenario: &Scenario, attacker: Address) -> bool {
     scenario.calls.iter().any(|call| call.sender != attacker && call.names(attacker, table))
 }
 
@@ -93,7 +93,7 @@ pub(super) fn bystanders(calls: &[Transaction]) -> impl Iterator<Item = Address>
 }
 
 /// A call as another account makes it for itself.
-pub(super) fn sent_by(table: &CallTable, call: &Transaction, sender: Address) -> Transaction {
+pub(in crate::oracle) fn sent_by(table: &CallTable, call: &Transaction, sender: Address) -> Transaction {
     let mut copy = call.clone();
     map_accounts(table, &mut copy, &|account| if account == call.sender { sender } else { account });
     copy

@@ -18,7 +18,7 @@ pub(super) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(A
 }
 
 /// Whether the last call lowers a word of an account.
-pub(super) fn is_debited(account: Address, run: &Run) -> bool {
+pub(in crate::oracle) fn is_debited(account: Address, run: &Run) -> bool {
     changes(account, &run.last().before, run).iter().any(|(_, old, new)| new < old)
 }
 
@@ -31,6 +31,6 @@ pub(super) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<It
     preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|it| it.hash.into())
 }
 
-pub(super) fn has_part(bytes: &[u8], part: &[u8]) -> bool {
+pub(in crate::oracle) fn has_part(bytes: &[u8], part: &[u8]) -> bool {
     bytes.windows(part.len()).any(|window| window == part)
 }

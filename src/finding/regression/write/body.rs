@@ -3,6 +3,7 @@
 use super::{Call, CallBack, Code, Creation, Does, Expect, Form, GAS, Other, Place, Preparation, Reacting, Test, uses};
 use crate::{
     evm::Moment,
+    evm::signatures::SIGNERS,
     finding::regression::{
         abi::TypedCall,
         layout::{Lines, grouped},
@@ -81,9 +82,9 @@ impl Test {
             (Place::Fixed(address), Code::Bytes { creation: code, arguments }) => {
                 body.code("code", code, arguments);
                 body.line(&format!("{name} = {address};"));
-                if name == "target" {
+                if name == "target" || creation.sender == SIGNERS[0].name {
                     // A harness creates contracts, whose addresses depend on its nonce.
-                    body.line("vm.setNonceUnsafe(target, 1);");
+                    body.line(&format!("vm.setNonceUnsafe({name}, 1);"));
                 }
                 body.line(&format!("vm.etch({name}, code);"));
                 self.prank(&creation.sender, body);

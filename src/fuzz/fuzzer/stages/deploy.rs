@@ -3,6 +3,7 @@
 use crate::{
     corpus::State,
     evm::{Call, CallTarget, Executor, Outcome, Snapshot},
+    fuzz::fuzzer::cost::gas_of,
     fuzz::fuzzer::{
         budget::TransactionBudget,
         model::{Fuzzer, InFlight},
@@ -81,13 +82,22 @@ impl Fuzzer {
         };
         let found = harness.setup.steps().len() - harness.configured_calls;
         let calls = harness.setup.steps()[..found].iter().any(|step| matches!(step, SetupStep::Call(_)));
-        calls || harness.calls.instances().iter().any(has_choice)
+        calls || harness.calls.signs || harness.calls.instances().iter().any(has_choice)
     }
 
     /// Tries one setup with new arguments, of the main instance `alone` or of all. If it fails at the main instance, the error
     /// holds its refusal.
     pub(super) fn deploy(&mut self, executor: &mut Executor, alone: bool) -> Result<(), Option<Box<Refusal>>> {
-        let setup = self.draw_setup(alone);
+        let mut setup = self.draw_setup(alone);
+        let harness = &self.session.harness;
+        if harness.calls.signs
+            && !harness.has_fixed_setup()
+            && !self.roots.is_empty()
+            && (self.roots.len() == 1 || self.rng.random_ratio(1, 3))
+        {
+            let base = if self.roots.len() == 1 || self.rng.random() { &self.roots[0].setup } else { &setup };
+            setup = base.with_signers(World::owner(), &World::senders()).unwrap_or(setup);
+        }
         let (outcome, snapshot) = self.set_up(executor, &setup);
         self.deployment_gas = self.deployment_gas.saturating_add(outcome.gas);
         let Some(snapshot) = snapshot else {
@@ -177,6 +187,7 @@ impl Fuzzer {
             let path = observation.path;
             session.cover(observation);
             self.setup_steps += 1;
+            self.cost.total += gas_of(step.outcome, observation);
             // A finding is shown by the last step of its sequence.
             let judged = if step.left == 0 { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {

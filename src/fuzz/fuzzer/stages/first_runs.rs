@@ -12,6 +12,8 @@ const RUNS: u32 = 8;
 const MAX_REJECTS: u32 = 65_536;
 /// Calls in one step, about as many as another stage makes.
 const BATCH: usize = 8;
+/// One in this many rejected inputs is solved for its assumption. A heuristic.
+const INVERSION_INTERVAL: u32 = 8;
 
 impl Fuzzer {
     pub(super) fn first_runs(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -23,8 +25,11 @@ impl Fuzzer {
             let Some((test, mut runs, mut rejects)) = self.starved_tests.pop_front() else { return };
             let transaction = self.generator.transaction(&mut self.rng, test);
             let before = self.records.rejected(test);
-            self.execute(executor, &root, transaction, KeepState::IfNewPath, budget);
-            if self.records.rejected(test) > before {
+            self.execute(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
+            let is_stuck = rejects % INVERSION_INTERVAL == INVERSION_INTERVAL - 1;
+            if self.records.rejected(test) > before
+                && !(is_stuck && self.invert(executor, (&root, &transaction), (None, 0), budget))
+            {
                 rejects += 1;
             } else {
                 runs += 1;

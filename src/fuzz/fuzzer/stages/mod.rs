@@ -3,9 +3,12 @@
 
 mod answer;
 mod call_from_state;
+mod crossover;
 mod deploy;
 mod falsify;
 mod first_runs;
+mod invert;
+mod live_values;
 mod mutate_last;
 mod mutate_sequence;
 mod pay_in;
@@ -27,7 +30,14 @@ use rand::RngExt;
 use stage::Stage;
 
 /// The stages that are drawn by weight. The last one replaces a drawn stage that needs an entry while there is none.
-const STAGES: [&Stage; 4] = [&mutate_last::STAGE, &mutate_sequence::STAGE, &call_from_state::STAGE, &walk::STAGE];
+const STAGES: [&Stage; 6] = [
+    &crossover::STAGE,
+    &live_values::STAGE,
+    &mutate_last::STAGE,
+    &mutate_sequence::STAGE,
+    &call_from_state::STAGE,
+    &walk::STAGE,
+];
 
 impl Fuzzer {
     /// Fuzzes until `soft` transactions are spent or `stop` holds. The step that has begun by then is finished, with at most
@@ -80,7 +90,9 @@ impl Fuzzer {
         self.replayed = only || !self.replayed || !replays.may_wait() || self.roots.is_empty();
         let next = if self.replayed { replays.next() } else { None };
         if let Some(sequence) = next {
+            self.is_replaying = true;
             self.replay(executor, sequence, budget);
+            self.is_replaying = false;
             if self.session.shared.replays.is_done() {
                 self.session.prune_unconfirmed(!self.roots.is_empty());
             }

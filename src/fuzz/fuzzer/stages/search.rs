@@ -10,6 +10,9 @@ use crate::{
 };
 use std::sync::Arc;
 
+/// Attempts at a branch that all begin with an inversion. Later, only those at powers of two do. Heuristic.
+const EAGER_INVERSIONS: u32 = 6;
+
 impl Fuzzer {
     /// Whether the search runs next.
     pub(super) fn is_search_due(&self) -> bool {
@@ -27,6 +30,16 @@ impl Fuzzer {
         let picked = self.search.queue.pick(&session.coverage, self.clock, falls_here, &mut self.rng);
         let Some(candidate) = picked else { return };
         let (objective, before) = (candidate.objective, budget.left());
+        if let Objective::Edge(edge) = objective
+            && (candidate.attempt < EAGER_INVERSIONS || candidate.attempt.is_power_of_two())
+        {
+            let state = candidate.state.as_ref().unwrap_or(&candidate.entry.state);
+            self.invert(executor, (state, &candidate.entry.transaction), (Some(edge), candidate.attempt), budget);
+            if !objective.is_open(&session.coverage) {
+                self.share.grow();
+                return self.share.count_search(before - budget.left());
+            }
+        }
         let reached = search::attempt(&mut Running { fuzzer: self, executor, budget }, candidate);
         match reached {
             // The share grows with new code, not with a new context of known code.

@@ -1,6 +1,6 @@
 //! Triage of a given call sequence, without any search.
 
-use crate::support::{sandbox::Sandbox, told};
+use super::{sandbox::Sandbox, told};
 use bellwether::{
     code::Programs,
     compile::Build,

@@ -1,0 +1,110 @@
+//! A [`Law`] relates getter results before and after one call. Triage evaluates it, and a regression test asserts it.
+
+use super::{ledger::Asset, run::Record, runner::Runner};
+use crate::input::print::Names;
+use alloy_primitives::{Address, U256, keccak256};
+
+/// A number that a test can observe.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Term {
+    Number(U256),
+    Account(Address),
+    /// The first word that the call returns.
+    Returned,
+    /// An account's ether after the call.
+    Ether(Address),
+    Before(Query),
+    After(Query),
+    Sum(Vec<Term>),
+}
+
+/// A call of a getter that returns one word.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Query {
+    pub(crate) contract: Address,
+    pub(crate) signature: &'static str,
+    pub(crate) arguments: Vec<Term>,
+}
+
+/// What must hold of the last call of a sequence. A comparison holds if the call reverts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Law {
+    Reverts,
+    Succeeds,
+    Equal(Term, Term),
+    AtMost(Term, Term),
+}
+
+impl Term {
+    /// What an account holds after the call.
+    pub(crate) fn holding(asset: Asset, account: Address) -> Self {
+        let (contract, signature, id) = match asset {
+            Asset::Ether => return Self::Ether(account),
+            Asset::Erc20(token) | Asset::Erc721(token) => (token, "balanceOf(address)", None),
+            Asset::Erc1155(token, id) => (token, "balanceOf(address,uint256)", Some(Self::Number(id))),
+        };
+        Self::After(Query { contract, signature, arguments: [Self::Account(account)].into_iter().chain(id).collect() })
+    }
+
+    pub(crate) fn plus(self, number: u64) -> Self {
+        Self::Sum(vec![self, Self::Number(U256::from(number))])
+    }
+
+    /// `None` if a getter fails or a sum overflows.
+    pub(crate) fn value(&self, runner: &mut Runner<'_>, call: &Record) -> Option<U256> {
+        match self {
+            Self::Number(number) => Some(*number),
+            Self::Account(account) => Some(account.into_word().into()),
+            Self::Returned => call.outcome.output.get(..32).map(U256::from_be_slice),
+            Self::Ether(account) => Some(call.after.balance(*account)),
+            Self::Sum(terms) => {
+                terms.iter().try_fold(U256::ZERO, |sum, term| sum.checked_add(term.value(runner, call)?))
+            }
+            Self::Before(query) | Self::After(query) => {
+                let mut data = keccak256(query.signature)[..4].to_vec();
+                for argument in &query.arguments {
+                    data.extend(argument.value(runner, call)?.to_be_bytes::<32>());
+                }
+                let state = if matches!(self, Self::Before(_)) { &call.before } else { &call.after };
+                runner.ask(state, call.after.moment(), query.contract, data)
+            }
+        }
+    }
+
+    /// The term for people, with `old(...)` around a value before the call.
+    pub(crate) fn text(&self, names: Names<'_>) -> String {
+        let name = |account: &Address| names(*account).unwrap_or_else(|| account.to_string());
+        let list = |terms: &[Self]| Vec::from_iter(terms.iter().map(|term| term.text(names)));
+        let call = |it: &Query| {
+            format!("{}({})", it.signature.split('(').next().unwrap_or_default(), list(&it.arguments).join(", "))
+        };
+        match self {
+            Self::Number(number) => number.to_string(),
+            Self::Account(account) => name(account),
+            Self::Returned => "result".to_owned(),
+            Self::Ether(account) => format!("{}.balance", name(account)),
+            Self::Sum(terms) => list(terms).join(" + "),
+            Self::Before(query) => format!("old({})", call(query)),
+            Self::After(query) => call(query),
+        }
+    }
+}
+
+impl Law {
+    /// How a call breaks it, as a sentence; `None` if it holds or cannot be evaluated.
+    pub(crate) fn breach(&self, runner: &mut Runner<'_>, call: &Record) -> Option<String> {
+        let (left, operator, right) = match self {
+            Self::Reverts => return call.succeeded().then(|| "The call succeeds, but must revert.".to_owned()),
+            Self::Succeeds => return (!call.succeeded()).then(|| "The call reverts, but must succeed.".to_owned()),
+            _ if !call.succeeded() => return None,
+            Self::Equal(left, right) => (left, "==", right),
+            Self::AtMost(left, right) => (left, "<=", right),
+        };
+        let (a, b) = (left.value(runner, call)?, right.value(runner, call)?);
+        (a > b || a < b && matches!(self, Self::Equal(..))).then(|| {
+            let names = |account| runner.harness.name_of(account);
+            let [a, b] = [a, b].map(|it| names(Address::from_word(it.into())).unwrap_or_else(|| it.to_string()));
+            format!("`{} {operator} {}` is false: the sides are {a} and {b}.", left.text(&names), right.text(&names))
+        })
+    }
+}

@@ -1,0 +1,44 @@
+//! Crossover (sFuzz, Algorithm 1): the head of one sequence is followed by the tail of another. The head is chosen so that
+//! its last call writes a slot that the tail's last call reads.
+
+use super::stage::Stage;
+use crate::{
+    evm::Executor,
+    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    search::KeepState,
+};
+use rand::RngExt;
+
+pub(super) const STAGE: Stage =
+    Stage { weight: |tuning| tuning.mutate_sequence_weight, needs_entry: true, run: Fuzzer::crossover };
+
+/// States that are considered as the head. Heuristic.
+const HEADS: usize = 8;
+/// Calls of the tail before its last one, at most. Heuristic.
+const MAX_TAIL: usize = 4;
+/// Reads that are compared at most. Heuristic.
+const MAX_READS: usize = 32;
+
+impl Fuzzer {
+    fn crossover(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if !self.uses("crossover") || self.corpus.states.is_empty() {
+            return;
+        }
+        let Some(entry) = self.next_entry(executor, budget).filter(|_| !budget.is_spent()) else { return };
+        let last = self.again(entry.transaction.clone());
+        self.execute(executor, &entry.state, last, KeepState::IfNewPath, budget);
+        let reads = || executor.observation().reads.iter().rev().take(MAX_READS).map(|it| (it.address, it.slot));
+        let head = (0..HEADS).map(|_| self.pick_state()).find(|head| {
+            head.from.as_ref().is_some_and(|(before, _)| before.snapshot.differs_at(&head.snapshot, reads()))
+        });
+        let Some(mut state) = head else { return };
+        for call in entry.state.last_calls(self.rng.random_range(0..=MAX_TAIL)).into_iter().chain([&entry.transaction])
+        {
+            if budget.is_spent() {
+                return;
+            }
+            let call = self.again(call.clone());
+            state = self.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
+        }
+    }
+}

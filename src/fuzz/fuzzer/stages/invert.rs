@@ -1,0 +1,75 @@
+//! Solves the traced conditions of a missed branch: for the last call, with earlier calls, or with the constructor too.
+
+use crate::{
+    corpus::State,
+    evm::{Edge, Executor},
+    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    harness::Action,
+    input::{Field, InstanceId, SetupStep, Transaction},
+    search::{KeepState, Trace},
+};
+use std::sync::Arc;
+
+/// Earlier calls whose numbers are inputs, at most. Heuristic.
+const EARLIER_CALLS: usize = 3;
+/// Nodes that the solver evaluates at the first attempt. Later ones get more. Heuristic.
+const WORK: usize = 16_000;
+
+impl Fuzzer {
+    /// Traces a call and runs the solution for `edge`, or for a failed `vm.assume`. Returns whether that call succeeded.
+    pub(super) fn invert(
+        &mut self,
+        executor: &mut Executor,
+        (state, last): (&Arc<State>, &Transaction),
+        (edge, attempt): (Option<Edge>, u32),
+        budget: &mut TransactionBudget<'_>,
+    ) -> bool {
+        let harness = self.session.harness.clone();
+        let takes_numbers = state.setup.main().is_some_and(|main| !main.arguments.is_empty());
+        let redeploys = attempt == 3 && takes_numbers && !harness.has_fixed_setup() && state.depth <= EARLIER_CALLS;
+        let earlier = if attempt % 2 == 1 { state.depth.min(EARLIER_CALLS) } else { 0 };
+        let setup = if redeploys { state.setup.steps() } else { &[] };
+        let mut calls = if redeploys { state.setup.as_calls() } else { Vec::new() };
+        calls.extend(state.last_calls(earlier).into_iter().chain([last]).cloned());
+        if !self.session.techniques.prediction || !self.uses("inversion") || budget.left() < 2 * calls.len() as u64 {
+            return false;
+        }
+
+        let (mut trace, mut start) = (Trace::default(), state.ancestor(state.depth - earlier));
+        let mut snapshot = if redeploys { &harness.world.genesis } else { &start.snapshot }.clone();
+        for (at, call) in calls.iter().enumerate() {
+            budget.spend();
+            self.session.count();
+            let step = setup.get(at);
+            let is_free = step.is_none_or(|it| matches!(it, SetupStep::Deploy(it) if it.instance == InstanceId::MAIN));
+            trace.run(
+                &harness,
+                executor,
+                &snapshot,
+                step.map_or(Action::Call(call), Action::of),
+                is_free.then_some((at, call)),
+            );
+            snapshot = executor.commit();
+        }
+        let work = WORK << (attempt / 2).min(3);
+        let Some(words) = trace.solve(&executor.observation().branches, edge, &mut self.rng, work) else {
+            return false;
+        };
+        for (at, field, word) in words {
+            let word = if *field == Field::Value { word.min(self.generator.max_value) } else { word };
+            self.generator.set_word(&mut calls[at], field, word);
+        }
+
+        let transactions = calls.split_off(setup.len());
+        if redeploys {
+            let solved = state.setup.with_words_of(&calls);
+            let Some(snapshot) = self.set_up(executor, &solved).1 else { return false };
+            start = Arc::new(State::root(snapshot, solved, &self.session.meter));
+        }
+        transactions.into_iter().all(|transaction| {
+            let executed = self.execute(executor, &start, transaction, KeepState::Yes, budget);
+            start = executed.next.unwrap_or_else(|| start.clone());
+            executed.succeeded
+        })
+    }
+}

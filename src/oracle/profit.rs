@@ -1,0 +1,208 @@
+//! `profit`: within one block, an attacker ends with more of one asset and no less of any other. A gain alone may be a
+//! reward or arbitrage, so each kind of attack has a control experiment.
+
+use super::{
+    execution::Execution,
+    exploit::{Exploit, contract_place},
+    interface::{Needs, Oracle},
+    meta::{OracleMeta, oracle_meta},
+    triage::{
+        attacker::is_named,
+        moves::{callee, is_of_token, is_plain, is_setting, is_user, ledger_of, payer, received, spent, success},
+        strategies::{self, Gain, gain},
+    },
+    trial::Trial,
+    violation::{Cause, Violation},
+    violations::Violations,
+    weight::Weight,
+};
+use crate::{
+    evm::{CallTarget, FailureKind, Instruments, Status},
+    experiment::{
+        Intervention::{Drop, Repeat, Replace},
+        Law, Scenario, Select, Term, Transfer,
+    },
+    input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
+    project::Level,
+    world::is_actor,
+};
+use alloy_primitives::U256;
+
+const META: OracleMeta = oracle_meta! {
+    id: "profit",
+    title: "Risk-free profit",
+    swc: "114",
+    level: Level::Warning,
+    description: "An attacker profits within one block by inflating shares, moving a price or repeating a round trip",
+};
+
+/// A front-runner that takes less than one part in this many of a deposit only collects a fee. Heuristic.
+const VICTIM_SHARE: u64 = 10;
+
+/// A title, the offset of the faulty call in the attack, and a remedy.
+type Verdict = (&'static str, usize, &'static str);
+
+#[derive(Debug)]
+pub(super) struct Profit;
+
+impl Oracle for Profit {
+    fn meta(&self) -> &'static OracleMeta {
+        &META
+    }
+
+    fn needs(&self) -> Needs {
+        Needs {
+            every_transaction: true,
+            instruments: Instruments { calls_out: true, ..Instruments::default() },
+            ..Needs::default()
+        }
+    }
+
+    fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        let Execution { call, outcome, harness: Some(harness), .. } = *execution else { return };
+        let CallTarget::Account(to, _) = call.target else { return };
+        let moves_assets = || {
+            !call.value.is_zero()
+                || execution
+                    .observation()
+                    .failures
+                    .iter()
+                    .any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
+                || Transfer::all(&outcome.logs).any(|it| !it.amount.is_zero() && it.asset.token() != Some(to))
+        };
+        // An attack may end with any function, so the violation is the contract's.
+        if outcome.status == Status::Success && is_actor(call.sender) && moves_assets() {
+            violations.add(contract_place(harness), Cause::Other("an attacker profits without risk"));
+        }
+    }
+
+    fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        let exploit = judge(trial, &trial.scenario()?).or_else(|| strategies::search(trial, judge))?;
+        Some(exploit.weight(trial))
+    }
+}
+
+fn judge(trial: &mut Trial<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let (table, attacker) = (&trial.harness.calls, scenario.calls.last()?.sender);
+    let from = scenario.calls.iter().position(|call| call.sender == attacker)?;
+    let attack = &scenario.calls[from..];
+    let control = match Vec::from_iter(attack.iter().map(|call| call.sender == attacker))[..] {
+        [true] if attack[0].reaction.is_some() => own_contract,
+        [true] if !attack[0].value.is_zero() => refund,
+        [true, true] => round_trip,
+        [true, true, true] => manipulation,
+        [true, true, false, true] => inflation,
+        _ => return None,
+    };
+    let is_fair = is_user(attacker)
+        && attack.iter().all(|call| call.env == EnvStep::default() && (attack.len() == 1 || is_plain(table, call)))
+        && scenario.calls[..from].iter().all(|call| is_plain(table, call))
+        && !is_named(table, scenario, attacker);
+    let found = is_fair.then(|| gain(trial, scenario))??;
+    if found.run.records.iter().any(|record| !record.succeeded() || is_setting(trial, record)) {
+        return None;
+    }
+    let (title, fault, remedy) = control(trial, scenario, &found)?;
+    // Random constructor arguments may be absurd prices.
+    let mut starts = trial.starts().into_iter();
+    if attack[fault].call.target != InstanceId::MAIN
+        || !starts.all(|it| gain(trial, &Scenario::new(it, scenario.calls.clone())).is_some())
+    {
+        return None;
+    }
+    let Gain { run, asset, amount } = found;
+    let victim = attack.iter().map(|call| call.sender).find(|sender| *sender != attacker);
+    let victim = victim.or_else(|| payer(&ledger_of(trial, &run, attacker), asset))?;
+    let holding = Term::holding(asset, attacker);
+    let initial = holding.value(&mut trial.runner, run.last())?.checked_sub(amount)?;
+    let loss = format!(
+        "{} gains {} at the expense of {}, and loses nothing else.",
+        trial.name(attacker),
+        asset.text(trial.harness, amount),
+        trial.name(victim)
+    );
+    let law = Law::AtMost(holding, Term::Number(initial));
+    Some(Exploit { from, fault: from + fault, ..Exploit::new(scenario.clone(), law, title, loss, remedy) })
+}
+
+/// The contract believes a contract that the caller names, and pays out deposits.
+fn own_contract(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option<Verdict> {
+    let (table, call) = (&trial.harness.calls, scenario.calls.last()?);
+    call.reaction.as_ref().filter(|it| it.account == call.sender && it.deed == Deed::Answer && it.answer.is_some())?;
+    // A router passes on whatever is left in it, and that is nobody's deposit.
+    let is_deposit =
+        |it: &Transaction| !is_of_token(table, it.call) && table.function(it.call).kind == FunctionKind::Function;
+    let are_deposits = found.run.records.iter().all(|it| {
+        is_deposit(&it.transaction) || !trial.runner.ledger(it).change(found.asset, callee(table, call)).is_positive()
+    });
+    let mut silent = call.clone();
+    silent.reaction.as_mut()?.answer = Some(U256::ZERO);
+    (are_deposits && gain(trial, &trial.vary(scenario, &[Replace(scenario.last(), vec![silent])])).is_none())
+        .then_some(("the contract trusts a contract that the caller names", 0, "Accept only known contracts."))
+}
+
+/// The buyer must send a price, but ends with the goods and the price.
+fn refund(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option<Verdict> {
+    let ledger = trial.runner.ledger(found.run.last());
+    let seller = payer(ledger, found.asset).filter(|it| is_actor(*it) && found.asset.token().is_some())?;
+    let unpaid = Transaction { value: U256::ZERO, ..scenario.calls.last()?.clone() };
+    (received(ledger, seller).is_none()
+        && success(trial, scenario, &[Replace(scenario.last(), vec![unpaid])]).is_none())
+    .then_some(("the buyer gets the price back", 0, "Pay the seller."))
+}
+
+/// Entering and leaving pays each time. A reward or a stray balance pays once, and needs no stake.
+fn round_trip(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option<Verdict> {
+    let at = scenario.last() - 1;
+    let [enter, exit] = [at, at + 1].map(|at| &found.run.records[at]);
+    spent(trial.runner.ledger(enter), enter.transaction.sender).filter(|it| it.0 == found.asset)?;
+    let mut gain_after = |intervention| gain(trial, &trial.vary(scenario, &[intervention])).map(|_| ());
+    if enter.transaction.call.target != exit.transaction.call.target || gain_after(Drop(Select::At(vec![at]))).is_some()
+    {
+        return None;
+    }
+    [1, 2].into_iter().try_fold(found.amount, |before, times| {
+        let run = gain(trial, &trial.vary(scenario, &[Repeat(at..at + 2, times)]))?.run;
+        let attacker = exit.transaction.sender;
+        Some(ledger_of(trial, &run, attacker).taken(found.asset, &[attacker])).filter(|amount| *amount > before)
+    })?;
+    Some((
+        "a round trip is profitable",
+        1,
+        "It pays each time that it is repeated. Check the price, the rounding and what a newcomer is credited.",
+    ))
+}
+
+/// A trade elsewhere makes the call pay more, and is then undone.
+fn manipulation(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option<Verdict> {
+    let at = scenario.last() - 2;
+    let [push, exploit, undo] = &found.run.records[at..] else { return None };
+    let (attacker, market) = (push.transaction.sender, push.transaction.call.target);
+    spent(trial.runner.ledger(push), attacker)
+        .filter(|_| market == undo.transaction.call.target && market != InstanceId::MAIN)?;
+    let (asset, paid) = received(trial.runner.ledger(exploit), attacker)?;
+    let honest = success(trial, scenario, &[Drop(Select::At(vec![at, at + 2]))])?;
+    (trial.runner.ledger(honest.last()).taken(asset, &[attacker]) < paid).then_some((
+        "a spot price can be manipulated",
+        1,
+        "Use a price that one transaction cannot move.",
+    ))
+}
+
+/// The first depositor donates, and takes part of a deposit that has no slippage limit.
+fn inflation(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option<Verdict> {
+    let at = scenario.last() - 3;
+    let (enter, deposit) = (&scenario.calls[at], &found.run.records[at + 2]);
+    let (asset, deposited) = spent(trial.runner.ledger(deposit), deposit.transaction.sender)?;
+    let numbers =
+        enter.arguments.iter().filter(|it| it.as_uint().is_some()).count() + usize::from(!enter.value.is_zero());
+    let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);
+    let mut needs =
+        |at| !gain(trial, &trial.vary(scenario, &[Drop(Select::At(vec![at]))])).is_some_and(|it| is_large(&it));
+    (enter.call == deposit.transaction.call && numbers == 1 && is_large(found) && needs(at + 1) && needs(at + 2))
+        .then_some((
+            "the first depositor can inflate the share price",
+            0,
+            "Add virtual shares, or count deposits instead of reading the balance.",
+        ))
+}

@@ -1,0 +1,107 @@
+//! An attacker spends tokens whose owner never dealt with it.
+
+use super::{
+    attacker::is_named,
+    books::has_part,
+    moves::{callee, is_of_token, is_plain, spent, success},
+};
+use crate::{
+    experiment::{Asset, Intervention::Replace, Law, Query, Run, Scenario, Term, Transfer},
+    input::{InstanceId, Transaction},
+    oracle::{exploit::Exploit, trial::Trial},
+    world::{ACTORS, is_actor, is_deployer},
+};
+use alloy_primitives::{Address, B256, U256, address, b256, hex};
+
+/// `Approval(address,address,uint256)`.
+const APPROVAL: B256 = b256!("8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925");
+/// `approve(address,uint256)`.
+const APPROVE: [u8; 4] = hex!("095ea7b3");
+/// An account that no sequence names.
+const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
+
+/// The last call takes tokens from an account that the attacker chooses, and that only approved the contract.
+pub(in crate::oracle) fn foreign_spend(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let (table, call) = (&trial.harness.calls, &last.last().transaction);
+    let is_foreign = |it: &Transfer| {
+        it.from != call.sender && is_actor(it.from) && call.names(it.from, table) && !it.amount.is_zero()
+    };
+    let victim = Transfer::all(&last.last().outcome.logs).find(is_foreign)?.from;
+    let run = trial.runner.run(&trial.scenario()?)?;
+    // Any other call of the victim or the deployer may be an order, a subscription or a loan.
+    let neutral = run.records[..run.records.len() - 1].iter().filter(|record| {
+        let it = &record.transaction;
+        let hands_out = Transfer::all(&record.outcome.logs)
+            .any(|it| it.to == victim && it.asset.token() == Some(table.main().address));
+        let is_bystanders = it.sender != victim && !is_deployer(it.sender);
+        is_plain(table, it) && (is_of_token(table, it.call) || is_bystanders || hands_out && is_deployer(it.sender))
+    });
+    let scenario = trial.scenario_of(neutral.map(|it| it.transaction.clone()).chain([call.clone()]).collect())?;
+    let loses = |trial: &mut Trial<'_>, scenario: &Scenario| {
+        let run = success(trial, scenario, &[])?;
+        spent(trial.runner.ledger(run.last()), victim)
+    };
+    let (asset, amount) = loses(trial, &scenario)?;
+    let scenario = trial.minimize(scenario, |trial, it| loses(trial, it) == Some((asset, amount)));
+    loses(trial, &by_outsider(trial, &scenario)).filter(|_| !is_named(table, &scenario, call.sender))?;
+    let Term::After(balance) = Term::holding(asset, victim) else { return None };
+    let law = Law::AtMost(Term::Before(balance.clone()), Term::After(balance));
+    let loss = format!(
+        "{} loses {} in a call by {}, without having agreed to it.",
+        trial.name(victim),
+        asset.text(trial.harness, amount),
+        trial.name(call.sender)
+    );
+    let remedy = "Take tokens only from `msg.sender`, or check its allowance.";
+    Some(Exploit::new(scenario, law, "anyone can spend another account's tokens", loss, remedy))
+}
+
+/// The contract forwards the attacker's `approve` call to a token that it manages.
+pub(in crate::oracle) fn forced_approval(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let (table, record) = (&trial.harness.calls, last.last());
+    let (call, contract) = (&record.transaction, callee(table, &record.transaction));
+    let (token, spender) = record.outcome.logs.iter().find_map(|log| match *log.topics() {
+        [APPROVAL, owner, spender] if owner == contract.into_word() => Some((log.address, Address::from_word(spender))),
+        _ => None,
+    })?;
+    let scenario = trial.scenario()?;
+    // A plain forwarder holds no funds, and knows no token.
+    let is_managed = has_part(&scenario.start.code(contract), &token[..])
+        || scenario.start.words(contract).any(|word| has_part(&word.to_be_bytes::<32>(), &token[..]));
+    if !is_managed
+        || !has_part(call.calldata(table).get(4..)?, &APPROVE)
+        || !is_actor(spender)
+        || call.call.target != InstanceId::MAIN
+    {
+        return None;
+    }
+    let allowance = Query {
+        contract: token,
+        signature: "allowance(address,address)",
+        arguments: [contract, spender].map(Term::Account).into(),
+    };
+    let law = Law::AtMost(Term::After(allowance), Term::Number(U256::ZERO));
+    let approves = |trial: &mut Trial<'_>, scenario: &Scenario| {
+        success(trial, scenario, &[]).is_some_and(|run| law.breach(&mut trial.runner, run.last()).is_some())
+    };
+    let scenario = trial.minimize(scenario, approves);
+    let is_alone = scenario
+        .calls
+        .iter()
+        .all(|it| is_plain(table, it) && (it.sender == call.sender || is_of_token(table, it.call)));
+    let works_for_all = is_alone
+        && ACTORS.iter().all(|actor| {
+            let mut other = scenario.clone();
+            other.calls.iter_mut().filter(|it| it.sender == call.sender).for_each(|it| it.sender = actor.address);
+            approves(trial, &other)
+        });
+    let loss =
+        format!("{} can then take the contract's {}.", trial.name(spender), Asset::Erc20(token).name(trial.harness));
+    let remedy = "Do not call an address and data that the caller chooses.";
+    works_for_all.then(|| Exploit::new(scenario, law, "anyone can make the contract approve them", loss, remedy))
+}
+
+fn by_outsider(trial: &Trial<'_>, scenario: &Scenario) -> Scenario {
+    let last = Transaction { sender: OUTSIDER, value: U256::ZERO, ..scenario.calls[scenario.last()].clone() };
+    trial.vary(scenario, &[Replace(scenario.last(), vec![last])])
+}

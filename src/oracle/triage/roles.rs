@@ -1,0 +1,185 @@
+//! An attacker gains a role if its own calls, and no holder's, take it past a check of `msg.sender`.
+
+use super::{
+    books,
+    moves::{has_effect, ledger_of, received, success},
+};
+use crate::{
+    evm::{Branch, Edge, Operator, Snapshot, TEST_ADDRESS},
+    experiment::{
+        Asset,
+        Intervention::{Delay, Drop, Impersonate, Replace},
+        Law, Query, Run, Scenario, Select, Term, magnitude,
+    },
+    input::{EnvStep, FunctionKind, Transaction},
+    oracle::{exploit::Exploit, trial::Trial},
+    project::Level,
+    world::{World, is_called_initializer, users},
+};
+use alloy_primitives::{Address, U256, uint};
+use std::rc::Rc;
+
+/// The implementation, admin and beacon slots of ERC-1967.
+const PROXY_SLOTS: [U256; 3] = uint!([
+    0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc_U256,
+    0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103_U256,
+    0xa3f0ad74e5423aebfd80d3ef4346578335a9a72aeaee59ff6cb3582b35133d50_U256,
+]);
+const REMEDY: &str = "Restrict this function to the role's holder.";
+
+/// The last call changes the owner of ERC-173 or a slot of ERC-1967.
+pub(in crate::oracle) fn standard_role(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let (harness, contract) = (trial.harness, trial.harness.calls.main().address);
+    let upgrades = |run: &Run| run.last().before.differs_at(run.end(), PROXY_SLOTS.map(|slot| (contract, slot)));
+    if upgrades(last) {
+        let scenario = alone(trial, &|_, run| upgrades(run))?;
+        let loss = "The attacker then controls the proxy's code, and all that it holds.".to_owned();
+        let exploit = Exploit::new(scenario, Law::Reverts, "anyone can upgrade the contract", loss, REMEDY);
+        return rated(trial, exploit, &|_, run| upgrades(run));
+    }
+    harness.interface().by_signature("owner()")?;
+    let owner = Query { contract, signature: "owner()", arguments: Vec::new() };
+    let law = Law::Equal(Term::After(owner.clone()), Term::Before(owner.clone()));
+    let changes = |trial: &mut Trial<'_>, run: &Run| {
+        let was = Term::Before(owner.clone()).value(&mut trial.runner, run.last());
+        was != Some(run.last().transaction.sender.into_word().into())
+            && law.breach(&mut trial.runner, run.last()).is_some()
+    };
+    let scenario = changes(trial, last).then(|| alone(trial, &changes))??;
+    let loss = "`owner()` changes, although the owner made no call.".to_owned();
+    rated(trial, Exploit::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes)
+}
+
+/// The last call passes a check that, after setup, only a privileged account passes.
+pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let call = Transaction { env: EnvStep::default(), ..last.last().transaction.clone() };
+    let at_start = trial
+        .scenario_of(vec![call.clone()])
+        .filter(|_| call.reaction.is_none() && trial.sequence.transactions.len() > 1)?;
+    let denied = trial.runner.run(&at_start).filter(|run| !has_effect(run.last()))?;
+    if denied.succeeded() && !has_effect(last.last()) {
+        return None;
+    }
+    let is_bare = trial.sequence.setup.steps().len() < trial.harness.setup.steps().len();
+    let start = if is_bare { trial.starts().into_iter().next()? } else { at_start.start };
+    let (holder, guard) = guard(trial, &start, &call)?;
+    let is_exclusive = guard.left == U256::from_be_slice(&holder[..]);
+    let passes = |trial: &mut Trial<'_>, run: &Run| {
+        run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_exclusive || has_power(trial, run))
+    };
+    let scenario = alone(trial, &passes).filter(|it| it.calls.len() > 1)?;
+    let (function, holder) = (&trial.harness.calls.function(call.call).name, trial.name(holder));
+    let loss = format!(
+        "`{function}` is reserved for {holder}, but then succeeds for {}. No holder of the role granted it.",
+        trial.name(call.sender)
+    );
+    let mut exploit = Exploit::new(scenario, Law::Reverts, "anyone can take a privileged role", loss, REMEDY);
+    // A guard that returns without reverting gives a test nothing to observe.
+    exploit.law = exploit.law.filter(|_| !denied.succeeded());
+    let rated = rated(trial, exploit, &passes)?;
+    Some(Exploit { level: if is_exclusive { rated.level } else { Level::Warning }, ..rated })
+}
+
+type Goal<'a> = &'a dyn Fn(&mut Trial<'_>, &Run) -> bool;
+
+fn reaches(trial: &mut Trial<'_>, scenario: &Scenario, goal: Goal<'_>) -> bool {
+    success(trial, scenario, &[]).is_some_and(|run| goal(trial, &run))
+}
+
+/// The fewest calls of the last sender that reach a goal at once, for at most one wei each, and for other users too.
+fn alone(trial: &mut Trial<'_>, goal: Goal<'_>) -> Option<Scenario> {
+    let (table, last) = (&trial.harness.calls, trial.sequence.transactions.last()?);
+    let own = Select::SentBy(last.sender);
+    let mut scenario =
+        trial.vary(&trial.scenario()?, &[Drop(Select::NotSentBy(last.sender)), Delay(own.clone(), EnvStep::default())]);
+    scenario.calls.retain(|call| table.function(call.call).kind != FunctionKind::Answer);
+    scenario.calls.iter_mut().for_each(|call| call.value = call.value.min(U256::ONE));
+    let scenario =
+        reaches(trial, &scenario, goal).then(|| trial.minimize(scenario, |trial, it| reaches(trial, it, goal)))?;
+    let mut others = users().filter(|user| Some(*user) != last.at);
+    others
+        .all(|user| reaches(trial, &trial.vary(&scenario, &[Impersonate(own.clone(), last.sender, user)]), goal))
+        .then_some(scenario)
+}
+
+/// A privileged account that can make the call on this state, and the branch at which its run leaves the attacker's.
+fn guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Option<(Address, Branch)> {
+    let world = &trial.harness.world;
+    let mut run =
+        |sender| trial.runner.run(&Scenario::new(start.clone(), vec![Transaction { sender, ..call.clone() }]));
+    let denied = run(call.sender)?;
+    let deployer = if world.has_cheatcodes() { TEST_ADDRESS } else { World::owner() };
+    [deployer].into_iter().chain(world.people.iter().copied()).find_map(|holder| {
+        let held = run(holder)?;
+        let (passed, failed) = held.branches.iter().zip(&denied.branches).find(|(a, b)| Edge::of(a) != Edge::of(b))?;
+        let is_flag = |word: U256| word.count_ones() <= 1;
+        let compares_sender = [passed.left, passed.right] == [U256::from_be_slice(&holder[..]); 2]
+            && !call.names(holder, &trial.harness.calls);
+        let reads_flag =
+            held.succeeded() && [passed.left, passed.right, failed.left, failed.right].into_iter().all(is_flag);
+        (matches!(passed.operator, Operator::Equal | Operator::Differ) && (compares_sender || reads_flag))
+            .then_some((holder, *passed))
+    })
+}
+
+/// Whether the last call affects others: it takes funds, destroys the contract, sets a parameter or edits another account.
+fn has_power(trial: &mut Trial<'_>, run: &Run) -> bool {
+    let (last, sender) = (run.last(), run.last().transaction.sender);
+    let is_argument = |word| last.transaction.words(&trial.harness.calls).iter().any(|it| it.1 == word);
+    let sets = last.before.changes(&last.after).into_iter().any(|(_, slot, old, new)| {
+        let is_parameter = slot.bit_len() <= 16 && is_argument(new) && new.abs_diff(old) > U256::ONE;
+        is_parameter
+            || sender != World::owner() && new < old && books::is_keyed_by(World::owner(), slot, &run.preimages)
+    });
+    sets && !books::is_debited(sender, run)
+        || destroys(trial, run)
+        || received(&ledger_of(trial, run, sender), sender).is_some()
+}
+
+fn destroys(trial: &Trial<'_>, run: &Run) -> bool {
+    !run.end().has_code(trial.harness.calls.main().address)
+}
+
+/// Blames the call that first writes the attacker's address, and sets the level by what the attack needs.
+fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Exploit> {
+    let (harness, scenario) = (trial.harness, &exploit.scenario);
+    let run = trial.runner.run(scenario)?;
+    let attacker = run.last().transaction.sender;
+    let ledger = ledger_of(trial, &run, attacker);
+    // A role that is bought with tokens is for sale.
+    if ledger.entries().any(|(asset, account, it)| {
+        account == attacker
+            && it.is_negative()
+            && (asset != Asset::Ether || magnitude(it) > U256::from(run.records.len()))
+    }) {
+        return None;
+    }
+    let stores_attacker = |word: U256| books::has_part(&word.to_be_bytes::<32>(), &attacker[..]);
+    let fault = run
+        .records
+        .iter()
+        .position(|it| it.before.changes(&it.after).iter().any(|change| stores_attacker(change.3)))
+        .unwrap_or(0);
+
+    let first = &scenario.calls[0];
+    let rival = Transaction { sender: World::owner(), ..first.clone() };
+    let twice = trial.runner.run(&trial.vary(scenario, &[Replace(0, vec![rival, first.clone()])]))?;
+    let name = &harness.calls.function(first.call).name;
+    let is_initializer = is_called_initializer(name) && !twice.records[1].succeeded();
+    let works_as_planned =
+        trial.starts().into_iter().all(|start| reaches(trial, &Scenario::new(start, scenario.calls.clone()), goal));
+    if !is_initializer && !works_as_planned {
+        return None;
+    }
+    if is_initializer && harness.suite().is_none() {
+        let level = if destroys(trial, &run) { Level::Warning } else { Level::Information };
+        trial.lower(level, format!("it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"));
+    }
+    let is_free = scenario.calls.iter().all(|call| call.value.is_zero());
+    Some(Exploit {
+        from: 0,
+        fault,
+        level: if is_free && !is_initializer { Level::Error } else { Level::Warning },
+        ..exploit
+    })
+}

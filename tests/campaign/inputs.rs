@@ -1,0 +1,88 @@
+//! Assertions behind inputs that random mutation does not find.
+
+use crate::support::{campaign::fuzz_contracts, sandbox::Sandbox};
+use bellwether::project::Config;
+
+/// The calls with which the assertion of contract `A` fails.
+fn found(body: &str) -> String {
+    let build = Sandbox::new(&format!("//- src/A.sol\npragma solidity ^0.8.0; contract A {{ {body} }}")).build();
+    let ended = fuzz_contracts(&build, &Config::default(), 1, 4_000, &["A"]);
+    assert_eq!(ended.errors, [""; 0]);
+    let finding = ended.findings.iter().find(|it| it.violation.oracle == "assertion");
+    finding.expect("the assertion fails").message.replace("assertion can fail: ", "")
+}
+
+#[test]
+fn a_sorted_multisig_is_signed_again_while_its_call_shrinks() {
+    let calls = found(
+        "mapping(address => bool) member; constructor(address[3] memory owners) { for (uint i; i < 3; i++) member[owners[i]] = true; }
+        function run(uint n, bytes calldata signatures) external view { address last;
+            for (uint at; at < 130; at += 65) { bytes calldata it = signatures[at:at + 65];
+                address who = ecrecover(keccak256(abi.encode(n)), uint8(it[64]), bytes32(it[:32]), bytes32(it[32:64]));
+                require(who > last && member[who]); last = who; }
+            assert(n < 1234); }",
+    );
+    assert!(calls.contains("run(1234, <signed by signer1, signer2"), "{calls}");
+}
+
+#[test]
+fn a_root_is_set_to_fit_a_merkle_proof() {
+    let calls = found(
+        "bytes32 root; function set(bytes32 next) external { root = next; }
+        function claim(uint n, bytes32[] calldata proof) external view { bytes32 node = keccak256(abi.encode(msg.sender, n));
+            for (uint i; i < proof.length; i++) node = keccak256(abi.encode(node, proof[i]));
+            require(proof.length == 2 && node == root); assert(false); }",
+    );
+    assert!(calls.starts_with("set("), "{calls}");
+}
+
+#[test]
+fn shifts_masks_and_remainders_are_inverted_across_a_call() {
+    let calls = found(
+        "function mix(uint x) external pure returns (uint) { return (x >> 13) % 1000003 * 7 / 3; }
+        function run(uint x) external view { assert(this.mix(x) != 777 * 7 || x & 0xff0 != 0xa50); }",
+    );
+    let x: alloy_primitives::U256 = calls.trim_matches(|it: char| !it.is_ascii_digit()).parse().unwrap();
+    assert_eq!((x.to::<u128>() >> 13) % 1_000_003, 2_331);
+}
+
+#[test]
+fn a_constructor_argument_is_solved_with_a_later_value() {
+    let calls = found(
+        "uint immutable price; constructor(uint64 p) { price = p; }
+        function buy() external payable { require(msg.value == price * 3); assert(msg.value % 1000003 != 7531 * 3); }",
+    );
+    assert!(calls.contains("buy{value: "), "{calls}");
+}
+
+#[test]
+fn a_call_is_nested_in_the_bytes_of_a_call() {
+    let calls = found(
+        "uint depth; function ping() external { assert(depth < 2); }
+        function batch(bytes[] calldata all) external { depth++;
+            for (uint i; i < all.length; i++) { (bool ok,) = address(this).delegatecall(all[i]); require(ok); } depth--; }",
+    );
+    assert!(calls.starts_with("batch(["), "{calls}");
+}
+
+#[test]
+fn a_string_holds_bytes_outside_utf8() {
+    assert_eq!(
+        found("function run(string calldata s) external pure { assert(bytes(s)[0] != 0xff); }"),
+        r#"run("\xff")"#
+    );
+}
+
+#[test]
+fn a_call_sends_most_of_a_balance() {
+    let calls = found("function run() external payable { assert(msg.value < 900_000 ether); }");
+    assert!(calls.starts_with("run{value: 900"), "{calls}");
+}
+
+#[test]
+fn a_call_gets_more_than_ten_million_gas() {
+    assert_eq!(
+        found("uint[600] cells; function run() external { for (uint i; i < 600; i++) cells[i] = 1; assert(false); }"),
+        "run()"
+    );
+}
