@@ -365,6 +365,7 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
     /// Removes what people do who are called, or has them only answer, or do it afterwards.
     fn drop_reactions(&mut self) {
         for index in 0..self.best.transactions.len() {
+            self.drop_callback_calls(index);
             let Some(reaction) = self.best.transactions[index].reaction.clone() else { continue };
             let mut candidate = self.best.clone();
             candidate.transactions[index].reaction = None;
@@ -375,9 +376,22 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
             if self.only_answers(index) {
                 continue;
             }
-            if let Deed::Call(call) = reaction.deed {
+            if let Deed::Call(call) = reaction.deed
+                && call.reaction.is_none()
+            {
                 candidate.transactions.insert(index + 1, Transaction { sender: reaction.account, ..*call });
                 self.keep(candidate);
+            }
+        }
+    }
+
+    /// Removes calls from a callback that makes several.
+    fn drop_callback_calls(&mut self, index: usize) {
+        for at in (0..self.best.transactions[index].callback_calls().count()).rev() {
+            let mut calls = Vec::from_iter(self.best.transactions[index].callback_calls().cloned());
+            if calls.len() > 1 {
+                calls.remove(at);
+                self.edit(index, |call| *call = call.with_callback_calls(calls.into_iter()));
             }
         }
     }

@@ -322,7 +322,12 @@ pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address)
         Deed::Bomb => "returns more bytes than the gas that is left can copy".to_owned(),
         Deed::Answer => "accepts".to_owned(),
         Deed::Repeat => "calls it again".to_owned(),
-        Deed::Call(own) => format!("calls {}", plain_call(harness, own, name)),
+        Deed::Call(_) => {
+            format!(
+                "calls {}",
+                Vec::from_iter(call.callback_calls().map(|it| plain_call(harness, it, name))).join(", then ")
+            )
+        }
     };
     let answer = reaction.answer.map(|word| format!(", and answers {}", short(&number(word)))).unwrap_or_default();
     format!("{told} ({who}, when called, {deed}{answer})")

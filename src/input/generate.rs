@@ -20,6 +20,9 @@ use super::transaction::{Deed, Field, Transaction};
 use super::types::Type;
 use super::value::{self, Fitting, Value, ValueSource, arguments};
 
+/// Calls in one callback at most. Heuristic.
+const MAX_CALLBACK_CALLS: usize = 4;
+
 /// One ether in wei.
 const ETHER: u128 = 1_000_000_000_000_000_000;
 
@@ -207,10 +210,19 @@ impl Generator {
     /// Changes what somebody does who is called, in a third of the calls in which somebody does something that can be changed: a word of
     /// the call that they make, the whole call, or the word that they answer with.
     fn mutate_reaction<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> bool {
-        let Some(reaction) = transaction.reaction.as_deref_mut() else { return false };
-        if rng.random_range(0..3u32) > 0 {
+        if transaction.reaction.is_none() || rng.random_range(0..3u32) > 0 {
             return false;
         }
+        if (1..MAX_CALLBACK_CALLS).contains(&transaction.callback_calls().count())
+            && rng.random_ratio(1, 8)
+            && let Some(first) =
+                self.state_changing_transaction(rng).filter(|it| !self.calls.is_created(it.call.target))
+        {
+            let calls = Vec::from_iter(std::iter::once(first).chain(transaction.callback_calls().cloned()));
+            *transaction = transaction.with_callback_calls(calls.into_iter());
+            return true;
+        }
+        let Some(reaction) = transaction.reaction.as_deref_mut() else { return false };
         match &mut reaction.deed {
             Deed::Call(call) => {
                 let function = self.calls.function(call.call);
@@ -220,7 +232,8 @@ impl Generator {
                         let Some(other) = other.filter(|other| !self.calls.is_created(other.call.target)) else {
                             return false;
                         };
-                        **call = Transaction { sender: reaction.account, env: EnvStep::default(), ..other };
+                        let (sender, rest) = (reaction.account, call.reaction.take());
+                        **call = Transaction { sender, env: EnvStep::default(), reaction: rest, ..other };
                         true
                     }
                     1 if function.is_payable() => {

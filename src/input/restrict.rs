@@ -50,6 +50,7 @@ impl CallTable {
             env.block = Default::default();
         }
         transaction.reaction.take_if(|reaction| {
+            // `allows` checks the rest of a callback in turn.
             let is_forbidden = |inner: &Transaction| self.property(inner.call).is_some() || !self.allows(inner);
             tests.has_handlers || matches!(&reaction.deed, Deed::Call(inner) if is_forbidden(inner))
         });

@@ -63,7 +63,8 @@ pub enum Deed {
     Answer,
     /// It calls the contract in the way in which the transaction does, the first time.
     Repeat,
-    /// It makes this call, the first time. Who sends it is the account, and no time passes before it.
+    /// It makes this call, the first time. Who sends it is the account, and no time passes before it. If that call has a
+    /// [callback](Transaction::call_back) of its own, the account makes that call next.
     Call(Box<Transaction>),
 }
 
@@ -116,7 +117,23 @@ impl Transaction {
         }
     }
 
-    /// The same, to be changed.
+    /// All calls of its callback, in order.
+    pub(crate) fn callback_calls(&self) -> impl Iterator<Item = &Self> {
+        std::iter::successors(self.call_back(), |call| call.call_back())
+    }
+
+    /// The transaction whose callback makes these calls. Without any, the account only answers.
+    pub(crate) fn with_callback_calls(&self, calls: impl DoubleEndedIterator<Item = Self>) -> Self {
+        let Some(&Reaction { account, answer, .. }) = self.reaction.as_deref() else { return self.clone() };
+        let reaction = calls.rfold(None, |reaction, call| {
+            let call = Self { sender: account, env: EnvStep::default(), reaction, ..call };
+            Some(Box::new(Reaction { account, deed: Deed::Call(Box::new(call)), answer }))
+        });
+        let answers = || Box::new(Reaction { account, deed: Deed::Answer, answer });
+        Self { reaction: Some(reaction.unwrap_or_else(answers)), ..self.clone() }
+    }
+
+    /// The first call of its callback, to be changed.
     pub fn call_back_mut(&mut self) -> Option<&mut Self> {
         match &mut self.reaction.as_mut()?.deed {
             Deed::Call(call) => Some(call),

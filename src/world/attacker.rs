@@ -5,7 +5,7 @@ use crate::{
     evm::{AccountCode, Scripted, Snapshot},
     input::{CallTable, Deed, Reaction, Transaction},
 };
-use alloy_primitives::{Address, Bytes, U256, hex};
+use alloy_primitives::{Address, B256, Bytes, U256, hex};
 use std::sync::LazyLock;
 
 /// Its source.
@@ -53,17 +53,25 @@ pub fn code() -> AccountCode {
 /// The account of a reaction as a transaction finds it.
 pub fn script(reaction: &Reaction, transaction: &Transaction, calls: &CallTable) -> Scripted {
     let Reaction { account, deed, answer } = reaction;
-    let call = match deed {
+    let made: Vec<&Transaction> = match deed {
         Deed::Refuse => return coded(*account, &REFUSING),
         Deed::BurnGas => return coded(*account, &BURNING),
         Deed::Bomb => return coded(*account, &BOMBING),
-        Deed::Answer => return scripted(*account, NO_CALL, *answer, &[]),
-        Deed::Repeat => transaction,
-        Deed::Call(call) => call,
+        Deed::Answer => return scripted(*account, NO_CALL, *answer, Vec::new()),
+        Deed::Repeat => vec![transaction],
+        Deed::Call(call) => std::iter::once(&**call).chain(call.callback_calls()).collect(),
     };
-    let data = call.calldata(calls);
-    let target = call.at.unwrap_or_else(|| calls.instance(call.call.target).address);
-    scripted(*account, [READY, target.into_word().into(), call.value, U256::from(data.len())], *answer, &data)
+    let mut words = Vec::new();
+    for call in made {
+        let data = call.calldata(calls);
+        let target = call.at.unwrap_or_else(|| calls.instance(call.call.target).address);
+        words.extend([target.into_word().into(), call.value, U256::from(data.len())]);
+        words.extend(data.chunks(32).map(|chunk| U256::from_be_bytes(B256::right_padding_from(chunk).0)));
+    }
+    // A zero target ends the list.
+    words.push(U256::ZERO);
+    let rest = words.split_off(3);
+    scripted(*account, [READY, words[0], words[1], words[2]], *answer, rest)
 }
 
 /// An account with this code, and no script.
@@ -73,17 +81,12 @@ fn coded(account: Address, code: &AccountCode) -> Scripted {
 
 /// An account that accepts every call, and answers with the selector that it is called with.
 pub fn answering(account: Address) -> Scripted {
-    scripted(account, NO_CALL, None, &[])
+    scripted(account, NO_CALL, None, Vec::new())
 }
 
-/// An account with the attacker's code, and its script: the call that it makes, the word that it answers with, and the calldata.
-fn scripted(account: Address, call: [U256; 4], answer: Option<U256>, data: &[u8]) -> Scripted {
+/// An account with the attacker's code and its script: the head of the first call, the answer, and the remaining words.
+fn scripted(account: Address, call: [U256; 4], answer: Option<U256>, words: Vec<U256>) -> Scripted {
     let answer = [U256::from(u8::from(answer.is_some())), answer.unwrap_or_default()];
-    let words = data.chunks(32).map(|chunk| {
-        let mut word = [0; 32];
-        word[..chunk.len()].copy_from_slice(chunk);
-        U256::from_be_bytes(word)
-    });
     let storage = (0_u64..).map(U256::from).zip(call.into_iter().chain(answer).chain(words)).collect();
     Scripted { account, code: code(), storage }
 }

@@ -1,24 +1,34 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity >=0.6.0;
 
-// The account of a person who is a contract: when somebody calls it, it makes one call. What that is stands in its storage: slot 1
-// says whom it calls, slot 2 with how much ether, slot 3 how many bytes of calldata follow from slot 6 on. Slot 0 is 1 before, 2
-// while the call runs, and 3 once it succeeded. If slot 4 is not 0, it answers with the word in slot 5.
+// The attacker's contract. The first time it is called, it makes the calls in its storage. Slots 1 to 3 hold the first call's
+// target, value and calldata size, and its calldata starts at slot 6. Each further call follows as target, value, size and
+// calldata; a zero target ends the list. Slot 0 is 1 before the calls, 2 during them, and 3 once all have succeeded. If slot 4
+// is not 0, the contract returns the word in slot 5.
 contract Attacker {
     fallback() external payable {
         assembly {
-            // Hooks of tokens want to hear their own selector.
+            // Token hooks expect their own selector.
             let answer := mul(div(calldataload(0), exp(2, 224)), exp(2, 224))
-            // What `transfer` leaves is not enough gas to do anything.
+            // `transfer` forwards too little gas for a call.
             if gt(gas(), 10000) {
                 if sload(4) { answer := sload(5) }
                 if eq(sload(0), 1) {
                     sstore(0, 2)
-                    let size := sload(3)
-                    for { let at := 0 } lt(at, size) { at := add(at, 32) } {
-                        mstore(add(0x80, at), sload(add(6, div(at, 32))))
+                    let head := 1
+                    for { let slot := 6 } 1 { slot := add(slot, 3) } {
+                        let size := sload(add(head, 2))
+                        for { let at := 0 } lt(at, size) { at := add(at, 32) } {
+                            mstore(add(0x80, at), sload(slot))
+                            slot := add(slot, 1)
+                        }
+                        if iszero(call(gas(), sload(head), sload(add(head, 1)), 0x80, size, 0, 0)) { break }
+                        head := slot
+                        if iszero(sload(head)) {
+                            sstore(0, 3)
+                            break
+                        }
                     }
-                    if call(gas(), sload(1), sload(2), 0x80, size, 0, 0) { sstore(0, 3) }
                 }
             }
             mstore(0, answer)

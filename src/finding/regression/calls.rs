@@ -238,16 +238,12 @@ impl<'a> Writer<'a> {
             Some(at) => names(at).unwrap_or_else(|| at.to_string()),
             None => self.instance(call.call.target),
         };
+        let written = |call: &Transaction| CallBack { target: target(call), value: call.value, data: self.data(call) };
         Reacting {
             answer: reaction.answer,
             account: names(reaction.account).unwrap_or_else(|| reaction.account.to_string()),
-            does: call.map_or_else(
-                |does| does,
-                |call| {
-                    let data = self.data(call);
-                    Does::CallBack(CallBack { target: target(call), value: call.value, data })
-                },
-            ),
+            does: call.map_or_else(|does| does, |call| Does::CallBack(written(call))),
+            then: transaction.callback_calls().skip(1).map(written).collect(),
         }
     }
 

@@ -196,6 +196,8 @@ pub(super) struct Reacting {
     pub(super) account: String,
     /// What it does.
     pub(super) does: Does,
+    /// The callback's calls after the first.
+    pub(super) then: Vec<CallBack>,
     /// The word that it answers with, if that is chosen.
     pub(super) answer: Option<U256>,
 }
@@ -236,6 +238,7 @@ pub(super) enum Support {
     Bombs,
     Answers,
     CallsBack,
+    ThenCalls,
     AnswersWith,
     Store,
     Blocks,
@@ -396,7 +399,8 @@ impl Test {
                 Does::CallBack(_) => Support::CallsBack,
             };
             let answers = reaction.answer.map(|_| Support::AnswersWith);
-            for support in std::iter::once(support).chain(answers) {
+            let then = reaction.then.first().map(|_| Support::ThenCalls);
+            for support in std::iter::once(support).chain(then).chain(answers) {
                 if !reacts.contains(&support) {
                     reacts.push(support);
                 }
@@ -436,6 +440,7 @@ impl Support {
             Self::Bombs => "_bombs",
             Self::Answers => "_answers",
             Self::CallsBack => "_callsBack",
+            Self::ThenCalls => "_thenCalls",
             Self::AnswersWith => "_answersWith",
             Self::Store => "_become",
             Self::Blocks => "_snapshot",
@@ -463,6 +468,7 @@ impl Support {
             Self::Bombs => include_str!("support/bombs.sol"),
             Self::Answers => include_str!("support/answers.sol"),
             Self::CallsBack => include_str!("support/calls_back.sol"),
+            Self::ThenCalls => include_str!("support/then_calls.sol"),
             Self::AnswersWith => include_str!("support/answers_with.sol"),
             Self::Store => include_str!("support/store.sol"),
             Self::Blocks => include_str!("support/blocks.sol"),

@@ -47,8 +47,13 @@ pub(super) fn pairs(harness: &Harness, open: &Transaction) -> Vec<[Transaction; 
         ..call.clone()
     };
     let outer = Transaction { reaction: None, ..open.clone() };
-    let inner =
-        Transaction { sender: reaction.account, env: EnvStep::default(), ..open.call_back().unwrap_or(&outer).clone() };
+    let first = open.call_back().unwrap_or(&outer).clone();
+    let inner = Transaction { sender: reaction.account, env: EnvStep::default(), reaction: None, ..first };
+    let rest = Vec::from_iter(open.callback_calls().skip(1).cloned());
+    if !rest.is_empty() {
+        // The later calls of the callback stay in it, since they may repay a loan.
+        return vec![[open.with_callback_calls(rest.into_iter()), inner]];
+    }
     let mut pairs = vec![[outer.clone(), inner.clone()], [&outer, &inner].map(|call| reacting(call, Deed::Answer))];
     if harness.reads_origin() {
         let relay = reacting(&inner, Deed::Call(Box::new(inner.clone())));

@@ -223,16 +223,16 @@ impl Test {
 }
 
 /// Turns an account into the attacker's contract.
-fn react(Reacting { account, does, answer }: &Reacting, body: &mut Lines) {
+fn react(Reacting { account, does, then, answer }: &Reacting, body: &mut Lines) {
+    let arguments = |it: &CallBack| [account.clone(), it.target.clone(), amount(it.value), it.data.expression()];
     match does {
         Does::Refuse => body.line(&format!("_refuses({account});")),
         Does::BurnGas => body.line(&format!("_burnsGas({account});")),
         Does::Bomb => body.line(&format!("_bombs({account});")),
         Does::Answer => body.line(&format!("_answers({account});")),
-        Does::CallBack(CallBack { target, value, data }) => {
-            body.call("_callsBack", &[account.clone(), target.clone(), amount(*value), data.expression()], ";");
-        }
+        Does::CallBack(first) => body.call("_callsBack", &arguments(first), ";"),
     }
+    then.iter().for_each(|call| body.call("_thenCalls", &arguments(call), ";"));
     if let Some(answer) = answer {
         body.line(&format!("_answersWith({account}, {answer:#066x});"));
     }

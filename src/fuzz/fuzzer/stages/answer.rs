@@ -100,15 +100,24 @@ impl Fuzzer {
             let reaction = Some(Box::new(Reaction { account: person, deed, answer }));
             Transaction { reaction, ..transaction.clone() }
         };
-        let deeds = std::iter::once(Deed::Repeat).chain(calls.into_iter().map(|call| Deed::Call(Box::new(call))));
-        for deed in deeds {
-            goes_on |= self.call_back(executor, &state, call_back(deed), budget);
-        }
-        for payment in payments {
-            if goes_on {
+        let is_loan = wants_code && !goes_on;
+        goes_on |= self.call_back(executor, &state, call_back(Deed::Repeat), budget);
+        let mut repaid = None;
+        for (at, call) in calls.iter().chain(&payments).enumerate() {
+            if goes_on && at >= calls.len() {
                 break;
             }
-            goes_on = self.call_back(executor, &state, call_back(Deed::Call(Box::new(payment))), budget);
+            let attempt = call_back(Deed::Call(Box::new(call.clone())));
+            if self.call_back(executor, &state, attempt.clone(), budget) {
+                goes_on = true;
+                repaid = Some(attempt).filter(|_| is_loan);
+            }
+        }
+        // Uses the loan before repaying it.
+        let Some(repaid) = repaid else { return };
+        for call in calls {
+            let both = Vec::from_iter(std::iter::once(call).chain(repaid.call_back().cloned()));
+            self.call_back(executor, &state, repaid.with_callback_calls(both.into_iter()), budget);
         }
     }
 
@@ -144,7 +153,7 @@ impl Fuzzer {
         budget: &mut TransactionBudget<'_>,
     ) {
         if let Some(alone) = transaction.call_back().filter(|_| !budget.is_spent()).cloned() {
-            self.execute(executor, state, alone, KeepState::IfNewPath, budget);
+            self.execute(executor, state, Transaction { reaction: None, ..alone }, KeepState::IfNewPath, budget);
         }
         if !budget.is_spent() {
             budget.spend();
