@@ -7,13 +7,13 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    triage::block::{self, Mover},
+    triage::block::Mover,
     trial::Trial,
-    violation::{Cause, Violation},
+    violation::Violation,
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
-use crate::{evm::Status, input::CallTable, project::Level};
+use crate::{input::CallTable, project::Level};
 
 const META: OracleMeta = oracle_meta! {
     id: "block-number",
@@ -30,8 +30,6 @@ const VALUES: BlockPayment = BlockPayment {
     pays_tokens: "the block decides who gets tokens here",
 };
 
-const STORED: Cause = Cause::Other("block value is a predictable source of randomness");
-
 #[derive(Debug)]
 pub(super) struct BlockNumber;
 
@@ -41,7 +39,7 @@ impl Oracle for BlockNumber {
     }
 
     fn needs(&self) -> Needs {
-        Needs { every_transaction: true, ..BlockPayment::needs() }
+        BlockPayment::needs()
     }
 
     fn applies_to(&self, calls: &CallTable) -> bool {
@@ -50,23 +48,10 @@ impl Oracle for BlockNumber {
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         VALUES.tell(execution, violations);
-        if execution.outcome.status == Status::Success
-            && !execution.observation().writes.is_empty()
-            && let Some(place) = violations.block_read(execution)
-        {
-            violations.add(place, STORED);
-        }
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        if violation.cause != STORED {
-            return VALUES.weigh(violation, trial);
-        }
-        trial.replay_last_step()?;
-        let because = "Over the next blocks, the same call stores a value that rises and falls. Anyone can predict it, so it must not \
-                       serve as a secret or a random number. No payout was shown to depend on it.";
-        block::stores_random_word(&mut trial.runner.executor, Mover::Blocks)
-            .then(|| Weight::at_most(Level::Information, Grounds::Always(because)))
+        VALUES.weigh(violation, trial)
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

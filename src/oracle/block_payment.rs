@@ -1,11 +1,11 @@
-//! Payments that a block decides, as the oracles of its time and of its other values tell them: who is paid ether or tokens.
+//! What the oracles `timestamp` and `block-number` share: payouts and random numbers that a block value decides.
 
 use super::{
     attack,
     evidence::{Evidence, Getter, Replay},
     execution::Execution,
     interface::Needs,
-    triage::block::{self, Mover},
+    triage::block::{self, Draw, Mover},
     trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
@@ -16,6 +16,8 @@ use crate::{
     experiment::{Intervention, Override, Run},
     project::Level,
 };
+
+const DRAWN: Cause = Cause::Other("block value is a predictable source of randomness");
 
 /// What decides who is paid, and the words for that.
 pub(super) struct BlockPayment {
@@ -29,7 +31,7 @@ pub(super) struct BlockPayment {
 impl BlockPayment {
     pub(super) fn needs() -> Needs {
         let instruments = Instruments { calls_out: true, token_moves: true, ..Instruments::default() };
-        Needs { instruments, ..Needs::default() }
+        Needs { every_transaction: true, instruments, ..Needs::default() }
     }
 
     pub(super) fn tell(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
@@ -39,14 +41,42 @@ impl BlockPayment {
         let pays = |kind| matches!(kind, FailureKind::CallOut { pays: true, .. });
         attack::tell(execution, violations, pays, self.pays_ether);
         attack::tell(execution, violations, attack::is_first_move(), self.pays_tokens);
+        if let Some(place) = violations.block_read(execution, self.mover) {
+            violations.add(place, DRAWN);
+        }
     }
 
     pub(super) fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        if violation.cause == DRAWN {
+            return self.weigh_draw(trial);
+        }
         let (moved, attack) = block::payout(trial, self.mover, violation)?;
         Some(Weight::at_most(Level::Warning, Grounds::Moved { mover: self.mover, moved }).shown_by(attack))
     }
 
+    fn weigh_draw(&self, trial: &mut Trial<'_>) -> Option<Weight> {
+        trial.replay_last_step()?;
+        let (sources, is_entropy) = block::sources(trial, self.mover);
+        // Remainders of interest and rewards also rise and fall with time.
+        if !is_entropy && self.mover == Mover::Seconds {
+            return None;
+        }
+        match block::draw(&mut trial.runner.executor, self.mover)? {
+            Draw::StoresNumber if is_entropy => {}
+            Draw::StoresNumber => trial.lower(Level::Information, "the block number may only count turns"),
+            Draw::StoresWord => trial.lower(Level::Information, "the stored hash may only be an id"),
+            Draw::ReturnsNumber => trial.lower(Level::Information, "the number is only returned"),
+        }
+        trial.notes.related = sources;
+        let because = "Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must \
+                       not serve as a secret or a random number.";
+        Some(Weight::at_most(Level::Warning, Grounds::Always(because)))
+    }
+
     pub(super) fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        if violation.cause == DRAWN {
+            return Err("no payout depends on the random number");
+        }
         let token = (violation.cause == Cause::Other(self.pays_tokens))
             .then(|| replay.moved_tokens())
             .transpose()?

@@ -43,8 +43,8 @@ pub(super) struct Places {
     known: BTreeMap<FailureKey, FoundPlace>,
     /// Made for the first INVALID.
     invalids: Option<Invalids>,
-    /// The instructions that read a block value, by program.
-    pub(super) block_reads: BTreeMap<ProgramId, Vec<BlockRead>>,
+    /// The instructions that read a block value, by program and kind of value.
+    pub(super) block_reads: BTreeMap<(ProgramId, u8), Vec<BlockRead>>,
     /// The head of each contract that cannot send ether.
     pub(super) frozen: BTreeMap<ProgramId, Option<Place>>,
 }

@@ -69,15 +69,15 @@ impl<'a> Violations<'a> {
         self.places.expression(execution, &execution.observation().failures[failure], sought)
     }
 
-    /// The place where the transaction reads a block's hash or randomness, or else its number.
-    pub(super) fn block_read(&mut self, execution: &Execution<'_>) -> Option<Place> {
+    /// The place where the transaction reads what the mover changes: a block's hash or randomness, or else its number or time.
+    pub(super) fn block_read(&mut self, execution: &Execution<'_>, mover: Mover) -> Option<Place> {
         let mut found = Vec::new();
         for visits in execution.observation().blocks.chunk_by(|one, next| one.program == next.program) {
-            let sites = self.places.block_reads.entry(visits[0].program).or_insert_with(|| {
+            let sites = self.places.block_reads.entry((visits[0].program, mover as u8)).or_insert_with(|| {
                 let program = execution.programs.get(visits[0].program);
                 program
                     .code_blocks()
-                    .flat_map(|id| block::reads(program, id, Mover::Blocks).map(move |read| (id, read)))
+                    .flat_map(|id| block::reads(program, id, mover).map(move |read| (id, read)))
                     .collect()
             });
             found.extend(

@@ -4,8 +4,8 @@ use super::books::has_part;
 use crate::{
     code::{BlockId, Program},
     compile::SourceRange,
-    evm::{Call, Executor, FailureKind, Moment, Status, block_hash},
-    experiment::{Asset, Intervention, Override, Record, Run, Runner, magnitude},
+    evm::{Call, Executor, FailureKind, Moment, Preimage, Status, block_hash},
+    experiment::{Asset, Intervention, Override, Record, Runner, magnitude},
     input::Transaction,
     oracle::{
         trial::{Trial, Witness},
@@ -28,6 +28,9 @@ const HASH_WINDOW: i64 = 256;
 /// Seconds that a block may be earlier or later, and blocks that a call may wait; chosen by hand. A proposer chooses within one
 /// slot, and whoever sends a transaction chooses when.
 const MOST: i64 = 15;
+
+/// The bits of a random number that was reduced to a range. Heuristic.
+const DRAW_BITS: usize = 32;
 
 /// What is moved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -79,19 +82,51 @@ pub(in crate::oracle) fn payout(
     })
 }
 
-/// Whether the executor's last call stores a pseudo-random word: one that rises and falls over the next blocks.
-pub(in crate::oracle) fn stores_random_word(executor: &mut Executor, mover: Mover) -> bool {
-    let (Some(call), before) = (executor.call().cloned(), executor.before().clone()) else { return false };
-    let slots = before.changes(executor.after());
-    let ends = (0..=MOST).filter_map(|by| {
+/// What a call does with a pseudo-random value. The first is the most serious.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::oracle) enum Draw {
+    /// It stores a small number, such as a roll or a count of wins.
+    StoresNumber,
+    /// It stores a wide one, which may be a seed or only an id.
+    StoresWord,
+    ReturnsNumber,
+}
+
+/// The draw that the executor's last call makes: a stored or returned word that rises and falls over the next blocks.
+pub(in crate::oracle) fn draw(executor: &mut Executor, mover: Mover) -> Option<Draw> {
+    let (call, before) = (executor.call()?.clone(), executor.before().clone());
+    let (mut slots, mut ends, mut returned) = (BTreeSet::new(), Vec::new(), Vec::new());
+    for by in 0..=MOST {
         let outcome = executor.run(&before, &Call { moment: mover.moved(call.moment, by), ..call.clone() });
-        (outcome.status == Status::Success).then(|| slots.iter().map(|it| executor.slot_after(it.0, it.1)).collect())
+        if outcome.status == Status::Success {
+            slots.extend(before.changes(executor.after()).into_iter().map(|it| (it.0, it.1)));
+            ends.push(executor.after().clone());
+            returned.extend(outcome.output.get(..32).map(U256::from_be_slice));
+        }
+    }
+    let stored = slots.into_iter().filter_map(|(account, slot)| {
+        let bits = random_bits(&Vec::from_iter(ends.iter().map(|end| end.slot(account, slot))))?;
+        Some(if bits <= DRAW_BITS { Draw::StoresNumber } else { Draw::StoresWord })
     });
-    let ends: Vec<Vec<U256>> = ends.collect();
-    (0..slots.len()).any(|slot| {
-        let count = |way| ends.windows(2).filter(|pair| pair[0][slot].cmp(&pair[1][slot]) == way).count();
-        count(Ordering::Less) > 1 && count(Ordering::Greater) > 1
-    })
+    stored.min().or_else(|| random_bits(&returned).filter(|bits| *bits <= DRAW_BITS).map(|_| Draw::ReturnsNumber))
+}
+
+/// The number of bits in which the words differ, if they rise and fall repeatedly.
+fn random_bits(words: &[U256]) -> Option<usize> {
+    let count = |way| words.windows(2).filter(|pair| pair[0].cmp(&pair[1]) == way).count();
+    let differing = words.windows(2).fold(U256::ZERO, |bits, pair| bits | (pair[0] ^ pair[1]));
+    (count(Ordering::Less) > 1 && count(Ordering::Greater) > 1).then(|| differing.count_ones())
+}
+
+/// The block values that the executor's last call reads, and whether it uses one as entropy: it reads a block's hash or
+/// randomness, or hashes the value.
+pub(in crate::oracle) fn sources(trial: &Trial<'_>, mover: Mover) -> (Vec<(SourceRange, &'static str)>, bool) {
+    let (seen, call) = (trial.runner.executor.observation(), trial.runner.executor.call());
+    let read = seen.blocks.iter().flat_map(|it| reads(trial.harness.programs.get(it.program), it.block, mover));
+    let read = BTreeSet::from_iter(read);
+    let is_entropy = read.iter().any(|it| [opcode::BLOCKHASH, opcode::DIFFICULTY].contains(&it.0))
+        || call.is_some_and(|call| hashes_block(mover, &seen.preimages, call.moment));
+    (read.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect(), is_entropy)
 }
 
 /// The instructions of a basic block that read what the mover changes, each with its opcode.
@@ -111,12 +146,9 @@ pub(in crate::oracle) fn reads(
 /// Shifts the block of the first of these calls, and looks at the recipients of the last.
 fn sweep(trial: &mut Trial<'_>, mover: Mover, token: Option<Address>, records: &[Rc<Record>]) -> Option<Moved> {
     let (shifted, mut scenario) = (&records[0], records[0].scenario());
-    let run = trial.runner.run(&scenario)?;
-    let visits = trial.runner.executor.observation().blocks.iter();
-    let sources: BTreeSet<_> =
-        visits.flat_map(|it| reads(trial.harness.programs.get(it.program), it.block, mover)).collect();
-    let is_draw = records.len() > 1;
-    if sources.is_empty() || is_draw && !stores_random_word(&mut trial.runner.executor, mover) {
+    trial.runner.run(&scenario)?;
+    let ((sources, is_hashed), is_draw) = (sources(trial, mover), records.len() > 1);
+    if sources.is_empty() || is_draw && draw(&mut trial.runner.executor, mover).is_none() {
         return None;
     }
     scenario.calls.extend(records[1..].iter().map(|record| record.transaction.clone()));
@@ -135,15 +167,13 @@ fn sweep(trial: &mut Trial<'_>, mover: Mover, token: Option<Address>, records: &
             .filter(|(one, next)| one.1.contains(account) != next.1.contains(account))
             .count()
     };
-    let is_hashed = sources.iter().any(|it| it.0 == opcode::BLOCKHASH) || hashes_block(mover, &run, now);
     // A claim by a hashed id works in one block only, which makes two changes.
     let needed = if is_draw { 3 } else { 2 - usize::from(is_hashed) };
     let (_, here) = paid.get(&0).filter(|_| ACTORS.iter().any(|actor| changes(&actor.address) >= needed))?;
     let (by, (moment, there)) =
         paid.iter().filter(|(_, it)| it.1 != *here).min_by_key(|(by, _)| (by.abs(), **by < 0))?;
     let who = *here.symmetric_difference(there).next()?;
-    trial.notes.related =
-        sources.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect();
+    trial.notes.related = sources;
     Some(Moved { moment: *moment, by: *by, who, is_paid: here.contains(&who), token })
 }
 
@@ -160,11 +190,11 @@ pub(in crate::oracle) fn recipients(
 }
 
 /// Whether the last call hashes a block value other than as a mapping key.
-fn hashes_block(mover: Mover, run: &Run, now: Moment) -> bool {
+fn hashes_block(mover: Mover, preimages: &[Preimage], now: Moment) -> bool {
     let words = mover.words(now);
     let has = |bytes: &[u8]| words.iter().any(|word| has_part(bytes, word.as_slice()));
     let is_key = |bytes: &[u8]| bytes.len() == 64 && bytes[32..56] == [0; 24] && !has(&bytes[32..]);
-    run.preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes))
+    preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes))
 }
 
 impl Mover {
