@@ -45,7 +45,13 @@ impl Oracle for AccessControl {
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let last = trial.runner.run(&trial.last_call()?)?;
-        let experiments = [roles::standard_role, roles::guarded_call, consent::foreign_spend, consent::forced_approval];
+        let experiments = [
+            roles::standard_role,
+            roles::guarded_call,
+            consent::foreign_spend,
+            consent::forced_loan,
+            consent::forced_approval,
+        ];
         Some(experiments.into_iter().find_map(|experiment| experiment(trial, &last))?.weight(trial))
     }
 }

@@ -8,10 +8,10 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     triage::{
         attacker::sent_by,
-        books,
+        books, griefing,
         moves::{
-            callee, donation, is_of_token, is_plain, is_setting, is_user, ledger_of, moves, payer, received, spent,
-            success, with_newcomer,
+            callee, donation, dust, is_of_token, is_plain, is_setting, is_user, ledger_of, moves, payer, received,
+            spent, success, with_newcomer,
         },
     },
     trial::Trial,
@@ -42,8 +42,6 @@ const META: OracleMeta = oracle_meta! {
 
 /// `balanceOf(address)`.
 const BALANCE_OF: [u8; 4] = hex!("70a08231");
-/// A shortfall of one part in this many, plus as many units, is rounding dust. Heuristic.
-const DUST: u64 = 1_000;
 
 #[derive(Debug)]
 pub(super) struct BlockedExit;
@@ -75,10 +73,12 @@ impl Oracle for BlockedExit {
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let last = trial.runner.run(&trial.last_call()?)?;
-        let attacks = if last.succeeded() { attacks(trial, &last)? } else { vec![trial.scenario()?] };
-        let exploit = attacks.iter().find_map(|attack| {
-            let run = trial.runner.run(attack).filter(|run| !run.succeeded())?;
-            [by_refusal, by_donation, by_insolvency].into_iter().find_map(|cause| cause(trial, attack, &run))
+        let mut all = vec![trial.scenario()?];
+        all.extend(last.succeeded().then(|| attacks(trial, &last)).flatten().unwrap_or_default());
+        let exploit = all.iter().find_map(|attack| {
+            let run = trial.runner.run(attack)?;
+            let mut causes = [by_refusal, by_donation, by_insolvency].into_iter().filter(|_| !run.succeeded());
+            causes.find_map(|cause| cause(trial, attack, &run)).or_else(|| griefing::judge(trial, attack, &run))
         })?;
         Some(exploit.weight(trial))
     }
@@ -103,6 +103,11 @@ fn attacks(trial: &mut Trial<'_>, last: &Run) -> Option<Vec<Scenario>> {
         }
         tried.push(node.target);
     }
+    let gift = donation(table, Asset::Ether, (other, table.main().address), U256::ONE);
+    all.extend(gift.map(|gift| trial.vary(&scenario, &[Insert(at, vec![gift])])));
+    all.extend(
+        griefing::attacks(trial, last, other).into_iter().map(|it| trial.vary(&scenario, &[Insert(at, vec![it])])),
+    );
     // Another user makes the victim's deposits, just before or long before, and withdraws first.
     if books::is_debited(victim, last)
         && let Some((mut scenario, newcomer)) = with_newcomer(trial)
@@ -147,12 +152,17 @@ fn by_refusal(trial: &mut Trial<'_>, attack: &Scenario, run: &Run) -> Option<Exp
 fn by_donation(trial: &mut Trial<'_>, attack: &Scenario, run: &Run) -> Option<Exploit> {
     let (table, at) = (&trial.harness.calls, attack.last().checked_sub(1)?);
     let (gift, victim) = (&attack.calls[at], run.last().transaction.sender);
-    let asset = Asset::Erc20(callee(table, gift));
-    donation(table, asset, (gift.sender, gift.arguments.first()?.as_address()?), U256::ONE)
-        .filter(|it| it == gift && gift.sender != victim)?;
+    let (asset, to) = match gift.arguments.first() {
+        Some(to) => (Asset::Erc20(callee(table, gift)), to.as_address()?),
+        None => (Asset::Ether, callee(table, gift)),
+    };
+    donation(table, asset, (gift.sender, to), U256::ONE).filter(|it| it == gift && gift.sender != victim)?;
     let without = success(trial, attack, &[Drop(Select::At(vec![at]))])?;
     let check = run.branches.iter().rfind(|it| it.in_source)?;
-    let is_strict = matches!(check.operator, Operator::Equal | Operator::Differ)
+    // A `receive` that writes storage takes a deposit or a bid.
+    let is_gift = asset != Asset::Ether || run.records[at].before.changes(&run.records[at].after).is_empty();
+    let is_strict = is_gift
+        && matches!(check.operator, Operator::Equal | Operator::Differ)
         && check.left != check.right
         && without.branches.iter().any(|it| Edge::of(it) == Edge::of(check).other());
     let mut repairs =
@@ -183,7 +193,6 @@ fn by_insolvency(trial: &mut Trial<'_>, attack: &Scenario, run: &Run) -> Option<
     let (asset, due) = received(ledger, second.sender)?;
     let contract = payer(ledger, asset)?;
     let funded = |amount| [Intervention::Override(at + 1, Override::Fund(asset, contract, amount))];
-    let dust = due / U256::from(DUST) + U256::from(DUST);
     let (mut has_deposit, mut is_explained) = (false, false);
     for record in run.records.iter().filter(|it| it.succeeded()) {
         let (call, ledger) = (&record.transaction, trial.runner.ledger(record));
@@ -200,7 +209,7 @@ fn by_insolvency(trial: &mut Trial<'_>, attack: &Scenario, run: &Run) -> Option<
     if !has_deposit
         || is_explained
         || taken.has_loss(&[first.sender])
-        || success(trial, attack, &funded(dust)).is_some()
+        || success(trial, attack, &funded(dust(due))).is_some()
     {
         return None;
     }

@@ -7,6 +7,7 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     triage::{
         moves::{own, sized},
+        restrictions::{bypassed_lock, idle_pause},
         standards::{Rule, TokenCall, rules_of},
     },
     trial::Trial,
@@ -76,6 +77,10 @@ impl Oracle for TokenStandard {
                 trial.lower(Level::Information, "a dependency of the generated world may cause the revert");
             }
             Some(Exploit::new(trial.vary(&scenario, &[Replace(scenario.last(), vec![call])]), law, title, breach, harm))
+        });
+        let exploit = exploit.or_else(|| {
+            let run = trial.runner.run(&last)?;
+            [bypassed_lock, idle_pause].into_iter().find_map(|experiment| experiment(trial, &run))
         })?;
         Some(exploit.weight(trial))
     }

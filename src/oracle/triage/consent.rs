@@ -3,7 +3,7 @@
 use super::{
     attacker::is_named,
     books::has_part,
-    moves::{callee, is_of_token, is_plain, spent, success},
+    moves::{OUTSIDER, callee, is_of_token, is_plain, received, spent, success},
 };
 use crate::{
     experiment::{Asset, Intervention::Replace, Law, Query, Run, Scenario, Term, Transfer},
@@ -11,14 +11,12 @@ use crate::{
     oracle::{exploit::Exploit, trial::Trial},
     world::{ACTORS, is_actor, is_deployer},
 };
-use alloy_primitives::{Address, B256, U256, address, b256, hex};
+use alloy_primitives::{Address, B256, U256, b256, hex};
 
 /// `Approval(address,address,uint256)`.
 const APPROVAL: B256 = b256!("8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925");
 /// `approve(address,uint256)`.
 const APPROVE: [u8; 4] = hex!("095ea7b3");
-/// An account that no sequence names.
-const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
 
 /// The last call takes tokens from an account that the attacker chooses, and that only approved the contract.
 pub(in crate::oracle) fn foreign_spend(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
@@ -54,6 +52,39 @@ pub(in crate::oracle) fn foreign_spend(trial: &mut Trial<'_>, last: &Run) -> Opt
     );
     let remedy = "Take tokens only from `msg.sender`, or check its allowance.";
     Some(Exploit::new(scenario, law, "anyone can spend another account's tokens", loss, remedy))
+}
+
+/// The attacker names another contract as the borrower of a loan, and that contract pays the fee each time.
+pub(in crate::oracle) fn forced_loan(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let (table, call) = (&trial.harness.calls, &last.last().transaction);
+    let transfers = Vec::from_iter(Transfer::all(&last.last().outcome.logs));
+    let victim = transfers.iter().enumerate().find_map(|(at, lent)| {
+        let is_repaid =
+            transfers[at..].iter().any(|it| it.from == lent.to && it.asset == lent.asset && it.amount > lent.amount);
+        let is_own = table.at(lent.to).and_then(|id| trial.harness.contract_of(id)).is_some();
+        (is_repaid && is_own && lent.to != callee(table, call) && call.names(lent.to, table)).then_some(lent.to)
+    })?;
+    let loses = |trial: &mut Trial<'_>, scenario: &Scenario| {
+        let run = success(trial, scenario, &[])?;
+        let ledger = trial.runner.ledger(run.last());
+        spent(ledger, victim).filter(|_| received(ledger, victim).is_none() && spent(ledger, call.sender).is_none())
+    };
+    let scenario = trial.scenario().filter(|it| it.calls.iter().all(|it| is_plain(table, it)))?;
+    let (asset, amount) = loses(trial, &scenario)?;
+    let scenario = trial.minimize(scenario, |trial, it| loses(trial, it) == Some((asset, amount)));
+    // A call of the borrower itself may be an order.
+    let is_unasked = scenario.calls.iter().all(|it| callee(table, it) != victim);
+    loses(trial, &by_outsider(trial, &scenario)).filter(|_| is_unasked)?;
+    let Term::After(balance) = Term::holding(asset, victim) else { return None };
+    let law = Law::AtMost(Term::Before(balance.clone()), Term::After(balance));
+    let loss = format!(
+        "{} pays a fee of {} for a loan that {} asked for.",
+        trial.name(victim),
+        asset.text(trial.harness, amount),
+        trial.name(call.sender)
+    );
+    let remedy = "Check the loan's initiator in the borrower's callback.";
+    Some(Exploit::new(scenario, law, "anyone can make a borrower pay for a loan", loss, remedy))
 }
 
 /// The contract forwards the attacker's `approve` call to a token that it manages.

@@ -7,12 +7,19 @@ use crate::{
     project::name_words,
     world::{is_actor, is_deployer, users},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, U256, address};
 
 /// Functions that are tried as one step of an attack, at most. Heuristic.
 const MAX_MOVES: usize = 16;
 /// Words in the names of numbers that are not amounts.
 const NOT_AMOUNTS: [&str; 8] = ["id", "pid", "index", "min", "max", "deadline", "nonce", "duration"];
+/// An account that no sequence names.
+pub(in crate::oracle) const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
+
+/// The largest shortfall of an amount that counts as rounding: one part in a thousand, plus a thousand units. Heuristic.
+pub(in crate::oracle) fn dust(amount: U256) -> U256 {
+    amount / U256::from(1_000) + U256::from(1_000)
+}
 
 pub(in crate::oracle) fn is_user(account: Address) -> bool {
     users().any(|user| user == account)
@@ -78,17 +85,32 @@ pub(in crate::oracle) fn moves(trial: &Trial<'_>, account: Address) -> Vec<Trans
             && !is_of_token(table, **it)
             && !table.is_created(it.target)
     });
-    let template = |id: &CallId| {
-        let known = trial.sequence.transactions.iter().rfind(|it| it.call == *id).or_else(|| trial.made.of(*id));
-        let mut call = own(table, known.unwrap_or(&Transaction::with_nothing(*id, account, table)), account);
-        for (value, parameter) in call.arguments.iter_mut().zip(&table.function(*id).inputs) {
-            if parameter.ty == Type::Address && value.as_address().is_some_and(|it| table.at(it).is_none()) {
-                *value = Value::Address(account);
-            }
+    functions.take(MAX_MOVES).map(|id| template(trial, *id, account)).collect()
+}
+
+/// A call of a function by `account` and for itself.
+pub(in crate::oracle) fn template(trial: &Trial<'_>, id: CallId, account: Address) -> Transaction {
+    let table = &trial.harness.calls;
+    let known = trial.sequence.transactions.iter().rfind(|it| it.call == id).or_else(|| trial.made.of(id));
+    let mut call = own(table, known.unwrap_or(&Transaction::with_nothing(id, account, table)), account);
+    for (value, parameter) in call.arguments.iter_mut().zip(&table.function(id).inputs) {
+        if parameter.ty == Type::Address && value.as_address().is_some_and(|it| table.at(it).is_none()) {
+            *value = Value::Address(account);
         }
-        call
-    };
-    functions.take(MAX_MOVES).map(template).collect()
+    }
+    call
+}
+
+/// A call of a contract's function by its signature.
+pub(in crate::oracle) fn call_of(
+    table: &CallTable,
+    (sender, contract): (Address, Address),
+    signature: &str,
+    arguments: Vec<Value>,
+) -> Option<Transaction> {
+    let target = table.at(contract)?;
+    let call = CallId { target, function: table.instance(target).interface.by_signature(signature)?.id };
+    Some(Transaction { arguments, ..Transaction::with_nothing(call, sender, table) })
 }
 
 /// A direct transfer to a contract.
@@ -98,14 +120,13 @@ pub(in crate::oracle) fn donation(
     (from, to): (Address, Address),
     amount: U256,
 ) -> Option<Transaction> {
-    let (contract, signature, arguments, value) = match asset {
-        Asset::Erc20(token) => (token, "transfer(address,uint256)", vec![to.into(), amount.into()], U256::ZERO),
-        Asset::Ether => (to, "receive()", Vec::new(), amount),
-        _ => return None,
-    };
-    let target = table.at(contract)?;
-    let call = CallId { target, function: table.instance(target).interface.by_signature(signature)?.id };
-    Some(Transaction { arguments, value, ..Transaction::with_nothing(call, from, table) })
+    match asset {
+        Asset::Erc20(token) => {
+            call_of(table, (from, token), "transfer(address,uint256)", vec![to.into(), amount.into()])
+        }
+        Asset::Ether => Some(Transaction { value: amount, ..call_of(table, (from, to), "receive()", Vec::new())? }),
+        _ => None,
+    }
 }
 
 /// The plain calls of the sequence, and a user who takes no part in them and is not the last sender.

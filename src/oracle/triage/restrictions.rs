@@ -1,0 +1,81 @@
+//! Restrictions that a token declares but does not enforce: a lock that `transferFrom` bypasses, and a pause that stops nothing.
+
+use super::moves::{OUTSIDER, call_of, is_user, sized, success, template};
+use crate::{
+    experiment::{Law, Query, Record, Run, Scenario, Term, Transfer},
+    input::{FunctionKind, Transaction, takes_signature},
+    oracle::{exploit::Exploit, trial::Trial},
+    world::is_actor,
+};
+use alloy_primitives::{Address, U256};
+use std::rc::Rc;
+
+/// The last call moves tokens with an allowance, although their owner cannot `transfer` them.
+pub(in crate::oracle) fn bypassed_lock(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let (table, call) = (&trial.harness.calls, &last.last().transaction);
+    let token = table.main().address;
+    let moved = moved(last, token).filter(|it| it.from != call.sender && is_user(call.sender))?;
+    let [from, to, amount] = &call.arguments[..] else { return None };
+    let by = |sender, signature, arguments| call_of(table, (sender, token), signature, arguments);
+    let direct = by(moved.from, "transfer(address,uint256)", vec![to.clone(), amount.clone()])?;
+    // A listed operator may be exempt, so the spender is one that nobody has named.
+    let approve = by(moved.from, "approve(address,uint256)", vec![OUTSIDER.into(), amount.clone()])?;
+    let spend = by(OUTSIDER, "transferFrom(address,address,uint256)", vec![from.clone(), to.clone(), amount.clone()])?;
+    let mut succeeds = |mut calls: Vec<Transaction>| {
+        calls[0].env = call.env;
+        success(trial, &Scenario::new(last.last().scenario().start, calls), &[]).is_some()
+    };
+    if succeeds(vec![direct]) || !succeeds(vec![approve, spend]) {
+        return None;
+    }
+    let loss = format!(
+        "`transfer` reverts for {}, but any approved account can move the same tokens.",
+        trial.name(moved.from)
+    );
+    let remedy = "Put the restriction in the function that both share.";
+    Some(Exploit::new(
+        trial.scenario()?,
+        Law::Reverts,
+        "`transferFrom` bypasses a restriction of `transfer`",
+        loss,
+        remedy,
+    ))
+}
+
+/// The last call moves tokens while `paused()` is true, and every other function works as well.
+pub(in crate::oracle) fn idle_pause(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let (table, interface) = (&trial.harness.calls, trial.harness.interface());
+    let token = table.main().address;
+    interface.by_signature("paused()").and(moved(last, token))?;
+    let query = Query { contract: token, signature: "paused()", arguments: Vec::new() };
+    let is_paused = |trial: &mut Trial<'_>, record: &Record| {
+        Term::After(query.clone()).value(&mut trial.runner, record) == Some(U256::ONE)
+    };
+    let scenario = is_paused(trial, last.last()).then(|| trial.scenario())??;
+    let run = trial.runner.run(&scenario)?;
+    let pause = &run.records.iter().rev().take_while(|it| is_paused(trial, it)).last()?.transaction;
+    let paused = Rc::new(last.end().clone());
+    let others = table.of_main(table.state_changing()).iter().filter(|id| {
+        let function = table.function(**id);
+        **id != pause.call && function.kind == FunctionKind::Function && !takes_signature(&function.inputs)
+    });
+    for id in others {
+        let calls = [pause.sender, last.last().transaction.sender].into_iter().map(|it| template(trial, *id, it));
+        let calls = Vec::from_iter(calls.flat_map(|it| [sized(table, &it, U256::ZERO), it]));
+        calls.into_iter().find_map(|call| success(trial, &Scenario::new(paused.clone(), vec![call]), &[]))?;
+    }
+    let loss = "Every function still succeeds while `paused()` is true, so a pause protects no holder.".to_owned();
+    Some(Exploit::new(scenario, Law::Reverts, "pausing the token has no effect", loss, "Check the flag in transfers."))
+}
+
+/// The transfer of a token between two actors that a successful call logs.
+fn moved(run: &Run, token: Address) -> Option<Transfer> {
+    let is_it = |it: &Transfer| {
+        it.asset.token() == Some(token)
+            && !it.amount.is_zero()
+            && it.from != it.to
+            && is_actor(it.from)
+            && is_actor(it.to)
+    };
+    Transfer::all(&run.last().outcome.logs).find(is_it).filter(|_| run.succeeded())
+}
