@@ -54,6 +54,10 @@ pub(crate) const CALL_GAS: u64 = 10_000_000;
 const RETRY_GAS: u64 = 30_000_000;
 /// The price of `ecrecover`.
 const ECRECOVER_GAS: u64 = 3_000;
+/// The gas of a constructor whose arguments are drawn at random. A drawn count may keep it looping for a second. Heuristic.
+pub(crate) const DRAWN_CONSTRUCTOR_GAS: u64 = 3_000_000;
+/// The price of a byte of init code: its calldata and its deposit.
+const CODE_BYTE_GAS: u64 = 220;
 /// Gas limit of one creation; chosen by hand. It also pays for code above the size limit, at 200 gas a byte.
 pub(crate) const CREATE_GAS: u64 = 400_000_000;
 
@@ -98,6 +102,8 @@ pub struct Executor {
     succeeded: bool,
     /// The gas limit of calls.
     call_gas: u64,
+    /// The gas of a creation beyond the price of its code, while arguments are being tried.
+    constructor_gas: Option<u64>,
     /// The hard fork for states that do not name one.
     spec: SpecId,
 }
@@ -159,6 +165,7 @@ impl Executor {
             after: OnceCell::new(),
             succeeded: false,
             call_gas: CALL_GAS,
+            constructor_gas: None,
             spec,
         }
     }
@@ -268,6 +275,11 @@ impl Executor {
         outcome
     }
 
+    /// Limits the gas of constructors from now on; `None` restores the full limit.
+    pub(crate) fn limit_constructors(&mut self, gas: Option<u64>) {
+        self.constructor_gas = gas;
+    }
+
     /// Whether the last call may end differently with more gas than `limit`.
     pub(crate) fn lacks_gas(&self, outcome: &Outcome, limit: u64) -> bool {
         let is_burnt = |kind| matches!(kind, FailureKind::Invalid | FailureKind::WildJump { .. });
@@ -333,7 +345,8 @@ impl Executor {
             CallTarget::Account(address, _) => (TxKind::Call(*address), call_gas),
             CallTarget::Create(address, _) => {
                 self.evm.creates_at = *address;
-                (TxKind::Create, CREATE_GAS.max(call_gas))
+                let limited = self.constructor_gas.map(|gas| gas + CODE_BYTE_GAS * data.len() as u64);
+                (TxKind::Create, limited.unwrap_or(CREATE_GAS.max(call_gas)))
             }
         };
         ctx.tx =

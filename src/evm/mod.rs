@@ -43,6 +43,7 @@ pub use cheats::{
 };
 pub(crate) use creation::Creation;
 pub use edge::Edge;
+pub(crate) use executor::DRAWN_CONSTRUCTOR_GAS;
 pub(crate) use executor::{CALL_GAS, CREATE_GAS};
 pub use executor::{Call, CallTarget, Executor};
 pub(crate) use instrument::{TRANSFER_BATCH, TRANSFER_SINGLE};

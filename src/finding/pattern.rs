@@ -42,7 +42,8 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     for (index, finding) in findings.into_iter().enumerate() {
         let (oracle, cause) = (finding.violation.oracle, finding.violation.cause);
         let place = finding.violation.place.names(&finding.harness.build);
-        let text: String = place.expression.split_whitespace().collect();
+        // A line with a comment of its own may call for another decision than its copies.
+        let text = format!("{}{}", place.expression, comment(finding)).split_whitespace().collect::<String>();
         // Outside of functions nothing says that equal texts are copies.
         // Neither are two tests copies because they have one name.
         let function =
@@ -72,6 +73,14 @@ fn of_one_text(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'
         together.entry((oracle, cause, text, function, number)).or_default().extend(group);
     }
     together.into_values()
+}
+
+/// The comment that ends the line of an error or a warning.
+fn comment(finding: &Finding) -> &str {
+    let place = finding.violation.place;
+    let rest = finding.harness.build.source(place.source).text.get(place.span.end as usize..).unwrap_or_default();
+    let comment = rest.lines().next().and_then(|line| line.split_once("//"));
+    comment.filter(|_| finding.level < Level::Information).map_or("", |(_, comment)| comment)
 }
 
 fn is_in_function(finding: &Finding) -> bool {

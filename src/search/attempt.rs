@@ -236,10 +236,10 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     }
 }
 
-/// The slots that a run read, each once, and at most this many.
+/// The slots that a run read, each once, and at most this many. An attacker's script is no state to search for.
 fn slots_read(observation: &Observation, most: usize) -> Vec<(Address, U256)> {
     let mut slots = Vec::new();
-    for access in &observation.reads {
+    for access in observation.reads.iter().filter(|it| !crate::world::is_actor(it.address)) {
         if !slots.contains(&(access.address, access.slot)) && slots.len() < most {
             slots.push((access.address, access.slot));
         }

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
-    evm::{Executor, Outcome, Snapshot, Status},
+    evm::{DRAWN_CONSTRUCTOR_GAS, Executor, Outcome, Snapshot, Status},
     input::{CallId, Deployment, Dictionary, EnvStep, Field, Generator, InstanceId, Transaction, Type, Value},
 };
 use alloy_json_abi::Function as AbiFunction;
@@ -22,6 +22,9 @@ const COMPANION_TRIES: usize = 24;
 const MAIN_TRIES: usize = 64;
 /// Gas that deployments may use for one plan; chosen by hand. A constructor that loops uses all of a creation's gas.
 const MAX_GAS: u64 = 2_000_000_000;
+
+/// The gas of a constructor at the first try, with plain arguments: a mainnet block's. The last try has the full limit.
+const PLAIN_CONSTRUCTOR_GAS: u64 = 60_000_000;
 
 /// A world that is being tried out.
 pub(super) struct Draft<'a> {
@@ -77,7 +80,10 @@ impl<'a> Draft<'a> {
             if is_proxy {
                 self.set_first_call(&mut deployment, attempt);
             }
+            let gas = if attempt == 0 { PLAIN_CONSTRUCTOR_GAS } else { DRAWN_CONSTRUCTOR_GAS };
+            self.executor.limit_constructors((has_choice && attempt + 1 < tries && !is_proxy).then_some(gas));
             let (outcome, after) = self.act(Action::Deploy(&deployment), state);
+            self.executor.limit_constructors(None);
             if outcome.status == Status::Success {
                 return Some(self.with_owners(deployment, after, state));
             }

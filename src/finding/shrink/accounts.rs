@@ -112,7 +112,8 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
         let mut created = Vec::new();
         self.harness.run(&mut self.harness.executor(), &self.best, |step| created = step.after.created().collect());
         created.reverse();
-        for from in called {
+        // The attacker's contract is called at its address too, and its code must not replace another's.
+        for from in called.into_iter().filter(|it| created.contains(it)) {
             for to in created.clone().into_iter().take_while(|to| *to != from) {
                 let mut candidate = self.renamed(Part::Whole, from, to);
                 for call in candidate.transactions.iter_mut().filter(|call| call.at == Some(from)) {

@@ -3,7 +3,7 @@
 
 use super::{proof::Running, report, versions::implementations};
 use crate::{
-    code::{Clash, Layout, forwards_calls},
+    code::{Clash, Layout, Stage, forwards_calls},
     compile::ContractId,
     finding::model::{Discovery, Finding},
     harness::Harness,
@@ -66,10 +66,20 @@ fn candidates(proxy: &Harness, own: &Layout, config: &Config) -> (Vec<(ContractI
         Layout::is_upgradeable(build, id)
             || build.contract(id).abi.functions.keys().any(|name| is_called_initializer(name))
     };
+    // A factory, script or test that creates the proxy and only one such contract puts the two together.
+    let together = Vec::from_iter(build.contract_ids().filter_map(|creator| {
+        let held =
+            [Stage::Creation, Stage::Runtime].map(|stage| proxy.programs.embedded(proxy.programs.id(creator, stage)));
+        let held = BTreeSet::from_iter(held.into_iter().flatten().map(|id| proxy.programs.get(*id).contract));
+        let mut others =
+            all.iter().map(|it| it.0).filter(|id| *id != creator && held.contains(id) && is_initialized(*id));
+        others.next().filter(|_| creator != proxy.contract && held.contains(&proxy.contract) && others.next().is_none())
+    }));
     let (paired, mut others): (Vec<_>, Vec<_>) = all.into_iter().partition(|(id, _)| {
         let other = build.contract(*id);
-        let is_near =
-            are_namesakes(&compiled.name, &other.name) || (other.source == compiled.source && is_initialized(*id));
+        let is_near = together.contains(id)
+            || are_namesakes(&compiled.name, &other.name)
+            || (other.source == compiled.source && is_initialized(*id));
         match made_for.is_empty() {
             true => is_near,
             false => is_near && is_initialized(*id) && made_for.iter().any(|name| are_namesakes(name, &other.name)),

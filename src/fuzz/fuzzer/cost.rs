@@ -19,6 +19,8 @@ const BRANCH_GAS: u64 = 5_000;
 pub(super) struct Cost {
     /// The gas of all work, including triage and deployments.
     pub(super) total: u64,
+    /// The gas of the most expensive step of the first setup.
+    pub(super) largest_step: u64,
     heavy: u64,
     /// The functions that had a heavy call.
     heavy_functions: HashSet<CallId>,

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
-    evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Status, spread},
+    evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status, spread},
     fuzz::session::{Session, seeds::as_forge_calls},
     harness::{Action, HarnessKind},
     input::{CallId, CallTable, Field, Parameter, Transaction, Type},
@@ -15,7 +15,7 @@ use crate::{
     search::KeepState,
     world::is_deployer,
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, Bytes, U256};
 use rand::RngExt;
 use std::{
     collections::{BTreeSet, hash_map::DefaultHasher},
@@ -91,7 +91,27 @@ impl Fuzzer {
         }
     }
 
-    /// Runs a transaction on a state, and judges it.
+    /// Runs a transaction and counts its cost. `None` if it hit its function's gas cap: a replay with the full limit could
+    /// end differently, so nothing follows from the run.
+    pub(super) fn run_capped(
+        &mut self,
+        executor: &mut Executor,
+        state: &Snapshot,
+        transaction: &Transaction,
+    ) -> Option<Outcome> {
+        let harness = &self.session.harness;
+        let call = harness.call(Action::Call(transaction), state.moment());
+        let may_cap = !self.is_replaying && call.scripted.is_none() && harness.kind() == HarnessKind::Contract;
+        let cap = self.cost.cap(transaction.call).filter(|_| may_cap);
+        let outcome = match cap {
+            Some(cap) => executor.run_with_gas(state, &call, cap),
+            None => executor.run(state, &call),
+        };
+        self.cost.count(transaction.call, &outcome, executor.observation());
+        cap.is_none_or(|cap| !executor.lacks_gas(&outcome, cap)).then_some(outcome)
+    }
+
+    /// Runs a transaction on a state, and judges it. One that hits a gas cap is refused, but has used gas.
     pub(super) fn run_and_judge(
         &mut self,
         executor: &mut Executor,
@@ -101,19 +121,9 @@ impl Fuzzer {
         let session = self.session.clone();
         session.count();
         self.in_flight = InFlight::Call(state.clone(), transaction.clone());
-        let call = session.harness.call(Action::Call(transaction), state.snapshot.moment());
-        let may_cap = !self.is_replaying && call.scripted.is_none();
-        let cap =
-            self.cost.cap(transaction.call).filter(|_| may_cap && session.harness.kind() == HarnessKind::Contract);
-        let outcome = match cap {
-            Some(cap) => executor.run_with_gas(&state.snapshot, &call, cap),
-            None => executor.run(&state.snapshot, &call),
+        let Some(outcome) = self.run_capped(executor, &state.snapshot, transaction) else {
+            return Outcome { status: Status::Refused, output: Bytes::new(), created: None, gas: 1, logs: Vec::new() };
         };
-        self.cost.count(transaction.call, &outcome, executor.observation());
-        if cap.is_some_and(|cap| executor.lacks_gas(&outcome, cap)) {
-            // A replay with the full limit could end differently, so nothing follows from this run.
-            return Outcome { status: Status::Refused, ..outcome };
-        }
         if outcome.status == Status::Success {
             session.shared.count_success();
         }

@@ -25,6 +25,10 @@ pub(in crate::oracle) fn foreign_spend(trial: &mut Trial<'_>, last: &Run) -> Opt
         it.from != call.sender && is_actor(it.from) && call.names(it.from, table) && !it.amount.is_zero()
     };
     let victim = Transfer::all(&last.last().outcome.logs).find(is_foreign)?.from;
+    // An account that answers a callback takes part.
+    if call.reaction.as_ref().is_some_and(|it| it.account == victim) {
+        return None;
+    }
     let run = trial.runner.run(&trial.scenario()?)?;
     // Any other call of the victim or the deployer may be an order, a subscription or a loan.
     let neutral = run.records[..run.records.len() - 1].iter().filter(|record| {

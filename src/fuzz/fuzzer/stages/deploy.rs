@@ -2,7 +2,7 @@
 
 use crate::{
     corpus::State,
-    evm::{Call, CallTarget, Executor, Outcome, Snapshot},
+    evm::{Call, CallTarget, DRAWN_CONSTRUCTOR_GAS, Executor, Outcome, Snapshot, Status},
     fuzz::fuzzer::cost::gas_of,
     fuzz::fuzzer::{
         budget::TransactionBudget,
@@ -98,7 +98,7 @@ impl Fuzzer {
             let base = if self.roots.len() == 1 || self.rng.random() { &self.roots[0].setup } else { &setup };
             setup = base.with_signers(World::owner(), &World::senders()).unwrap_or(setup);
         }
-        let (outcome, snapshot) = self.set_up(executor, &setup);
+        let (outcome, snapshot) = self.try_setup(executor, &setup);
         self.deployment_gas = self.deployment_gas.saturating_add(outcome.gas);
         let Some(snapshot) = snapshot else {
             let harness = &self.session.harness;
@@ -176,6 +176,15 @@ impl Fuzzer {
         }
     }
 
+    /// Runs a setup with drawn or solved arguments. Once one has worked, no constructor gets much more gas than its largest step.
+    pub(super) fn try_setup(&mut self, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
+        let is_drawn = !self.roots.is_empty() && !self.session.harness.has_fixed_setup();
+        executor.limit_constructors(is_drawn.then_some(DRAWN_CONSTRUCTOR_GAS + self.cost.largest_step));
+        let ended = self.set_up(executor, setup);
+        executor.limit_constructors(None);
+        ended
+    }
+
     /// Runs a setup, adding its coverage and confirming the violations that it shows. What it has in common with the first one
     /// is not run again.
     pub(super) fn set_up(&mut self, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
@@ -188,6 +197,9 @@ impl Fuzzer {
             session.cover(observation);
             self.setup_steps += 1;
             self.cost.total += gas_of(step.outcome, observation);
+            if self.roots.is_empty() && step.outcome.status == Status::Success {
+                self.cost.largest_step = self.cost.largest_step.max(step.outcome.gas);
+            }
             // A finding is shown by the last step of its sequence.
             let judged = if step.left == 0 { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {

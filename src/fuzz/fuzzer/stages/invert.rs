@@ -63,7 +63,7 @@ impl Fuzzer {
         let transactions = calls.split_off(setup.len());
         if redeploys {
             let solved = state.setup.with_words_of(&calls);
-            let Some(snapshot) = self.set_up(executor, &solved).1 else { return false };
+            let Some(snapshot) = self.try_setup(executor, &solved).1 else { return false };
             start = Arc::new(State::root(snapshot, solved, &self.session.meter));
         }
         transactions.into_iter().all(|transaction| {

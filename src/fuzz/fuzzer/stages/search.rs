@@ -4,7 +4,6 @@ use crate::{
     corpus::{Objective, State, exchange::GoalPart},
     evm::{Executor, Observation, Preimage, Snapshot},
     fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
-    harness::Action,
     input::{Setup, Transaction},
     search::{self, KeepState, Lent, Reached, Runner},
 };
@@ -82,10 +81,8 @@ impl Runner for Running<'_, '_> {
 
     fn peek(&mut self, snapshot: &Snapshot, transaction: &Transaction) {
         self.budget.spend();
-        let session = &self.fuzzer.session;
-        session.count();
-        let call = session.harness.call(Action::Call(transaction), snapshot.moment());
-        self.executor.run(snapshot, &call);
+        self.fuzzer.session.count();
+        self.fuzzer.run_capped(self.executor, snapshot, transaction);
     }
 
     fn peek_preimages(&mut self, snapshot: &Snapshot, transaction: &Transaction) -> Vec<Preimage> {
@@ -103,7 +100,7 @@ impl Runner for Running<'_, '_> {
             self.budget.spend();
             self.fuzzer.session.count();
         }
-        let (_, snapshot) = self.fuzzer.set_up(self.executor, &setup);
+        let (_, snapshot) = self.fuzzer.try_setup(self.executor, &setup);
         Some(Arc::new(State::root(snapshot?, setup, &self.fuzzer.session.meter)))
     }
 
