@@ -76,7 +76,9 @@ fn explains(cause: &Finding, exploit: &Finding) -> bool {
         let last = |it: &Finding| it.sequence.transactions.last().map(|call| call.call);
         cause.harness.key() == harness.key() && last(cause) == last(exploit)
     };
-    order(cause) < order(exploit)
+    // A rule of a standard is broken whatever else is wrong with the function.
+    exploit.violation.oracle != "token-standard"
+        && order(cause) < order(exploit)
         && cause.level <= exploit.level
         && (ends_alike()
             || exploit.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)).any(is_there))

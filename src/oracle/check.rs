@@ -54,6 +54,14 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
         Err(_) if trial.has_reaction() && attacker::unprivileged(trial, violation).power == StrangerPower::None => {
             told(Grounds::Always(APPOINTED))
         }
+        Err(_) if caveats::names_own_contract(trial) => {
+            trial.lower(Level::Information, "it needs a contract that the caller passes and that answers wrongly");
+            Weight::always("The check rejects what the caller's own contract returns.")
+        }
+        Err(_) if caveats::needs_drawn_setup(trial, violation) => {
+            trial.lower(Level::Information, "it needs a deployment with extreme numbers");
+            Weight::always("The same calls pass the check after the planned setup.")
+        }
         Err(_) if caveats::is_empty_pool(trial, violation) => {
             trial.lower(Level::Information, "nothing has been deposited yet");
             Weight::always("The divisor depends on a variable that is still zero.")

@@ -189,12 +189,13 @@ pub(in crate::oracle) fn recipients(
     gains.map(|(_, account, _)| account).chain(is_refunded.then_some(*sender)).filter(|it| is_actor(*it)).collect()
 }
 
-/// Whether the last call hashes a block value other than as a mapping key.
+/// Whether the last call hashes a block value other than to make a mapping key.
 fn hashes_block(mover: Mover, preimages: &[Preimage], now: Moment) -> bool {
     let words = mover.words(now);
     let has = |bytes: &[u8]| words.iter().any(|word| has_part(bytes, word.as_slice()));
     let is_key = |bytes: &[u8]| bytes.len() == 64 && bytes[32..56] == [0; 24] && !has(&bytes[32..]);
-    preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes))
+    let is_id = |hash: &B256| preimages.iter().any(|it| it.bytes.starts_with(&hash[..]) && is_key(&it.bytes));
+    preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes) && !is_id(&preimage.hash))
 }
 
 impl Mover {

@@ -5,14 +5,15 @@ use crate::{
     code::Stage,
     compile::NodeKind,
     experiment::{Intervention, Override, Scenario},
-    input::{FunctionKind, Transaction, Type},
+    input::{Field, FunctionKind, Transaction, Type, Value},
     oracle::{
         trial::Trial,
         violation::{Cause, Violation},
     },
     project::Level,
+    world::is_actor,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
@@ -69,6 +70,33 @@ pub(in crate::oracle) fn is_empty_pool(trial: &mut Trial<'_>, violation: &Violat
             let set = Intervention::Override(0, Override::Store(read.address, read.slot, UNIT));
             trial.runner.run(&trial.vary(&run.last().scenario(), &[set])).is_some_and(|run| run.succeeded())
         })
+}
+
+/// Whether the last call passes the attacker's contract where the code expects a contract of some type.
+pub(in crate::oracle) fn names_own_contract(trial: &Trial<'_>) -> bool {
+    let (table, Some(last)) = (&trial.harness.calls, trial.last_call()) else { return false };
+    let (call, function) = (&last.calls[0], table.function(last.calls[0].call));
+    let is_own = |(field, word): &(Field, U256)| {
+        let account = Address::from_word((*word).into());
+        let has_code = last.start.has_code(account) || call.reaction.as_ref().is_some_and(|it| it.account == account);
+        matches!(field.leaf(function), Some(Type::Contract { .. })) && is_actor(account) && has_code
+    };
+    call.words(table).iter().any(is_own)
+}
+
+/// Whether the violation needs a setup with a number above any real amount.
+pub(in crate::oracle) fn needs_drawn_setup(trial: &mut Trial<'_>, violation: &Violation) -> bool {
+    let setup = &trial.sequence.setup;
+    let is_drawn = setup != trial.harness.planned_setup(setup)
+        && setup.deployments().any(|it| it.arguments.iter().any(is_extreme));
+    let planned = is_drawn.then(|| trial.starts().into_iter().next()).flatten();
+    planned
+        .is_some_and(|start| !trial.shows(&Scenario::new(start, trial.sequence.transactions.clone()), &[], violation))
+}
+
+fn is_extreme(value: &Value) -> bool {
+    value.as_uint().is_some_and(|it| it.0.bit_len() > MAX_ANSWER_BITS)
+        || value.as_fixed_seq().or(value.as_array()).is_some_and(|items| items.iter().any(is_extreme))
 }
 
 /// The attacker's first call, if it works only once: after another account has made it, it has no effect and the

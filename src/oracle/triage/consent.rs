@@ -3,13 +3,13 @@
 use super::{
     attacker::is_named,
     books::has_part,
-    moves::{OUTSIDER, callee, is_of_token, is_plain, received, spent, success},
+    moves::{OUTSIDER, callee, donation, is_of_token, is_plain, received, spent, success},
 };
 use crate::{
     experiment::{Asset, Intervention::Replace, Law, Query, Run, Scenario, Term, Transfer},
     input::{InstanceId, Transaction},
     oracle::{exploit::Exploit, trial::Trial},
-    world::{ACTORS, is_actor, is_deployer},
+    world::{ACTORS, World, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, B256, U256, b256, hex};
 
@@ -62,22 +62,41 @@ pub(in crate::oracle) fn foreign_spend(trial: &mut Trial<'_>, last: &Run) -> Opt
 pub(in crate::oracle) fn forced_loan(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
     let (table, call) = (&trial.harness.calls, &last.last().transaction);
     let transfers = Vec::from_iter(Transfer::all(&last.last().outcome.logs));
-    let victim = transfers.iter().enumerate().find_map(|(at, lent)| {
-        let is_repaid =
-            transfers[at..].iter().any(|it| it.from == lent.to && it.asset == lent.asset && it.amount > lent.amount);
-        let is_own = table.at(lent.to).and_then(|id| trial.harness.contract_of(id)).is_some();
-        (is_repaid && is_own && lent.to != callee(table, call) && call.names(lent.to, table)).then_some(lent.to)
+    let (borrower, asset, fee) = transfers.iter().enumerate().find_map(|(at, lent)| {
+        let repaid = transfers[at..]
+            .iter()
+            .find(|it| it.from == lent.to && it.asset == lent.asset && it.amount > lent.amount)?;
+        (lent.to != callee(table, call) && call.names(lent.to, table))
+            .then(|| (lent.to, lent.asset, repaid.amount - lent.amount))
     })?;
+    let scenario = trial.scenario()?;
+    if !is_actor(borrower) {
+        return drained(trial, scenario, borrower);
+    }
+    // The same loan for each contract of the project, once that holds the fee.
+    let contracts = table.deployed().filter(|(id, _)| trial.harness.contract_of(*id).is_some()).map(|it| it.1.address);
+    Vec::from_iter(contracts).into_iter().find_map(|victim| {
+        let mut loan = Transaction { reaction: None, ..call.clone() };
+        loan.put_in_place(borrower, victim, table);
+        let funds = donation(table, asset, (World::owner(), victim), fee)?;
+        let attack = trial
+            .vary(&scenario, &[Replace(scenario.last(), vec![funds, Transaction { sender: call.sender, ..loan }])]);
+        drained(trial, attack, victim)
+    })
+}
+
+/// The exploit in which the last call costs a contract tokens, and its sender nothing.
+fn drained(trial: &mut Trial<'_>, scenario: Scenario, victim: Address) -> Option<Exploit> {
+    let (table, call) = (&trial.harness.calls, scenario.calls.last()?.clone());
     let loses = |trial: &mut Trial<'_>, scenario: &Scenario| {
         let run = success(trial, scenario, &[])?;
         let ledger = trial.runner.ledger(run.last());
         spent(ledger, victim).filter(|_| received(ledger, victim).is_none() && spent(ledger, call.sender).is_none())
     };
-    let scenario = trial.scenario().filter(|it| it.calls.iter().all(|it| is_plain(table, it)))?;
-    let (asset, amount) = loses(trial, &scenario)?;
+    let (asset, amount) = loses(trial, &scenario).filter(|_| victim != callee(table, &call))?;
     let scenario = trial.minimize(scenario, |trial, it| loses(trial, it) == Some((asset, amount)));
     // A call of the borrower itself may be an order.
-    let is_unasked = scenario.calls.iter().all(|it| callee(table, it) != victim);
+    let is_unasked = scenario.calls.iter().all(|it| is_plain(table, it) && callee(table, it) != victim);
     loses(trial, &by_outsider(trial, &scenario)).filter(|_| is_unasked)?;
     let Term::After(balance) = Term::holding(asset, victim) else { return None };
     let law = Law::AtMost(Term::Before(balance.clone()), Term::After(balance));

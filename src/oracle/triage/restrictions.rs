@@ -2,10 +2,10 @@
 
 use super::moves::{OUTSIDER, call_of, is_user, sized, success, template};
 use crate::{
-    experiment::{Law, Query, Record, Run, Scenario, Term, Transfer},
+    experiment::{Intervention::Insert, Law, Query, Record, Run, Scenario, Term, Transfer},
     input::{FunctionKind, Transaction, takes_signature},
     oracle::{exploit::Exploit, trial::Trial},
-    world::is_actor,
+    world::{World, is_actor},
 };
 use alloy_primitives::{Address, U256};
 use std::rc::Rc;
@@ -42,7 +42,7 @@ pub(in crate::oracle) fn bypassed_lock(trial: &mut Trial<'_>, last: &Run) -> Opt
     ))
 }
 
-/// The last call moves tokens while `paused()` is true, and every other function works as well.
+/// The last call also moves tokens while `paused()` is true, and every other function works as well.
 pub(in crate::oracle) fn idle_pause(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
     let (table, interface) = (&trial.harness.calls, trial.harness.interface());
     let token = table.main().address;
@@ -51,10 +51,18 @@ pub(in crate::oracle) fn idle_pause(trial: &mut Trial<'_>, last: &Run) -> Option
     let is_paused = |trial: &mut Trial<'_>, record: &Record| {
         Term::After(query.clone()).value(&mut trial.runner, record) == Some(U256::ONE)
     };
-    let scenario = is_paused(trial, last.last()).then(|| trial.scenario())??;
-    let run = trial.runner.run(&scenario)?;
+    let mut scenario = trial.scenario()?;
+    if !is_paused(trial, last.last()) {
+        let switches = table.of_main(table.state_changing()).iter().filter(|id| table.function(**id).inputs.is_empty());
+        let mut switches = switches.map(|id| Transaction::with_nothing(*id, World::owner(), table));
+        scenario = switches.find_map(|switch| {
+            let paused = trial.vary(&scenario, &[Insert(scenario.last(), vec![switch])]);
+            success(trial, &paused, &[]).is_some_and(|run| is_paused(trial, run.last())).then_some(paused)
+        })?;
+    }
+    let run = trial.runner.run(&scenario).filter(|run| moved(run, token).is_some())?;
     let pause = &run.records.iter().rev().take_while(|it| is_paused(trial, it)).last()?.transaction;
-    let paused = Rc::new(last.end().clone());
+    let paused = Rc::new(run.end().clone());
     let others = table.of_main(table.state_changing()).iter().filter(|id| {
         let function = table.function(**id);
         **id != pause.call && function.kind == FunctionKind::Function && !takes_signature(&function.inputs)
