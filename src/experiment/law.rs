@@ -13,6 +13,8 @@ pub(crate) enum Term {
     Returned,
     /// An account's ether after the call.
     Ether(Address),
+    /// The word in an account's slot after the call.
+    Stored(Address, U256),
     Before(Query),
     After(Query),
     Sum(Vec<Term>),
@@ -57,6 +59,7 @@ impl Term {
             Self::Account(account) => Some(account.into_word().into()),
             Self::Returned => call.outcome.output.get(..32).map(U256::from_be_slice),
             Self::Ether(account) => Some(call.after.balance(*account)),
+            Self::Stored(account, slot) => Some(call.after.slot(*account, *slot)),
             Self::Sum(terms) => {
                 terms.iter().try_fold(U256::ZERO, |sum, term| sum.checked_add(term.value(runner, call)?))
             }
@@ -83,6 +86,7 @@ impl Term {
             Self::Account(account) => name(account),
             Self::Returned => "result".to_owned(),
             Self::Ether(account) => format!("{}.balance", name(account)),
+            Self::Stored(account, slot) => format!("slot {slot} of {}", name(account)),
             Self::Sum(terms) => list(terms).join(" + "),
             Self::Before(query) => format!("old({})", call(query)),
             Self::After(query) => call(query),

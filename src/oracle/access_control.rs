@@ -35,8 +35,8 @@ impl Oracle for AccessControl {
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         if execution.outcome.status == Status::Success
-            && is_user(execution.call.sender)
             && let Some((harness, function)) = called(execution)
+            && (is_user(execution.call.sender) || harness.reads_origin())
         {
             violations
                 .add(function_place(harness, CallId::main(function.id)), Cause::Other("access is not controlled"));
@@ -45,6 +45,9 @@ impl Oracle for AccessControl {
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let last = trial.runner.run(&trial.last_call()?)?;
+        if !is_user(last.last().transaction.sender) {
+            return Some(roles::origin_check(trial, &last)?.weight(trial));
+        }
         let experiments = [
             roles::standard_role,
             roles::guarded_call,

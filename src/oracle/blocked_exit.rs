@@ -8,7 +8,7 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     triage::{
         attacker::sent_by,
-        books, griefing,
+        books, griefing, growth,
         moves::{
             callee, donation, dust, is_of_token, is_plain, is_setting, is_user, ledger_of, moves, payer, received,
             spent, success, with_newcomer,
@@ -20,7 +20,7 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{CallKind, Edge, Instruments, Operator, Status},
+    evm::{Branch, CallKind, Edge, Instruments, Operator, Status},
     experiment::{
         Asset,
         Intervention::{self, Drop, Insert, React},
@@ -30,7 +30,7 @@ use crate::{
     project::Level,
     world::users,
 };
-use alloy_primitives::{U256, hex};
+use alloy_primitives::{U256, hex, map::HashSet};
 
 const META: OracleMeta = oracle_meta! {
     id: "blocked-exit",
@@ -65,6 +65,7 @@ impl Oracle for BlockedExit {
             && let Some((harness, function)) = called(execution)
             && (execution.outcome.status != Status::Success
                 || !seen.failures.is_empty()
+                || has_loop(&seen.branches)
                 || seen.reads.iter().any(|read| read.address != harness.calls.main().address))
         {
             violations.add(function_place(harness, CallId::main(function.id)), Cause::Other("call can be blocked"));
@@ -79,9 +80,19 @@ impl Oracle for BlockedExit {
             let run = trial.runner.run(attack)?;
             let mut causes = [by_refusal, by_donation, by_insolvency].into_iter().filter(|_| !run.succeeded());
             causes.find_map(|cause| cause(trial, attack, &run)).or_else(|| griefing::judge(trial, attack, &run))
+        });
+        let exploit = exploit.or_else(|| {
+            let run = trial.runner.run(&all[0]).filter(|run| run.succeeded() && has_loop(&run.branches))?;
+            growth::judge(trial, &all[0], &run)
         })?;
         Some(exploit.weight(trial))
     }
+}
+
+/// Whether a run takes one branch both ways, as it does that of a loop.
+fn has_loop(branches: &[Branch]) -> bool {
+    let taken = branches.iter().map(Edge::of).collect::<HashSet<_>>();
+    taken.iter().any(|edge| taken.contains(&edge.other()))
 }
 
 /// Ways to block a call that succeeds.

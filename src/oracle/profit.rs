@@ -8,7 +8,11 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     triage::{
         attacker::is_named,
-        moves::{callee, is_of_token, is_plain, is_setting, is_user, ledger_of, payer, received, spent, success},
+        batches,
+        moves::{
+            callee, id_argument, is_of_token, is_plain, is_setting, is_user, ledger_of, payer, received, returned_id,
+            spent, success, then,
+        },
         strategies::{self, Gain, gain},
     },
     trial::Trial,
@@ -19,7 +23,7 @@ use super::{
 use crate::{
     evm::{CallTarget, FailureKind, Instruments, Status},
     experiment::{
-        Intervention::{Drop, Repeat, Replace},
+        Intervention::{Drop, Replace},
         Law, Scenario, Select, Term, Transfer,
     },
     input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
@@ -68,7 +72,7 @@ impl Oracle for Profit {
                     .failures
                     .iter()
                     .any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
-                || Transfer::all(&outcome.logs).any(|it| !it.amount.is_zero() && it.asset.token() != Some(to))
+                || Transfer::all(&outcome.logs).any(|it| it.asset.token() != Some(to))
         };
         // An attack may end with any function, so the violation is the contract's.
         if outcome.status == Status::Success && is_actor(call.sender) && moves_assets() {
@@ -77,7 +81,9 @@ impl Oracle for Profit {
     }
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let exploit = judge(trial, &trial.scenario()?).or_else(|| strategies::search(trial, judge))?;
+        let exploit = judge(trial, &trial.scenario()?)
+            .or_else(|| batches::repeated_claim(trial))
+            .or_else(|| strategies::search(trial, judge))?;
         Some(exploit.weight(trial))
     }
 }
@@ -155,16 +161,33 @@ fn refund(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option<Ve
 fn round_trip(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option<Verdict> {
     let at = scenario.last() - 1;
     let [enter, exit] = [at, at + 1].map(|at| &found.run.records[at]);
-    spent(trial.runner.ledger(enter), enter.transaction.sender).filter(|it| it.0 == found.asset)?;
+    // A price that is rounded down to nothing is still a stake.
+    let buyer = enter.transaction.sender;
+    if spent(trial.runner.ledger(enter), buyer).is_none_or(|it| it.0 != found.asset)
+        && !Transfer::all(&enter.outcome.logs).any(|it| it.from == buyer && it.asset == found.asset)
+    {
+        return None;
+    }
     let mut gain_after = |intervention| gain(trial, &trial.vary(scenario, &[intervention])).map(|_| ());
     if enter.transaction.call.target != exit.transaction.call.target || gain_after(Drop(Select::At(vec![at]))).is_some()
     {
         return None;
     }
-    [1, 2].into_iter().try_fold(found.amount, |before, times| {
-        let run = gain(trial, &trial.vary(scenario, &[Repeat(at..at + 2, times)]))?.run;
-        let attacker = exit.transaction.sender;
-        Some(ledger_of(trial, &run, attacker).taken(found.asset, &[attacker])).filter(|amount| *amount > before)
+    let table = &trial.harness.calls;
+    [1, 2].into_iter().try_fold((scenario.clone(), found.amount), |(so_far, before), _| {
+        let again = then(&so_far, std::slice::from_ref(&enter.transaction));
+        let opened = success(trial, &again, &[])?;
+        // Positions may be numbered, so the exit takes the new id where the first one stood.
+        let mut close = exit.transaction.clone();
+        if let (Some(old), Some(new)) = (returned_id(enter), returned_id(opened.last()))
+            && let Some(id) = id_argument(table, &mut close).filter(|id| **id == old)
+        {
+            *id = new;
+        }
+        let longer = then(&again, &[close]);
+        let run = gain(trial, &longer)?.run;
+        let amount = ledger_of(trial, &run, buyer).taken(found.asset, &[buyer]);
+        (amount > before).then_some((longer, amount))
     })?;
     Some((
         "a round trip is profitable",

@@ -28,7 +28,7 @@ const BOMB: [u8; 39] = hex!("60405b8060089004018080026208000090048160089004015a1
 pub const SUCCESS_SLOT: U256 = U256::ZERO;
 /// What it holds before that call, and then once it succeeded.
 const READY: U256 = U256::ONE;
-const SUCCEEDED: U256 = U256::from_limbs([3, 0, 0, 0]);
+pub(crate) const SUCCEEDED: U256 = U256::from_limbs([3, 0, 0, 0]);
 
 /// Its first slots where it makes no call.
 const NO_CALL: [U256; 4] = [U256::ZERO; 4];

@@ -81,6 +81,7 @@ fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: 
         Term::Account(account) => format!("uint160({})", name(*account)),
         Term::Returned => "abi.decode(result, (uint256))".to_owned(),
         Term::Ether(account) => format!("{}.balance", name(*account)),
+        Term::Stored(account, slot) => format!("_wordAt({}, {slot})", name(*account)),
         Term::Sum(terms) => Vec::from_iter(terms.iter().map(|it| term(it, name, before, after))).join(" + "),
         Term::Before(query) | Term::After(query) => {
             let arguments = query.arguments.iter().map(|it| match it {

@@ -2,6 +2,7 @@
 
 pub(super) mod arithmetic;
 pub(super) mod attacker;
+pub(super) mod batches;
 pub(super) mod block;
 pub(super) mod books;
 pub(super) mod callbacks;
@@ -11,6 +12,7 @@ pub(super) mod checks;
 pub(super) mod consent;
 pub(super) mod flatten;
 pub(super) mod griefing;
+pub(super) mod growth;
 pub(super) mod hijack;
 pub(super) mod jump;
 pub(super) mod moves;

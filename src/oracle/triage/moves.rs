@@ -2,7 +2,7 @@
 
 use crate::{
     experiment::{Asset, Intervention, Ledger, Record, Run, Scenario, magnitude, map_accounts},
-    input::{CallId, CallTable, EnvStep, FunctionKind, InstanceId, Transaction, Type, Value},
+    input::{CallId, CallTable, EnvStep, FunctionKind, InstanceId, Parameter, Transaction, Type, Value},
     oracle::trial::Trial,
     project::name_words,
     world::{is_actor, is_deployer, users},
@@ -11,7 +11,7 @@ use alloy_primitives::{Address, U256, address};
 
 /// Functions that are tried as one step of an attack, at most. Heuristic.
 const MAX_MOVES: usize = 16;
-/// Words in the names of numbers that are not amounts.
+/// Words in the names of numbers that are not amounts. The first three name ids.
 const NOT_AMOUNTS: [&str; 8] = ["id", "pid", "index", "min", "max", "deadline", "nonce", "duration"];
 /// An account that no sequence names.
 pub(in crate::oracle) const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
@@ -72,6 +72,18 @@ pub(in crate::oracle) fn sized(table: &CallTable, call: &Transaction, amount: U2
         *number = amount;
     }
     copy
+}
+
+/// The last number of a call whose name says that it is an id.
+pub(in crate::oracle) fn id_argument<'a>(table: &CallTable, call: &'a mut Transaction) -> Option<&'a mut U256> {
+    let is_id = |it: &Parameter| name_words(&it.name).iter().any(|word| NOT_AMOUNTS[..3].contains(&word.as_str()));
+    let at = table.function(call.call).inputs.iter().rposition(is_id)?;
+    if let Value::Uint(id, _) = &mut call.arguments[at] { Some(id) } else { None }
+}
+
+/// The first word that a call returns, if it is small enough to be a serial number.
+pub(in crate::oracle) fn returned_id(record: &Record) -> Option<U256> {
+    record.outcome.output.get(..32).map(U256::from_be_slice).filter(|it| it.bit_len() <= 8)
 }
 
 /// One call of each function by `account`, with arguments that worked before where some are known.

@@ -1,20 +1,21 @@
 //! An attacker gains a role if its own calls, and no holder's, take it past a check of `msg.sender`.
 
 use super::{
+    attacker::sent_by,
     books,
-    moves::{has_effect, ledger_of, received, success},
+    moves::{has_effect, is_user, ledger_of, received, success},
 };
 use crate::{
     evm::{Branch, Edge, Operator, Snapshot, TEST_ADDRESS},
     experiment::{
         Asset,
         Intervention::{Delay, Drop, Impersonate, Replace},
-        Law, Query, Run, Scenario, Select, Term, magnitude,
+        Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
-    input::{EnvStep, FunctionKind, Transaction},
+    input::{Deed, EnvStep, FunctionKind, Origin, Reaction, Transaction},
     oracle::{exploit::Exploit, trial::Trial},
     project::Level,
-    world::{World, is_called_initializer, users},
+    world::{World, attacker, is_called_initializer, is_deployer, users},
 };
 use alloy_primitives::{Address, U256, uint};
 use std::rc::Rc;
@@ -30,7 +31,15 @@ const REMEDY: &str = "Restrict this function to the role's holder.";
 /// The last call changes the owner of ERC-173 or a slot of ERC-1967.
 pub(in crate::oracle) fn standard_role(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
     let (harness, contract) = (trial.harness, trial.harness.calls.main().address);
-    let upgrades = |run: &Run| run.last().before.differs_at(run.end(), PROXY_SLOTS.map(|slot| (contract, slot)));
+    // A proxy may also write its own default there.
+    let upgrades = |run: &Run| {
+        let Record { transaction, before, after, .. } = run.last();
+        PROXY_SLOTS.into_iter().any(|slot| {
+            let chosen = Address::from_word(after.slot(contract, slot).into());
+            before.slot(contract, slot) != after.slot(contract, slot)
+                && (chosen == transaction.sender || transaction.names(chosen, &harness.calls))
+        })
+    };
     if upgrades(last) {
         let scenario = alone(trial, &|_, run| upgrades(run))?;
         let loss = "The attacker then controls the proxy's code, and all that it holds.".to_owned();
@@ -62,7 +71,7 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Opti
     }
     let is_bare = trial.sequence.setup.steps().len() < trial.harness.setup.steps().len();
     let start = if is_bare { trial.starts().into_iter().next()? } else { at_start.start };
-    let (holder, guard) = guard(trial, &start, &call)?;
+    let (holder, guard) = guard(trial, &start, &call).or_else(|| vacant_guard(trial, &start, &call))?;
     let is_exclusive = guard.left == U256::from_be_slice(&holder[..]);
     let passes = |trial: &mut Trial<'_>, run: &Run| {
         run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_exclusive || has_power(trial, run))
@@ -112,7 +121,11 @@ fn guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Opt
     [deployer].into_iter().chain(world.people.iter().copied()).find_map(|holder| {
         let held = run(holder)?;
         let (passed, failed) = held.branches.iter().zip(&denied.branches).find(|(a, b)| Edge::of(a) != Edge::of(b))?;
-        let is_flag = |word: U256| word.count_ones() <= 1;
+        // A list of members may store who added each.
+        let is_flag = |word: U256| {
+            word.count_ones() <= 1
+                || word == U256::from_be_slice(&holder[..]) && failed.left.min(failed.right).is_zero()
+        };
         let compares_sender = [passed.left, passed.right] == [U256::from_be_slice(&holder[..]); 2]
             && !call.names(holder, &trial.harness.calls);
         let reads_flag =
@@ -120,6 +133,43 @@ fn guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Opt
         (matches!(passed.operator, Operator::Equal | Operator::Differ) && (compares_sender || reads_flag))
             .then_some((holder, *passed))
     })
+}
+
+/// The same for a role that nobody holds after setup: the deployer takes it by a free call, which does not keep the attacker out.
+fn vacant_guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Option<(Address, Branch)> {
+    let (table, earlier) = (&trial.harness.calls, trial.sequence.transactions.split_last()?.1);
+    let claim = earlier.iter().rfind(|it| it.sender == call.sender && it.call != call.call && it.value.is_zero())?;
+    let claim = Transaction { env: EnvStep::default(), ..sent_by(table, claim, World::owner()) };
+    let held = Rc::new(success(trial, &Scenario::new(start.clone(), vec![claim]), &[])?.end().clone());
+    let (holder, check) = guard(trial, &held, call)?;
+    let taken = trial.runner.run(&Scenario::new(held, trial.sequence.transactions.clone()))?;
+    let is_exclusive = check.left == U256::from_be_slice(&holder[..]);
+    (is_exclusive && taken.branches.iter().any(|it| Edge::of(it) == Edge::of(&check)) && has_power(trial, &taken))
+        .then_some((holder, check))
+}
+
+/// A call that only a privileged account may make also works from a contract that this account calls.
+pub(in crate::oracle) fn origin_check(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+    let (table, outer) = (&trial.harness.calls, &last.last().transaction);
+    let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
+    let direct = Transaction { sender: outer.sender, reaction: None, ..inner.clone() };
+    let attacker = users()
+        .find(|it| !direct.names(*it, table))
+        .filter(|_| trial.harness.reads_origin() && direct.value.is_zero())?;
+    let scenario = trial.scenario()?;
+    let mut instead = |call: Transaction| success(trial, &scenario, &[Replace(scenario.last(), vec![call])]);
+    instead(direct.clone()).filter(|_| is_deployer(direct.sender))?;
+    if users().any(|sender| instead(Transaction { sender, ..direct.clone() }).is_some()) {
+        return None;
+    }
+    let callback = Transaction { sender: attacker, env: EnvStep::default(), ..direct.clone() };
+    let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(callback)))));
+    let relayed = Transaction { at: Some(attacker), reaction, ..direct };
+    instead(relayed.clone()).filter(|run| attacker::has_succeeded(run.end(), attacker))?;
+    let loss = format!("Any contract that {} calls can make this call in its name.", trial.name(relayed.sender));
+    let law = Law::AtMost(Term::Stored(attacker, attacker::SUCCESS_SLOT).plus(1), Term::Number(attacker::SUCCEEDED));
+    let attack = trial.vary(&scenario, &[Replace(scenario.last(), vec![relayed])]);
+    Some(Exploit::new(attack, law, "`tx.origin` is used for authorisation", loss, "Check `msg.sender`."))
 }
 
 /// Whether the last call affects others: it takes funds, destroys the contract, sets a parameter or edits another account.
@@ -152,6 +202,15 @@ fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Expl
             && it.is_negative()
             && (asset != Asset::Ether || magnitude(it) > U256::from(run.records.len()))
     }) {
+        return None;
+    }
+    // A stand-in for an authority allows everything.
+    let asks_stand_in = |it: &Record| {
+        let run = trial.runner.run(&it.scenario());
+        let callees = run.iter().flat_map(|run| &run.calls).filter_map(|node| harness.calls.at(node.target));
+        callees.map(|id| harness.calls.instance(id)).any(|it| it.origin == Origin::StandIn && !it.interface.is_token())
+    };
+    if run.records.iter().map(Rc::as_ref).any(asks_stand_in) {
         return None;
     }
     let stores_attacker = |word: U256| books::has_part(&word.to_be_bytes::<32>(), &attacker[..]);

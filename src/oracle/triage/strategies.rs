@@ -2,10 +2,13 @@
 
 use super::{
     books,
-    moves::{callee, donation, ledger_of, moves, own, received, sized, spent, success, then, with_newcomer},
+    moves::{
+        callee, donation, has_effect, id_argument, ledger_of, moves, own, received, returned_id, sized, spent, success,
+        then, with_newcomer,
+    },
 };
 use crate::{
-    experiment::{Asset, Run, Scenario, Term, magnitude},
+    experiment::{Asset, Record, Run, Scenario, Term, Transfer, magnitude},
     input::{Deed, InstanceId, Reaction, Transaction, Value},
     oracle::{exploit::Exploit, trial::Trial},
     world::users,
@@ -51,11 +54,12 @@ pub(in crate::oracle) fn search(trial: &mut Trial<'_>, judge: Judge) -> Option<E
         let ledger = search.trial.runner.ledger(run.last());
         let (asset, amount) = spent(ledger, attacker).unwrap_or((Asset::Ether, U256::ZERO));
         let trade = received(ledger, attacker);
+        let pays_zero = has_effect(run.last()) && Transfer::all(&run.last().outcome.logs).any(|it| it.from == attacker);
         trade
             .and_then(|(bought, _)| {
                 search.refund(asset, amount).or_else(|| search.manipulation([bought, asset], amount))
             })
-            .or_else(|| search.round_trip(&whole, amount))
+            .or_else(|| search.round_trip(&whole, amount, pays_zero))
             .or_else(|| trade.is_none().then(|| search.inflation(&run, asset, amount))?)
     })
 }
@@ -100,9 +104,9 @@ impl Search<'_, '_> {
         let amounts: BTreeSet<U256> = own.chain(credits).chain([U256::ONE]).collect();
         let mut tried = Vec::new();
         for exit in self.moves.clone().into_iter().filter(|it| it.call.target == contract) {
-            let Some(exit) = (if exit.call == self.call.call { reversed(&self.call) } else { Some(exit) }) else {
-                continue;
-            };
+            let exit =
+                if exit.call == self.call.call { reversed(&self.call) } else { Some(self.closing(exit, run.last())) };
+            let Some(exit) = exit else { continue };
             for amount in amounts.iter().take(MAX_AMOUNTS) {
                 let exit = [self.sized(&exit, *amount)];
                 if !tried.contains(&exit)
@@ -114,6 +118,21 @@ impl Search<'_, '_> {
             }
         }
         None
+    }
+
+    /// A call about the position that another one opened: it passes the same ids, and the one that was returned.
+    fn closing(&self, mut exit: Transaction, opened: &Record) -> Transaction {
+        let (table, enter) = (&self.trial.harness.calls, &opened.transaction);
+        if let Some((id, returned)) = id_argument(table, &mut exit).zip(returned_id(opened)) {
+            *id = returned;
+        }
+        let passed = || table.function(enter.call).inputs.iter().zip(&enter.arguments);
+        for (parameter, value) in table.function(exit.call).inputs.iter().zip(&mut exit.arguments) {
+            if let Some((_, same)) = passed().find(|it| it.0 == parameter && !parameter.name.is_empty()) {
+                value.clone_from(same);
+            }
+        }
+        exit
     }
 
     /// Names the attacker's contract in place of each contract among the arguments.
@@ -134,9 +153,11 @@ impl Search<'_, '_> {
         self.attempt(then(&self.before, &[Transaction { value, ..self.call.clone() }]))
     }
 
-    fn round_trip(&mut self, after: &Scenario, amount: U256) -> Option<Exploit> {
-        let enter = self.sized(&self.call, amount.div_ceil(U256::from(PRICE_MOVE)));
-        (!amount.is_zero()).then(|| self.close(&then(after, &[enter]), InstanceId::MAIN))?
+    fn round_trip(&mut self, after: &Scenario, amount: U256, pays_zero: bool) -> Option<Exploit> {
+        let is_free = amount.is_zero();
+        let enter =
+            if is_free { self.call.clone() } else { self.sized(&self.call, amount.div_ceil(U256::from(PRICE_MOVE))) };
+        (!is_free || pays_zero).then(|| self.close(&then(after, &[enter]), InstanceId::MAIN))?
     }
 
     fn manipulation(&mut self, assets: [Asset; 2], amount: U256) -> Option<Exploit> {

@@ -1,0 +1,46 @@
+//! A call whose gas grows each time an unprivileged account repeats a call, until no block holds it.
+
+use super::moves::{is_plain, is_user, spent, success};
+use crate::{
+    experiment::{Intervention::Repeat, Law, Run, Scenario},
+    oracle::{exploit::Exploit, trial::Trial},
+    project::Level,
+};
+use alloy_primitives::U256;
+
+/// The most gas that a mainnet transaction may use (EIP-7825).
+const TRANSACTION_GAS: u64 = 1 << 24;
+/// The gas of one more cold storage read.
+const MIN_GROWTH: u64 = 2_100;
+/// Earlier calls that are repeated, at most. Heuristic.
+const MAX_TRIED: usize = 3;
+
+/// The exploit in which each repetition of a free call adds as much gas to the last one.
+pub(in crate::oracle) fn judge(trial: &mut Trial<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+    let table = &trial.harness.calls;
+    let earlier = run.records[..scenario.last()].iter().enumerate().rev();
+    let cheap =
+        earlier.filter(|(_, it)| it.succeeded() && is_user(it.transaction.sender) && is_plain(table, &it.transaction));
+    let (at, growth) = cheap.take(MAX_TRIED).find_map(|(at, record)| {
+        let is_free = spent(trial.runner.ledger(record), record.transaction.sender).is_none_or(|it| it.1 <= U256::ONE);
+        let mut gas = |times| Some(success(trial, scenario, &[Repeat(at..at + 1, times)])?.last().outcome.gas);
+        let once = is_free.then(|| gas(1))??;
+        let growth = once.checked_sub(run.last().outcome.gas).filter(|it| *it >= MIN_GROWTH)?;
+        // Far enough to pass a small cap on the length.
+        let times = (TRANSACTION_GAS / 4 / growth).clamp(2, 16);
+        (gas(times as usize)? >= once + (times - 1) * growth / 2).then_some((at, growth))
+    })?;
+    let calls = TRANSACTION_GAS.saturating_sub(run.last().outcome.gas).div_ceil(growth);
+    let name = &table.function(scenario.calls[at].call).name;
+    let loss =
+        format!("Each call of `{name}` adds {growth} gas to it. After {calls} more, no transaction can pay for it.");
+    trial.lower(Level::Information, "that many calls were not run, and the code may limit them");
+    let exploit = Exploit::new(
+        scenario.clone(),
+        Law::Succeeds,
+        "anyone can make this function run out of gas",
+        loss,
+        "Work through the list in parts.",
+    );
+    Some(Exploit { law: None, ..exploit })
+}
