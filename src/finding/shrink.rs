@@ -238,15 +238,16 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
             while start + size < self.best.transactions.len() && !self.interrupted {
                 let mut candidate = self.best.clone();
                 candidate.transactions.drain(start..start + size);
+                let is_small =
+                    candidate.transactions.iter().map(|it| it.arguments.len()).sum::<usize>() <= MAX_COMPENSATED;
                 // Time that passed must still pass, and a counter that a removed call raised may have to be lowered
                 // elsewhere.
                 let shorter = self.keep(candidate.clone())
                     || self.keep(self.with_delay_moved(candidate.clone(), start, size))
-                    || self.keep_renumbered(&candidate, size)
+                    || (is_small && self.keep_renumbered(&candidate, size))
                     || (size == 1
                         && !self.interrupted
-                        && candidate.transactions.iter().map(|it| it.arguments.len()).sum::<usize>()
-                            <= MAX_COMPENSATED
+                        && is_small
                         && (self.keep_merged(&candidate, start)
                             || self.keep_with_one_step(&candidate)
                             || self.keep_with_extreme(&candidate)));

@@ -189,6 +189,7 @@ impl Fuzzer {
         let observation = executor.observation();
         let covers_more = session.cover(observation);
         if covers_more {
+            self.learn_sender(&transaction, &observation.branches);
             let succeeded = outcome.status == Status::Success;
             session.shared.reach().add(harness, observation, succeeded, state.sequence_with(&transaction));
         }

@@ -5,6 +5,7 @@ mod cost;
 mod created;
 mod execute;
 mod guidance;
+mod literal_senders;
 mod model;
 mod pick;
 mod properties;

@@ -87,6 +87,8 @@ pub struct Fuzzer {
     pub(super) sampling: Sampling,
     /// Whether it is running a stored sequence, which gets the full gas limit.
     pub(super) is_replaying: bool,
+    /// Whether it has tried the state before the initializer.
+    pub(super) tried_uninitialized: bool,
     /// The stages that a benchmark switched off.
     without: Vec<String>,
     /// The project's tests, as sequences.
@@ -148,6 +150,7 @@ impl Fuzzer {
             cost: Cost::default(),
             sampling: Sampling::default(),
             is_replaying: false,
+            tried_uninitialized: index > 0,
             without: Vec::new(),
             seeds,
             tuning,

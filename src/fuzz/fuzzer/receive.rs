@@ -1,7 +1,7 @@
 //! Receiving: records of other machines become sequences to be replayed. They are only sequences: one that no fuzzer of this session
 //! could have made is refused, and all are judged like those of an earlier day. Nothing else that a record says counts.
 
-use super::model::Fuzzer;
+use super::{literal_senders::is_literal, model::Fuzzer};
 use crate::{
     corpus::exchange::Refusal,
     finding::last_violations,
@@ -113,7 +113,7 @@ fn rejected(harness: &Harness, generator: &Generator, transaction: &Transaction)
         return None;
     }
     let reacting = transaction.reaction.as_ref().map(|reaction| reaction.account);
-    if !generator.senders.contains(&transaction.sender) {
+    if !generator.senders.contains(&transaction.sender) && !is_literal(harness, transaction.sender) {
         Some("is sent by somebody who is not in this world")
     } else if reacting.is_some_and(|account| !generator.senders.contains(&account)) {
         Some("has code at the account of somebody who is not in this world")

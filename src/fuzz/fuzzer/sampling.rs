@@ -17,6 +17,8 @@ type PerOracle<T> = [T; SAMPLED.len()];
 
 #[derive(Debug, Default)]
 pub(super) struct Sampling {
+    /// Whether no call is skipped for now.
+    pub(super) takes_all: bool,
     spent: HashMap<(CallId, u64), PerOracle<u64>>,
     total: PerOracle<u64>,
     groups: PerOracle<u64>,
@@ -27,7 +29,9 @@ impl Sampling {
     pub(super) fn skipped(&self, call: CallId, edges: u64, clock: u64) -> PerOracle<bool> {
         let allowed = (clock + 3 * clock.min(EARLY)) / SHARE;
         let spent = self.spent.get(&(call, edges % PATH_GROUPS)).copied().unwrap_or_default();
-        std::array::from_fn(|at| self.total[at] >= 2 * allowed || spent[at] * self.groups[at] > allowed)
+        std::array::from_fn(|at| {
+            !self.takes_all && (self.total[at] >= 2 * allowed || spent[at] * self.groups[at] > allowed)
+        })
     }
 
     pub(super) fn count(&mut self, call: CallId, edges: u64, oracle: usize, runs: u64) {

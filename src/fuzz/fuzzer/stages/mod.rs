@@ -18,6 +18,7 @@ mod search;
 mod seed;
 mod small_numbers;
 mod stage;
+mod uninitialized;
 mod walk;
 mod withdraw;
 
@@ -111,6 +112,10 @@ impl Fuzzer {
             return self.first_runs(executor, budget);
         }
         if self.run_rehearsed(executor, budget) {
+            return;
+        }
+        if !std::mem::replace(&mut self.tried_uninitialized, true) && self.max_depth > 0 {
+            self.take_over_uninitialized(executor, budget);
             return;
         }
         if self.rng.random_range(0..self.tuning.redeploy_interval) == 0 && self.has_choice() {

@@ -1,0 +1,42 @@
+//! Accounts that stand in the code as literals, such as a hard-coded owner. One becomes a sender once a call has compared
+//! its sender with it.
+
+use super::model::Fuzzer;
+use crate::{
+    code::Stage,
+    evm::{Branch, Operator},
+    harness::{Harness, HarnessKind},
+    input::Transaction,
+};
+use alloy_primitives::{Address, U256};
+
+/// The most senders of a world, once literals are added. Heuristic.
+const MAX_SENDERS: usize = 7;
+
+impl Fuzzer {
+    /// Adds the literal that a call compared its sender with.
+    pub(super) fn learn_sender(&mut self, call: &Transaction, branches: &[Branch]) {
+        let sender: U256 = call.sender.into_word().into();
+        let equalities = branches.iter().filter(|it| matches!(it.operator, Operator::Equal | Operator::Differ));
+        let others =
+            equalities.filter(|it| it.left == sender || it.right == sender).map(|it| it.left ^ it.right ^ sender);
+        for account in others.filter(|word| word.bit_len() <= 160).map(|word| Address::from_word(word.into())) {
+            let senders = &mut self.generator.senders;
+            if senders.len() < MAX_SENDERS && !senders.contains(&account) && is_literal(&self.session.harness, account)
+            {
+                senders.push(account);
+            }
+        }
+    }
+}
+
+/// Whether the contract's code holds this address, and its world has no contract there.
+pub(super) fn is_literal(harness: &Harness, account: Address) -> bool {
+    let word: U256 = account.into_word().into();
+    let holds = |stage| harness.programs.get(harness.programs.id(harness.contract, stage)).constants().contains(&word);
+    harness.kind() == HarnessKind::Contract
+        && !harness.has_fixed_setup()
+        && word.bit_len() > 128
+        && harness.calls.at(account).is_none()
+        && (holds(Stage::Runtime) || holds(Stage::Creation))
+}

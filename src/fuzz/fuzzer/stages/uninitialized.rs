@@ -1,0 +1,55 @@
+//! Tries the state before the planned setup calls an initializer: a user calls it first, and then each function.
+
+use crate::{
+    corpus::State,
+    evm::Executor,
+    experiment::map_accounts,
+    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    input::{InstanceId, Setup, SetupStep, Transaction, Value},
+    search::KeepState,
+    world::{is_actor, is_called_initializer, users},
+};
+use alloy_primitives::U256;
+use std::sync::Arc;
+
+impl Fuzzer {
+    pub(super) fn take_over_uninitialized(
+        &mut self,
+        executor: &mut Executor,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Option<()> {
+        let (harness, attacker) = (self.session.harness.clone(), users().next()?);
+        let (table, steps) = (&harness.calls, harness.setup.steps());
+        let is_initializer = |call: &Transaction| {
+            call.call.target == InstanceId::MAIN && is_called_initializer(&table.function(call.call).name)
+        };
+        let at = steps.iter().position(|step| matches!(step, SetupStep::Call(call) if is_initializer(call)))?;
+        let mut initialize =
+            harness.setup.call(at).filter(|_| !harness.has_fixed_setup() && harness.configured_calls == 0)?.clone();
+        map_accounts(table, &mut initialize, &|it| if is_actor(it) { attacker } else { it });
+        // A threshold of one lets the attacker act alone.
+        let mut alone = initialize.clone();
+        alone.arguments.iter_mut().for_each(|it| {
+            if let Value::Uint(number, _) = it {
+                *number = U256::ONE;
+            }
+        });
+        let setup = Setup::new(steps[..at].to_vec())?;
+        let root = Arc::new(State::root(self.set_up(executor, &setup).1?, setup, &self.session.meter));
+        let state = [alone, initialize].into_iter().find_map(|call| {
+            (!budget.is_spent()).then(|| self.execute(executor, &root, call, KeepState::Yes, budget).next)?
+        })?;
+        for call in table.of_main(table.state_changing()) {
+            let mut call = Transaction::with_nothing(*call, attacker, table);
+            call.arguments
+                .iter_mut()
+                .filter(|it| it.as_address().is_some())
+                .for_each(|it| *it = Value::Address(attacker));
+            (!budget.is_spent()).then_some(())?;
+            self.sampling.takes_all = true;
+            self.execute(executor, &state, call, KeepState::IfNewPath, budget);
+            self.sampling.takes_all = false;
+        }
+        Some(())
+    }
+}
