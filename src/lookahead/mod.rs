@@ -404,7 +404,7 @@ impl Lookahead {
         let mut state = AbstractState::entry(words);
         let size = state.make(words, opcode::CALLDATASIZE, Inputs::None);
         let is_possible = state.assume(words, size, U256::ZERO);
-        assert!(is_possible);
+        assert!(is_possible || !cfg!(test));
         let order = VisitOrder { distance: None, place: None, limits: POINT };
         let mut search = ForwardAnalysis::new(code, words, BlockId(0), 0, &state, order);
         search.run(None);

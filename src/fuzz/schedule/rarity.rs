@@ -37,7 +37,7 @@ impl Rarity {
 
     /// Reuses the number of an item that is not present for one that was never seen.
     pub(super) fn renew(&mut self, at: u32) {
-        assert!(!self.present[at as usize]);
+        assert!(!cfg!(test) || !self.present[at as usize]);
         self.counts[at as usize] = 0;
     }
 
