@@ -7,7 +7,7 @@ use crate::{
     harness::Harness,
     world::ACTORS,
 };
-use alloy_primitives::{Address, Log, U256, hex};
+use alloy_primitives::{Address, B256, Log, U256, hex};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Gas for one `balanceOf`. Heuristic: enough for a rebasing token behind a proxy.
@@ -21,6 +21,18 @@ pub(crate) struct Balances {
     /// Made for the first token, so that the caller's executor keeps its observation.
     executor: Option<Executor>,
     unreliable: BTreeSet<Address>,
+    /// The last answer for each asset and holder. Most transactions leave most balances alone.
+    known: BTreeMap<(Asset, Address), Known>,
+}
+
+/// A balance, and all that it was computed from.
+#[derive(Debug)]
+struct Known {
+    balance: U256,
+    moment: Moment,
+    /// The token's ether and code.
+    token: (U256, B256),
+    words: Vec<(Address, U256, U256)>,
 }
 
 impl Balances {
@@ -69,9 +81,8 @@ impl Balances {
         if asset == Asset::Ether {
             return Some(state.with_balance(holder, funded));
         }
-        let mut reads = self.executor.as_ref()?.observation().reads.iter();
-        let read = reads.rfind(|read| state.slot(read.address, read.slot) == balance)?;
-        Some(state.with_slot(read.address, read.slot, funded))
+        let (account, slot, _) = self.known.get(&(asset, holder))?.words.iter().rfind(|it| it.2 == balance)?;
+        Some(state.with_slot(*account, *slot, funded))
     }
 
     /// The number of `balanceOf` calls so far.
@@ -98,7 +109,19 @@ impl Balances {
             Asset::Erc1155(_, id) => [&hex!("00fdd58e")[..], &holder.into_word()[..], &id.to_be_bytes::<32>()].concat(),
             _ => [&hex!("70a08231")[..], &holder.into_word()[..]].concat(),
         };
-        self.ask(harness, (state, moment), holder, CallTarget::Account(token, data.into()))
+        let account = (state.balance(token), state.code_hash(token));
+        let is_current = |it: &&Known| {
+            (it.moment, it.token) == (moment, account)
+                && it.words.iter().all(|(at, slot, word)| state.slot(*at, *slot) == *word)
+        };
+        if let Some(known) = self.known.get(&(asset, holder)).filter(is_current) {
+            return Some(known.balance);
+        }
+        let balance = self.ask(harness, (state, moment), holder, CallTarget::Account(token, data.into()))?;
+        let reads = self.executor.as_ref()?.observation().reads.iter();
+        let words = reads.map(|it| (it.address, it.slot, state.slot(it.address, it.slot))).collect();
+        self.known.insert((asset, holder), Known { balance, moment, token: account, words });
+        Some(balance)
     }
 
     /// The one word that a getter returns.
@@ -111,7 +134,6 @@ impl Balances {
     ) -> Option<U256> {
         let executor = self.executor.get_or_insert_with(|| harness.executor());
         executor.set_call_gas(READ_GAS);
-
         let outcome = executor.run(state, &Call { sender, target, value: U256::ZERO, moment, scripted: None });
         (outcome.status == Status::Success && outcome.output.len() == 32).then(|| U256::from_be_slice(&outcome.output))
     }

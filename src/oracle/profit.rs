@@ -83,7 +83,7 @@ impl Oracle for Profit {
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let exploit = judge(trial, &trial.scenario()?)
             .or_else(|| batches::repeated_claim(trial))
-            .or_else(|| strategies::search(trial, judge))?;
+            .or_else(|| trial.may_search.then(|| strategies::search(trial, judge))?)?;
         Some(exploit.weight(trial))
     }
 }
@@ -105,7 +105,9 @@ fn judge(trial: &mut Trial<'_>, scenario: &Scenario) -> Option<Exploit> {
         && scenario.calls[..from].iter().all(|call| is_plain(table, call))
         && !is_named(table, scenario, attacker);
     let found = is_fair.then(|| gain(trial, scenario))??;
-    if found.run.records.iter().any(|record| !record.succeeded() || is_setting(trial, record)) {
+    // No price explains a refund.
+    let is_refund = attack.len() == 1 && attack[0].reaction.is_none();
+    if found.run.records.iter().any(|record| !record.succeeded() || !is_refund && is_setting(trial, record)) {
         return None;
     }
     let (title, fault, remedy) = control(trial, scenario, &found)?;

@@ -56,6 +56,8 @@ pub struct OracleSet {
     runs: u64,
     /// Calls that trials make again.
     made: MadeCalls,
+    /// Whether sampled oracles search for attacks.
+    pub(crate) may_search: bool,
 }
 
 impl OracleSet {
@@ -82,6 +84,7 @@ impl OracleSet {
             trial_runs: 0,
             runs: 0,
             made: MadeCalls::default(),
+            may_search: true,
         }
     }
 
@@ -171,10 +174,11 @@ impl OracleSet {
         }
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
-        let made = std::mem::take(&mut self.made);
+        let (made, may_search) = (std::mem::take(&mut self.made), self.may_search);
         let mut judge =
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
         let mut trial = Trial::new(harness, executor, &mut judge, sequence, last, &made);
+        trial.may_search = may_search;
         let weight = oracle
             .weigh(violation, &mut trial)
             .filter(|it| !has_consent(it.attack.as_ref().unwrap_or(&sequence.transactions)));

@@ -32,6 +32,8 @@ pub struct Trial<'a> {
     /// Calls that led to new states.
     pub(super) made: &'a MadeCalls,
     pub(super) notes: Notes,
+    /// Whether an oracle may search for an attack around the sequence. A shrunk one must be the attack itself.
+    pub(super) may_search: bool,
     /// The state after the sequence's own setup.
     start: Option<Rc<Snapshot>>,
     /// The state after the planned setup, once it was needed.
@@ -82,7 +84,18 @@ impl<'a> Trial<'a> {
     ) -> Self {
         let (runner, start) =
             (Runner::new(harness, executor, BUDGET), last.as_ref().map(|it| Rc::new(it.start.clone())));
-        Self { harness, runner, judge, sequence, last, made, notes: Notes::default(), start, planned: None }
+        Self {
+            harness,
+            runner,
+            judge,
+            sequence,
+            last,
+            made,
+            notes: Notes::default(),
+            may_search: true,
+            start,
+            planned: None,
+        }
     }
 
     /// The contract with its world.

@@ -25,6 +25,8 @@ const MAX_GAS: u64 = 2_000_000_000;
 
 /// The gas of a constructor at the first try, with plain arguments: a mainnet block's. The last try has the full limit.
 const PLAIN_CONSTRUCTOR_GAS: u64 = 60_000_000;
+/// The number that is tried next if plain arguments run out of gas, since an amount may be a count.
+const FEW: u64 = 4;
 
 /// A world that is being tried out.
 pub(super) struct Draft<'a> {
@@ -71,6 +73,7 @@ impl<'a> Draft<'a> {
         let has_choice = !constructor.inputs.is_empty() || constructor.is_payable();
         let tries = if id == InstanceId::MAIN { MAIN_TRIES } else { COMPANION_TRIES };
         let is_proxy = matches!(self.companions.blueprints[usize::from(id.0)], Blueprint::Proxy { .. });
+        let mut is_endless = false;
         for attempt in 0..if has_choice { tries } else { 1 } {
             if self.gas > MAX_GAS {
                 return None;
@@ -79,11 +82,14 @@ impl<'a> Draft<'a> {
                 if attempt == 0 || is_proxy { self.first_deployment(id) } else { self.other_deployment(id) };
             if is_proxy {
                 self.set_first_call(&mut deployment, attempt);
+            } else if mem::take(&mut is_endless) {
+                deployment = self.deployment_with(id, Some(U256::from(FEW)));
             }
             let gas = if attempt == 0 { PLAIN_CONSTRUCTOR_GAS } else { DRAWN_CONSTRUCTOR_GAS };
             self.executor.limit_constructors((has_choice && attempt + 1 < tries && !is_proxy).then_some(gas));
             let (outcome, after) = self.act(Action::Deploy(&deployment), state);
             self.executor.limit_constructors(None);
+            is_endless = attempt == 0 && outcome.gas > PLAIN_CONSTRUCTOR_GAS / 4 * 3;
             if outcome.status == Status::Success {
                 return Some(self.with_owners(deployment, after, state));
             }
@@ -161,9 +167,14 @@ impl<'a> Draft<'a> {
 
     /// The deployment that a person would try first.
     pub(super) fn first_deployment(&mut self, id: InstanceId) -> Deployment {
+        self.deployment_with(id, None)
+    }
+
+    /// The same with another number for its amounts.
+    fn deployment_with(&mut self, id: InstanceId, amount: Option<U256>) -> Deployment {
         let mut deployment = self.other_deployment(id);
         let instance = self.generator.calls.instance(id);
-        let mut plain = Plain::new(&self.generator, instance.address);
+        let mut plain = Plain { amount, ..Plain::new(&self.generator, instance.address) };
         plain.replace_all(&mut deployment.arguments, &instance.interface.constructor.inputs);
         deployment.value = U256::ZERO;
         deployment

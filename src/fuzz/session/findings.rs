@@ -85,7 +85,7 @@ pub(crate) struct Findings(Mutex<Claims>);
 
 impl Findings {
     /// Claims a violation if it `counts`: true for the first fuzzer that sees it. One that was put off is claimed again when the number of
-    /// times that it was seen is a power of two, or a cube; and when it comes about in another `way`, as long as the trials of all that
+    /// times that it was seen is a power of two, or a cube, while its trials took fewer than `runs`; and when it comes about in another `way`, as long as the trials of all that
     /// were put off take no more than so many `runs`, of which each has its part.
     pub(crate) fn claim(
         &self,
@@ -108,7 +108,7 @@ impl Findings {
                 Claim::PutOff(put_off) => {
                     put_off.times += 1;
                     let is_new_way = put_off.runs < runs / all && put_off.is_new(way());
-                    (is_new_way || is_due(put_off.times)) && counts()
+                    (is_new_way || put_off.runs < runs && is_due(put_off.times)) && counts()
                 }
                 Claim::Open | Claim::Confirmed(_) => false,
             },
@@ -231,5 +231,6 @@ mod tests {
     #[test]
     fn another_way_is_tried_as_long_as_it_can_be_afforded() {
         assert_eq!(tried(&[1, 2, 3, 4, 5, 6, 7], 40), [true, true, true, true, false, false, false]);
+        assert_eq!(tried(&[1, 1, 1, 1, 1, 1, 1, 1], 30), [true, true, false, true, false, false, false, false]);
     }
 }

@@ -57,7 +57,9 @@ impl Slice {
 
 impl Shrinks {
     pub(crate) fn new(session: Arc<Session>) -> Self {
-        Self { oracles: session.oracles(), session }
+        let mut oracles = session.oracles();
+        oracles.may_search = false;
+        Self { oracles, session }
     }
 
     pub(crate) fn session(&self) -> &Arc<Session> {

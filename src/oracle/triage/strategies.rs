@@ -11,7 +11,7 @@ use crate::{
     experiment::{Asset, Record, Run, Scenario, Term, Transfer, magnitude},
     input::{Deed, InstanceId, Reaction, Transaction, Value},
     oracle::{exploit::Exploit, trial::Trial},
-    world::users,
+    world::{World, users},
 };
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
@@ -24,6 +24,9 @@ const MAX_JUDGED: usize = 3;
 const PUSH: u64 = 3;
 /// The factor by which such a trade moves a constant-product price.
 const PRICE_MOVE: u64 = (PUSH + 1) * (PUSH + 1);
+
+/// A tenth of the tokens that each account starts with.
+const RESERVE: u128 = 100_000_000_000_000_000_000;
 
 /// A run whose last sender has more of one asset, at the expense of others, and no less of any.
 pub(in crate::oracle) struct Gain {
@@ -60,6 +63,7 @@ pub(in crate::oracle) fn search(trial: &mut Trial<'_>, judge: Judge) -> Option<E
                 search.refund(asset, amount).or_else(|| search.manipulation([bought, asset], amount))
             })
             .or_else(|| search.round_trip(&whole, amount, pays_zero))
+            .or_else(|| search.funded_round_trip(&run))
             .or_else(|| trade.is_none().then(|| search.inflation(&run, asset, amount))?)
     })
 }
@@ -158,6 +162,18 @@ impl Search<'_, '_> {
         let enter =
             if is_free { self.call.clone() } else { self.sized(&self.call, amount.div_ceil(U256::from(PRICE_MOVE))) };
         (!is_free || pays_zero).then(|| self.close(&then(after, &[enter]), InstanceId::MAIN))?
+    }
+
+    /// A round trip in a market that first gets plenty of both tokens. The fuzzer's own reserves are mostly lopsided.
+    fn funded_round_trip(&mut self, run: &Run) -> Option<Exploit> {
+        let (table, attacker) = (&self.trial.harness.calls, self.attacker);
+        let transfers = Vec::from_iter(Transfer::all(&run.last().outcome.logs));
+        let paid = transfers.iter().find(|it| it.from == attacker)?;
+        let bought = transfers.iter().find(|it| it.to == attacker && it.from == paid.to && it.asset != paid.asset)?;
+        let [first, second] =
+            [paid, bought].map(|it| donation(table, it.asset, (World::owner(), paid.to), U256::from(RESERVE)));
+        let enter = self.sized(&self.call, U256::from(RESERVE / u128::from(PRICE_MOVE)));
+        self.close(&then(&self.before, &[first?, second?, enter]), InstanceId::MAIN)
     }
 
     fn manipulation(&mut self, assets: [Asset; 2], amount: U256) -> Option<Exploit> {
