@@ -75,7 +75,7 @@ impl Oracle for BlockedExit {
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let last = trial.runner.run(&trial.last_call()?)?;
         let mut all = vec![trial.scenario()?];
-        all.extend(last.succeeded().then(|| attacks(trial, &last)).flatten().unwrap_or_default());
+        all.extend((trial.may_search && last.succeeded()).then(|| attacks(trial, &last)).flatten().unwrap_or_default());
         let exploit = all.iter().find_map(|attack| {
             let run = trial.runner.run(attack)?;
             let mut causes = [by_refusal, by_donation, by_insolvency].into_iter().filter(|_| !run.succeeded());

@@ -6,7 +6,7 @@ use super::{
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     triage::{
-        moves::{own, sized},
+        moves::{call_of, own, sized},
         restrictions::{bypassed_lock, idle_pause},
         standards::{Rule, TokenCall, rules_of},
     },
@@ -17,8 +17,9 @@ use super::{
 };
 use crate::{
     experiment::{Intervention::Replace, Query, Term},
-    input::{CallId, CallTable, FunctionKind, Transaction},
+    input::{CallId, CallTable, FunctionKind, Transaction, Value},
     project::Level,
+    world::{is_actor, users},
 };
 use alloy_primitives::U256;
 
@@ -67,8 +68,8 @@ impl Oracle for TokenStandard {
             return None;
         }
         let rules = rules_of(trial.harness.interface(), table.function(last.calls[0].call))?;
-        let exploit = variants(trial, &last.calls[0])?.into_iter().find_map(|call| {
-            let run = trial.runner.run(&trial.vary(&last, &[Replace(0, vec![call.clone()])]))?;
+        let exploit = variants(trial, &last.calls[0])?.into_iter().find_map(|calls| {
+            let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
             let rules = rules(&mut TokenCall { runner: &mut trial.runner, record: run.last() })?;
             let (Rule { law, title, harm }, breach) = rules
                 .into_iter()
@@ -76,7 +77,7 @@ impl Oracle for TokenStandard {
             if !run.succeeded() {
                 trial.lower(Level::Information, "a dependency of the generated world may cause the revert");
             }
-            Some(Exploit::new(trial.vary(&scenario, &[Replace(scenario.last(), vec![call])]), law, title, breach, harm))
+            Some(Exploit::new(trial.vary(&scenario, &[Replace(scenario.last(), calls)]), law, title, breach, harm))
         });
         let exploit = exploit.or_else(|| {
             let run = trial.runner.run(&last)?;
@@ -86,8 +87,8 @@ impl Oracle for TokenStandard {
     }
 }
 
-/// The call, then the same to oneself and with telling amounts.
-fn variants(trial: &mut Trial<'_>, call: &Transaction) -> Option<Vec<Transaction>> {
+/// The call, then the same to oneself, with telling amounts, and for an NFT after an approval.
+fn variants(trial: &mut Trial<'_>, call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
     let table = &trial.harness.calls;
     let run = trial.runner.run(&trial.last_call()?)?;
     let signature =
@@ -98,5 +99,14 @@ fn variants(trial: &mut Trial<'_>, call: &Transaction) -> Option<Vec<Transaction
     let most = most.value(&mut trial.runner, run.last()).map(|most| sized(table, &to_self, most));
     all.extend(AMOUNTS.map(|amount| sized(table, call, U256::from(amount))).into_iter().chain(most));
     all.dedup();
-    Some(all)
+    let approval = match &call.arguments[..] {
+        [Value::Address(from), _, id]
+            if is_actor(*from) && trial.harness.interface().by_signature("ownerOf(uint256)").is_some() =>
+        {
+            let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);
+            call_of(table, (*from, table.main().address), "approve(address,uint256)", vec![spender.into(), id.clone()])
+        }
+        _ => None,
+    };
+    Some(all.into_iter().map(|call| vec![call]).chain(approval.map(|it| vec![it, call.clone()])).collect())
 }

@@ -86,3 +86,40 @@ fn a_call_gets_more_than_ten_million_gas() {
         "run()"
     );
 }
+
+#[test]
+fn a_hard_coded_owner_makes_calls() {
+    let calls = found(
+        "function run() external view { require(msg.sender == 0x1234567890123456789012345678901234567890); assert(false); }",
+    );
+    assert_eq!(calls, "run()");
+}
+
+#[test]
+fn a_drawn_count_does_not_keep_the_constructor_looping() {
+    let calls = found(
+        "uint[] cells; constructor(uint count) { for (uint i; i < count; i++) cells.push(1); }
+        function run() external view { assert(cells.length < 2); }",
+    );
+    assert!(calls.ends_with("run()"), "{calls}");
+}
+
+#[test]
+fn the_attacker_calls_the_initializer_first() {
+    let source = "//- src/A.sol\npragma solidity ^0.7.0; contract A { mapping(address => uint) index; uint count;
+        function initWallet() external { require(count == 0); count = index[msg.sender] = 1; }
+        function kill(address payable to) external { if (index[msg.sender] == 0) return; selfdestruct(to); } }";
+    let ended = fuzz_contracts(&Sandbox::new(source).build(), &Config::default(), 1, 20, &["A"]);
+    let found =
+        Vec::from_iter(ended.findings.iter().map(|it| format!("{}[{}] {}", it.level, it.violation.oracle, it.message)));
+    assert_eq!(found, ["warning[access-control] anyone can take a privileged role: initWallet(), kill(owner)"]);
+}
+
+#[test]
+fn shrinking_keeps_the_attackers_code_at_its_own_account() {
+    let source = "//- src/A.sol\npragma solidity ^0.8.0; contract A { address public owner = msg.sender;
+        function give(address to) external { if (tx.origin != msg.sender) owner = to; } }";
+    let ended = fuzz_contracts(&Sandbox::new(source).build(), &Config::default(), 1, 4_000, &["A"]);
+    let reaction = ended.findings[0].sequence.transactions[0].reaction.as_ref().unwrap();
+    assert!(bellwether::world::is_actor(reaction.account), "{}", ended.findings[0].message);
+}

@@ -113,7 +113,7 @@ fn stored_randomness_is_a_warning_once_it_decides_a_payout() {
     let source = "contract A { address winner;
         function draw(address one, address other) external payable { winner = block.number % 2 == 0 ? one : other; }
         function pay() external { payable(winner).transfer(1); } }";
-    check(source, "draw{value: 1}(alice, bob)", "information[block-number]", "depend on it.");
+    check(source, "draw{value: 1}(alice, bob)", "information[block-number]", "may only count turns.");
     let build = Sandbox::single(source).build();
     let [found] = &findings(&build, "A", "draw{value: 1}(alice, bob); pay()")[..] else { panic!("one finding") };
     let related: Vec<_> =

@@ -1,8 +1,15 @@
 //! A call whose gas grows each time an unprivileged account repeats a call, until no block holds it.
 
-use super::moves::{is_plain, is_user, spent, success};
+use super::{
+    attacker::sent_by,
+    moves::{OUTSIDER, has_effect, is_plain, is_user, spent, success},
+};
 use crate::{
-    experiment::{Intervention::Repeat, Law, Run, Scenario},
+    experiment::{
+        Intervention::{Repeat, Replace},
+        Law, Run, Scenario,
+    },
+    input::Transaction,
     oracle::{exploit::Exploit, trial::Trial},
     project::Level,
 };
@@ -23,8 +30,12 @@ pub(in crate::oracle) fn judge(trial: &mut Trial<'_>, scenario: &Scenario, run: 
         earlier.filter(|(_, it)| it.succeeded() && is_user(it.transaction.sender) && is_plain(table, &it.transaction));
     let (at, growth) = cheap.take(MAX_TRIED).find_map(|(at, record)| {
         let is_free = spent(trial.runner.ledger(record), record.transaction.sender).is_none_or(|it| it.1 <= U256::ONE);
+        let by_outsider = Transaction { value: U256::ZERO, ..sent_by(table, &record.transaction, OUTSIDER) };
+        let is_open = !record.transaction.value.is_zero()
+            || success(trial, &record.scenario(), &[Replace(0, vec![by_outsider])])
+                .is_some_and(|it| has_effect(it.last()));
         let mut gas = |times| Some(success(trial, scenario, &[Repeat(at..at + 1, times)])?.last().outcome.gas);
-        let once = is_free.then(|| gas(1))??;
+        let once = (is_free && is_open).then(|| gas(1))??;
         let growth = once.checked_sub(run.last().outcome.gas).filter(|it| *it >= MIN_GROWTH)?;
         // Far enough to pass a small cap on the length.
         let times = (TRANSACTION_GAS / 4 / growth).clamp(2, 16);

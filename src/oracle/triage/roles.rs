@@ -71,7 +71,8 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Opti
     }
     let is_bare = trial.sequence.setup.steps().len() < trial.harness.setup.steps().len();
     let start = if is_bare { trial.starts().into_iter().next()? } else { at_start.start };
-    let (holder, guard) = guard(trial, &start, &call).or_else(|| vacant_guard(trial, &start, &call))?;
+    let held = guard(trial, &start, &call);
+    let (holder, guard) = held.or_else(|| vacant_guard(trial, &start, &call))?;
     let is_exclusive = guard.left == U256::from_be_slice(&holder[..]);
     let passes = |trial: &mut Trial<'_>, run: &Run| {
         run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_exclusive || has_power(trial, run))
@@ -86,7 +87,7 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Opti
     // A guard that returns without reverting gives a test nothing to observe.
     exploit.law = exploit.law.filter(|_| !denied.succeeded());
     let rated = rated(trial, exploit, &passes)?;
-    Some(Exploit { level: if is_exclusive { rated.level } else { Level::Warning }, ..rated })
+    Some(Exploit { level: if is_exclusive && held.is_some() { rated.level } else { Level::Warning }, ..rated })
 }
 
 type Goal<'a> = &'a dyn Fn(&mut Trial<'_>, &Run) -> bool;
@@ -121,15 +122,14 @@ fn guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Opt
     [deployer].into_iter().chain(world.people.iter().copied()).find_map(|holder| {
         let held = run(holder)?;
         let (passed, failed) = held.branches.iter().zip(&denied.branches).find(|(a, b)| Edge::of(a) != Edge::of(b))?;
-        // A list of members may store who added each.
-        let is_flag = |word: U256| {
-            word.count_ones() <= 1
-                || word == U256::from_be_slice(&holder[..]) && failed.left.min(failed.right).is_zero()
-        };
+        // A list of members may store each one's index, or who added it.
+        let is_flag =
+            |word: U256| word.count_ones() <= 1 || word.bit_len() <= 8 || word == U256::from_be_slice(&holder[..]);
         let compares_sender = [passed.left, passed.right] == [U256::from_be_slice(&holder[..]); 2]
             && !call.names(holder, &trial.harness.calls);
-        let reads_flag =
-            held.succeeded() && [passed.left, passed.right, failed.left, failed.right].into_iter().all(is_flag);
+        let reads_flag = held.succeeded()
+            && [passed.left, passed.right].into_iter().all(is_flag)
+            && [failed.left, failed.right].iter().all(|it| it.count_ones() <= 1);
         (matches!(passed.operator, Operator::Equal | Operator::Differ) && (compares_sender || reads_flag))
             .then_some((holder, *passed))
     })

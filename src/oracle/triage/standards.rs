@@ -176,7 +176,7 @@ fn transfer_nft(call: &mut TokenCall<'_, '_>) -> Option<Vec<Rule>> {
     let [owner, approved] = ["ownerOf(uint256)", "getApproved(uint256)"].map(|it| call.query(it, [Number(numbers[0])]));
     let [source, target] = [from, to].map(|account| call.query(BALANCE, [Account(account)]));
     let (moves, miscount) =
-        (is_actor(to) && from != to, "Votes and rewards that count tokens go to the wrong account.");
+        (is_actor(from) && is_actor(to) && from != to, "Votes and rewards that count tokens go to the wrong account.");
     all([
         rule(
             true,

@@ -18,7 +18,7 @@ impl Fuzzer {
         executor: &mut Executor,
         budget: &mut TransactionBudget<'_>,
     ) -> Option<()> {
-        let (harness, attacker) = (self.session.harness.clone(), users().next()?);
+        let harness = self.session.harness.clone();
         let (table, steps) = (&harness.calls, harness.setup.steps());
         let is_initializer = |call: &Transaction| {
             call.call.target == InstanceId::MAIN && is_called_initializer(&table.function(call.call).name)
@@ -26,6 +26,7 @@ impl Fuzzer {
         let at = steps.iter().position(|step| matches!(step, SetupStep::Call(call) if is_initializer(call)))?;
         let mut initialize =
             harness.setup.call(at).filter(|_| !harness.has_fixed_setup() && harness.configured_calls == 0)?.clone();
+        let attacker = users().find(|user| !initialize.names(*user, table))?;
         map_accounts(table, &mut initialize, &|it| if is_actor(it) { attacker } else { it });
         // A threshold of one lets the attacker act alone.
         let mut alone = initialize.clone();
