@@ -219,6 +219,8 @@ fn inflation(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Option
     let at = scenario.last() - 3;
     let (enter, deposit) = (&scenario.calls[at], &found.run.records[at + 2]);
     let (asset, deposited) = spent(trial.runner.ledger(deposit), deposit.transaction.sender)?;
+    // A payment that the contract does not book buys no shares.
+    deposit.before.changes(&deposit.after).into_iter().find(|change| Some(change.0) != asset.token())?;
     let numbers =
         enter.arguments.iter().filter(|it| it.as_uint().is_some()).count() + usize::from(!enter.value.is_zero());
     let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);

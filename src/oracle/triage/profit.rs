@@ -59,6 +59,8 @@ impl Payout {
             if callee != self.payer
                 && ledger.entries().all(|(asset, _, it)| asset.token() == Some(callee) && it.is_positive())
             {
+                // What the attacker buys for the payer is a cost.
+                elsewhere += ledger.change(self.asset, self.payer).max(Amount::ZERO);
                 continue;
             }
             total.merge(ledger);

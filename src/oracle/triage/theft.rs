@@ -106,6 +106,12 @@ impl Attack {
             let claims = [0, 1].map(|times| trial.vary(&scenario, &[Repeat(last..last + 1, times), mirrored.clone()]));
             scenario = claims.into_iter().find(|claim| payout.profit(trial, claim, &[]).is_some())?;
         }
+        // A claim that reverted for lack of funds would succeed with more, as if the payout grew with them.
+        let run = payout.profit(trial, &scenario, &[])?.run;
+        let reverted = positions(&scenario, |at, call| {
+            call.sender == attacker && call.env == EnvStep::default() && !run.records[at].succeeded()
+        });
+        scenario = trial.vary(&scenario, &[Drop(reverted)]);
         let Profit { run, has_stake, .. } = payout.profit(trial, &scenario, &[])?;
         if has_stake || payout.asset == Asset::Ether {
             let settings = positions(&scenario, |at, call| {
