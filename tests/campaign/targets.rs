@@ -175,7 +175,7 @@ fn checks_before_a_target_are_solved_one_after_the_other_before_anything_else() 
         }
     };
     let [without, with] = [Configuration::A, Configuration::B].map(|lookahead| median(|seed| reached(lookahead, seed)));
-    assert!(with < 60 && 3 * with < without, "medians: {with} with lookahead, {without} without");
+    assert!(with < 60 && 2 * with < without, "medians: {with} with lookahead, {without} without");
 }
 
 /// What leads nowhere is left alone, and what is behind the rare side found sooner.

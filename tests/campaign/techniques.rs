@@ -50,7 +50,7 @@ fn prediction_follows_a_curve() {
     check(
         &["prediction"],
         "contract A { function f(uint128 x) external pure { unchecked {
-            assert(uint256(x) * x * x + x != 1_881_676_371_789_154_860_897_069 + 123_456_789);
+            assert(uint256(x) * x * x + x != 1_881_676_371_789_154_984_353_858);
         } } }",
     );
 }

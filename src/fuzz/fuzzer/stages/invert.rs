@@ -25,9 +25,10 @@ impl Fuzzer {
         budget: &mut TransactionBudget<'_>,
     ) -> bool {
         let harness = self.session.harness.clone();
-        let takes_numbers = state.setup.main().is_some_and(|main| !main.arguments.is_empty());
+        let looks_back = self.session.techniques.demand_driven;
+        let takes_numbers = looks_back && state.setup.main().is_some_and(|main| !main.arguments.is_empty());
         let redeploys = attempt == 3 && takes_numbers && !harness.has_fixed_setup() && state.depth <= EARLIER_CALLS;
-        let earlier = if attempt % 2 == 1 { state.depth.min(EARLIER_CALLS) } else { 0 };
+        let earlier = if looks_back && attempt % 2 == 1 { state.depth.min(EARLIER_CALLS) } else { 0 };
         let setup = if redeploys { state.setup.steps() } else { &[] };
         let mut calls = if redeploys { state.setup.as_calls() } else { Vec::new() };
         calls.extend(state.last_calls(earlier).into_iter().chain([last]).cloned());
