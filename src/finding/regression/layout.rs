@@ -94,6 +94,19 @@ impl Lines {
         }
     }
 
+    /// `variable = callee(arguments);`. `forge fmt` lets the semicolon of a declaration stand beyond the width.
+    pub(super) fn declare(&mut self, variable: &str, callee: &str, arguments: &[String]) {
+        let (column, value) = (8 + self.indent.len(), format!("{callee}({})", arguments.join(", ")));
+        if width(column, &format!("{variable} = {value}")) <= WIDTH {
+            self.line(&format!("{variable} = {value};"));
+        } else if width(column + 4, &value) < WIDTH {
+            self.line(&format!("{variable} ="));
+            self.line(&format!("    {value};"));
+        } else {
+            self.call(&format!("{variable} = {callee}"), arguments, ";");
+        }
+    }
+
     /// `head(arguments)tail`, on as many lines as needed.
     pub(super) fn call(&mut self, head: &str, arguments: &[String], tail: &str) {
         for line in wrapped(8 + self.indent.len(), head, arguments, tail) {

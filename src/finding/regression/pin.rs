@@ -97,7 +97,7 @@ fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: 
             while lines.text.contains(&variable) {
                 variable.push('2');
             }
-            lines.call(&format!("uint256 {variable} = _ask"), &[name(query.contract), data.expression()], ";");
+            lines.declare(&format!("uint256 {variable}"), "_ask", &[name(query.contract), data.expression()]);
             variable
         }
     }
