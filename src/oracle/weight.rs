@@ -1,7 +1,6 @@
 //! The [`Weight`] of a violation: how serious it is at most, and why it is a defect. An oracle weighs a violation once, after it was
 //! confirmed, by running its last call [otherwise](super::Trial).
 
-use super::evidence::Expected;
 use super::triage::{
     arithmetic::Difference,
     block::{Moved, Mover},
@@ -9,6 +8,12 @@ use super::triage::{
     stale::OutOfOrder,
     stated::StatedComparison,
     theft::Share,
+};
+use super::{
+    evidence::Expected,
+    exploit::{Exploit, function_place},
+    proof::Breach,
+    trial::Trial,
 };
 use crate::{
     code::Part,
@@ -147,5 +152,15 @@ impl Weight {
     /// The same, shown by other transactions.
     pub(super) fn shown_by(self, attack: Vec<Transaction>) -> Self {
         Self { attack: Some(attack), ..self }
+    }
+}
+
+impl Exploit {
+    /// Its weight. The law that it breaks goes into the notes of the trial.
+    pub(super) fn weight(self, trial: &mut Trial<'_>) -> Weight {
+        let Self { scenario, from, fault, law, level, title, loss, remedy } = self;
+        let place = function_place(trial.harness, scenario.calls[fault].call);
+        trial.notes.breach = Some(Breach { title, loss, place, law, free_calls: scenario.calls.len() - from });
+        Weight::at_most(level, Grounds::Always(remedy)).shown_by(scenario.calls)
     }
 }
