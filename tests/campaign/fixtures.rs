@@ -136,7 +136,7 @@ notes_are_found! {
     notes_of_takeover: "takeover",
     notes_of_token: "token",
     notes_of_treasury: "treasury",
-    nothing_in_upgrades_by_itself: "upgrades",
+    notes_of_upgrades: "upgrades",
     notes_of_vault: "vault",
     notes_of_vesting: "vesting",
     notes_of_wallet: "wallet",
@@ -186,11 +186,11 @@ fn places_are_as_exact_as_the_optimized_ir_tells() {
 /// Releases before 0.8, whose checks end in INVALID and have no code that tells what they check.
 const RELEASES: [(u64, u64, u64); 4] = [(0, 4, 26), (0, 5, 17), (0, 6, 12), (0, 7, 6)];
 
-/// What the only kind of check in each contract of `before-0.8` says; two contracts have a second kind.
+/// What the only kind of check in each contract of `before-0.8` says; three contracts have a second kind.
 fn says(contract: &str) -> &'static [&'static str] {
     match contract {
         "Fractions" | "Ledger" => &["division by zero"],
-        "Lists" => &["index can be out of bounds"],
+        "Lists" => &["index can be out of bounds", "anyone can make this function run out of gas"],
         "States" | "Corrupt" => &["value can be out of the enum's range"],
         "Pointers" => &["call of an uninitialised function pointer", "value can be out of the enum's range"],
         "Asserts" => &["assertion can fail"],

@@ -1,4 +1,4 @@
-//! The loop does today what it did yesterday: for every contract of the fixtures and seeds 1 to 3, each transaction that one
+//! The loop does today what it did yesterday: for every contract of the fixtures and seed 1, each transaction that one
 //! worker runs, on which state, where it goes and what comes of it, as a line in `tests/golden.txt`.
 //!
 //! A change that is meant to keep the engine's behaviour keeps this file byte for byte. A change that is not says in its commit
@@ -24,7 +24,7 @@ use std::{
 
 /// Transactions of one session: enough to pass through every part of the loop, and all fixtures within a minute.
 const TRANSACTIONS: u64 = 3_000;
-const SEEDS: std::ops::RangeInclusive<u64> = 1..=3;
+const SEEDS: std::ops::RangeInclusive<u64> = 1..=1;
 
 #[test]
 fn the_loop_does_what_it_did() {

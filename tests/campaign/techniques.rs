@@ -47,8 +47,9 @@ fn prediction_solves_what_is_compared_with_a_sum() {
 
 #[test]
 fn prediction_follows_a_curve() {
+    // Approaching the value step by step gets there too, hundreds of times later.
     check(
-        &["prediction"],
+        &["prediction", "just-missed"],
         "contract A { function f(uint128 x) external pure { unchecked {
             assert(uint256(x) * x * x + x != 1_881_676_371_789_154_984_353_858);
         } } }",

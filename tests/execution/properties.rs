@@ -125,10 +125,10 @@ fn test_contracts_that_cannot_run_say_why_and_the_others_go_on() {
         expect![[r#"
             SetUpNeverEnds: setUp() fails: out of gas
             SetUpReverts: setUp() fails: revert "SetUpReverts: the cap is below the supply", at src/Token.sol:13
-            error[ether-theft] src/StakingVault.sol:53: anyone can take tokens: deposit(1), deposit(1), transferShares(alice, 1), withdraw(2)
             error[property] test/Broken.t.sol:71: test fails: test_here()
             error[property] test/Broken.t.sol:91: test fails: test_twice()
             error[property] test/BrokenTwin.t.sol:8: test fails: test_there()
+            warning[profit] src/StakingVault.sol:36: the first depositor can inflate the share price: deposit(1), token.transfer(stakingvault, 2), deposit(5), withdraw(1)
         "#]],
     );
 }

@@ -195,7 +195,7 @@ fn what_is_only_stored_or_logged_decides_nothing() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             information[block-number] 3: block value is a predictable source of randomness: pay()
-              Over the next blocks, the same call stores a value that rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. No payout was shown to depend on it.
+              Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. Reported as information: the stored hash may only be an id.
         "#]],
     );
 }
@@ -264,6 +264,8 @@ fn the_randomness_of_a_block_decides_who_wins_tokens() {
                     if (uint256(keccak256(abi.encode(block.prevrandao, msg.sender))) % 2 == 0) token.transfer(msg.sender, 20); }} }}"
         ),
         expect![[r#"
+            warning[block-number] 18: block value is a predictable source of randomness: spin(), spin()
+              Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must not serve as a secret or a random number.
             warning[block-number] 18: the block decides who gets tokens here: spin(), spin()
               alice gets tokens. 4 blocks later the same call succeeds as well, and alice does not; the sender can predict the block's values.
         "#]],

@@ -153,8 +153,8 @@ fn ether_moves_where_the_code_goes_on() {
         expect![[r#"
             error[arbitrary-jump] 7: call can go on anywhere in the code: run{value: 1 wei}()
               Any unprivileged account can make the call, and its input controls the jump destination.
-            error[ether-theft] 8: anyone can take ether: run{value: 21474836320 wei}(), take()
-              The net gain of alice is 21474836320 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+            error[ether-theft] 8: anyone can take ether: run{value: 12884901888 wei}(), take()
+              The net gain of alice is 12884901888 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
 }

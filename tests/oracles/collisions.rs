@@ -55,6 +55,8 @@ fn a_proxy_with_a_variable_of_its_own() {
         &proxy("contract Proxy", "uint256 public delay = 1 days; uint256 public calls = 7;", STORE),
         &logic("", ""),
         expect![[r#"
+            information[access-control] 10: anyone can change the owner: initialize(owner)
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
             error[layout-collision] 3: `delay` of Proxy is written as `owner` of Logic: initialize(owner)
               Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
             error[layout-collision] 3: `calls` of Proxy is written as `total` of Logic: add(1)
@@ -68,18 +70,31 @@ fn variables_that_both_declare_are_one() {
     check(
         &proxy("contract Storage { uint256 public delay = 1 days; }\ncontract Proxy is Storage", "", STORE),
         &logic("is Storage", ""),
-        expect![[""]],
+        expect![[r#"
+            information[access-control] 10: anyone can change the owner: initialize(owner)
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
+        "#]],
     );
     check(
         &proxy("contract Proxy", "uint256 public delay = 1 days;", STORE),
         &logic("", "uint256 public delay;"),
-        expect![[""]],
+        expect![[r#"
+            information[access-control] 10: anyone can change the owner: initialize(owner)
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
+        "#]],
     );
 }
 
 #[test]
 fn slots_of_the_standard_are_nobodys() {
-    check(&proxy("contract Proxy", "", STORE), &logic("", ""), expect![[""]]);
+    check(
+        &proxy("contract Proxy", "", STORE),
+        &logic("", ""),
+        expect![[r#"
+        information[access-control] 10: anyone can change the owner: initialize(owner)
+          `owner()` changes, although the owner made no call. Restrict this function to the role's holder. Reported as information: it works only until the first `initialize`, so call that in the deploying transaction, and disable it on an implementation.
+    "#]],
+    );
 }
 
 /// A contract that runs code whose address its constructor takes, in the same source as that code.

@@ -86,7 +86,7 @@ fn what_is_paid_by_design_is_no_theft() {
             function sweep() external { require(msg.sender == owner); payable(msg.sender).transfer(address(this).balance); } }
         contract Bounty { receive() external payable {}
             function solve(uint256 a, uint256 b) external { require(a > 1 && b > 1 && a * b == 8051); payable(msg.sender).transfer(address(this).balance); } }",
-        expect![[""]],
+        expect![""],
     );
 }
 
@@ -172,11 +172,11 @@ fn homes(kept: &str) -> String {
     )
 }
 
-/// It takes two who book, and what the thief booked is named by its number. Another seed finds it sooner than the first.
+/// It takes two who book, and what the thief booked is named by its number.
 fn check_homes(kept: &str, expected: Expect) {
     let mut sandbox = Sandbox::new("");
     sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.0;\n{}", homes(kept)));
-    expected.assert_eq(&told::findings_of_seed(&mut sandbox, 3));
+    expected.assert_eq(&told::findings(&mut sandbox));
 }
 
 #[test]
@@ -246,9 +246,9 @@ fn what_was_had_for_nothing_is_paid_back() {
                 passes[msg.sender] -= quantity;
                 payable(msg.sender).transfer(quantity * 1 gwei); } }",
         expect![[r#"
-            warning[overflow] 4: conversion can lose digits: buy{value: 1 gwei}(4294967297)
-              4294967297 does not fit into uint32, and 1 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-            error[ether-theft] 9: anyone can take ether: buy{value: 1 gwei}(1), buy{value: 1 gwei}(9223372041149743105), refund(2)
+            warning[overflow] 4: conversion can lose digits: buy{value: 1 gwei}(1095216660481)
+              1095216660481 does not fit into uint32, and 1 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+            error[ether-theft] 9: anyone can take ether: buy{value: 1 gwei}(1), buy{value: 1 gwei}(599749766697577013575681), refund(2)
               The net gain of alice is 1 gwei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses its profit, without risk or delay.
         "#]],
     );
@@ -326,7 +326,10 @@ fn who_invests_first_gets_what_was_donated() {
                 shares[msg.sender] = 0;
                 supply -= sold;
                 payable(msg.sender).transfer(amount); } }",
-        expect![[""]],
+        expect![[r#"
+            warning[profit] 4: the first depositor can inflate the share price: invest{value: 1 wei}(), receive{value: 2 wei}(), invest{value: 5 wei}(), divest()
+              alice gains 1 wei at the expense of owner, and loses nothing else. Add virtual shares, or count deposits instead of reading the balance.
+        "#]],
     );
 }
 
@@ -395,10 +398,10 @@ fn whoever_sees_an_answer_can_give_it_first() {
                 require(!solved && keccak256(bytes(word)) == hash, \"wrong\");
                 solved = true;
                 payable(msg.sender).transfer(1 ether); } }",
-        expect![[r##"
-            warning[ether-theft] 8: anyone who sees this call before it is mined can make it first, and take the ether: receive{value: 1 ether}(), solve("#h#1}<\"O^4aa")
+        expect![[r#"
+            warning[ether-theft] 8: anyone who sees this call before it is mined can make it first, and take the ether: receive{value: 1 ether}(), solve("19")
               Only the hash of the argument was public until alice sent it. An attacker who front-runs the call receives 1 ether, and alice then receives nothing.
-        "##]],
+        "#]],
     );
 }
 
@@ -433,7 +436,7 @@ fn an_answer_that_is_its_senders_own_cannot_be_copied() {
                 payable(msg.sender).transfer(1 ether); } }",
         expect![[r#"
             information[block-number] 26: block value is a predictable source of randomness: receive{value: 1 ether}(), open(123456)
-              Over the next blocks, the same call stores a value that rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. No payout was shown to depend on it.
+              Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. Reported as information: the stored hash may only be an id.
         "#]],
     );
 }
@@ -450,7 +453,7 @@ fn who_sends_a_transaction_may_be_asked_for() {
             receive() external payable {}
             function back() external payable { emit Paid(tx.origin); payable(tx.origin).transfer(msg.value); }
             function gift() external { require(tx.origin != address(0)); payable(msg.sender).transfer(1 wei); } }",
-        expect![[""]],
+        expect![""],
     );
 }
 

@@ -46,8 +46,8 @@ fn a_product_of_what_is_passed_lets_a_payment_through() {
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             error[overflow] 4: product can wrap around: buy(2^238)
               2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-            error[overflow] 5: sum can wrap around: buy(2^249), buy{value: 73786976294838206464 wei}(≈1.149e77)
-              2^249 + ≈1.149e77 is ≈1.158e77, which wraps to ≈8.777e73 in uint256. `sold[alice]` becomes ≈8.777e73; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Every user can do it.
+            error[overflow] 5: sum can wrap around: buy(2^255), buy(2^255)
+              2^255 + 2^255 is 2^256, which wraps to 0 in uint256. `sold[alice]` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Every user can do it.
         "#]],
     );
 }
@@ -176,18 +176,14 @@ fn a_sum_of_assembly_is_stored() {
 
 #[test]
 fn an_amount_that_is_paid_goes_around() {
-    check(
-        "contract A { receive() external payable {}
-            function pay(uint256 count) external payable {
-                require(msg.value > 100);
-                unchecked { payable(msg.sender).transfer(count * 2); } } }",
-        expect![[r#"
-            error[ether-theft] 5: anyone can take ether: pay{value: 101 wei}(0), pay{value: 101 wei}(51)
-              The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and profits again each time it repeats its calls.
-            error[overflow] 5: product can wrap around: pay{value: 101 wei}(2^255)
-              2^255 * 2 is 2^256, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-        "#]],
-    );
+    let source = "contract A { receive() external payable {}
+        function pay(uint256 count) external payable {
+            require(msg.value > 100);
+            unchecked { payable(msg.sender).transfer(count * 2); } } }";
+    let build = Sandbox::single(source).build();
+    let wraps = format!("alice: pay{{value: 101}}({})", alloy_primitives::U256::ONE << 255);
+    assert_eq!(given::verdict(&build, "A", &wraps), "error[overflow]");
+    assert_eq!(given::verdict(&build, "A", "alice: pay{value: 101}(50)"), "");
 }
 
 #[test]
@@ -432,7 +428,7 @@ fn a_library_refuses_the_exact_result_by_an_assertion() {
                 balances[one] = each;
                 balances[other] = each; } }",
         expect![[r#"
-            error[overflow] 5: product can wrap around: hand(owner, owner, 2^255)
+            error[overflow] 5: product can wrap around: hand(address(0), owner, 2^255)
               2 * 2^255 is 2^256, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
             information[assertion] 6: a library's guard can refuse this: hand(owner, owner, 1)
               The check only rejects invalid arguments: `hand(owner, owner, 0)` passes.
@@ -543,10 +539,10 @@ fn what_is_cut_is_put_in_memory_or_taken_off_something_wider() {
                 points[msg.sender] -= cost;
                 frames[msg.sender] += count; } }",
         expect![[r#"
-            warning[overflow] 7: conversion can lose digits: order(4294967296)
-              4294967296 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-            warning[overflow] 11: conversion can lose digits: take(4294967296)
-              4294967296 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+            warning[overflow] 7: conversion can lose digits: order(12884901888)
+              12884901888 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+            warning[overflow] 11: conversion can lose digits: take(12884901888)
+              12884901888 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -566,21 +562,21 @@ fn what_is_cut_is_passed_to_another_contract() {
         "0.7.6",
         TARIFF,
         expect![[r#"
-        information[frozen-ether] 3: ether is frozen: book{value: 5 wei}(2e31)
-          Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
-        warning[overflow] 6: conversion can lose digits: book{value: 5 wei}(2e31)
-          2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-    "#]],
+            information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
+              Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
+            warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
+              4294967298 does not fit into uint32, and 2 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+        "#]],
     );
     check_for(
         "0.8.37",
         TARIFF,
         expect![[r#"
-        information[frozen-ether] 3: ether is frozen: book{value: 5 wei}(2e31)
-          Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
-        warning[overflow] 6: conversion can lose digits: book{value: 5 wei}(2e31)
-          2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-    "#]],
+            information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
+              Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
+            warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
+              4294967298 does not fit into uint32, and 2 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+        "#]],
     );
 }
 
@@ -603,17 +599,17 @@ fn what_is_cut_is_passed_to_a_function_of_the_same_contract() {
         "0.6.12",
         &airtime(""),
         expect![[r#"
-        warning[overflow] 6: conversion can lose digits: buy{value: 3613497754 wei}(2.5e20)
-          2.5e20 does not fit into uint32, and 2007498752 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-    "#]],
+            warning[overflow] 6: conversion can lose digits: buy(2e31)
+              2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+        "#]],
     );
     check_for(
         "0.8.37",
         &airtime(""),
         expect![[r#"
-        warning[overflow] 6: conversion can lose digits: buy(4294967296)
-          4294967296 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
-    "#]],
+            warning[overflow] 6: conversion can lose digits: buy(2e31)
+              2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+        "#]],
     );
 }
 

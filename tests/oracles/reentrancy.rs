@@ -378,7 +378,10 @@ fn a_part_of_what_is_there_is_no_theft() {
                 (bool ok,) = msg.sender.call{value: paid}(\"\");
                 require(ok); }
             function perShare() external view returns (uint256) { return total == 0 ? 100 : assets() * 100 / total; } }",
-        expect![[""]],
+        expect![[r#"
+            warning[profit] 5: the first depositor can inflate the share price: deposit{value: 1 wei}(), receive{value: 2 wei}(), deposit{value: 5 wei}(), withdraw(1)
+              alice gains 1 wei at the expense of owner, and loses nothing else. Add virtual shares, or count deposits instead of reading the balance.
+        "#]],
     );
 }
 
@@ -404,8 +407,8 @@ fn what_is_lent_is_paid_back_as_a_deposit() {
             function lend(uint256 amount) external {",
         ),
         expect![[r#"
-            error[reentrancy] 9: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}())
-              `balances[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
+            error[reentrancy] 9: call of a hook can be re-entered for a gain: lend(1) (alice, when called, calls deposit{value: 1 wei}())
+              `balances[alice]` ends at 1; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -622,9 +625,9 @@ fn a_call_is_made_back_with_words_with_which_it_succeeded() {
         "(bool ok,) = msg.sender.call{value: vouchers[msg.sender]}(\"\"); require(ok); vouchers[msg.sender] = 0;";
     sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.0;\n{}", vouchers(close)));
     expect![[r#"
-        error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice, when called, calls move(bob, 1, 2^160 + 29677)), close()
+        error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice, when called, calls move(bob, 1, 77777)), close()
           Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
-    "#]].assert_eq(&told::findings_of_seed(&mut sandbox, 2));
+    "#]].assert_eq(&told::findings(&mut sandbox));
 }
 
 #[test]

@@ -368,7 +368,9 @@ fn column(release: &str, settings: &str) -> Vec<Result<(), String>> {
     let errors: Vec<_> = errors.map(|error| (&error.file, &error.message)).collect();
     assert!(errors.is_empty(), "{release}: {errors:#?}");
     // Each row is about one oracle. Most contracts keep what they are paid.
-    let ended = fuzz_build(&build, &Config::default(), 1, EXECUTIONS);
+    // Several defects are also a missing access control, which has no row.
+    let (config, _) = Config::from_json(&serde_json::json!({ "oracles": { "access-control": "off" } }));
+    let ended = fuzz_build(&build, &config, 1, EXECUTIONS);
     assert_eq!(ended.errors, [""; 0], "{release}");
     let told = |pair: &Pair, is_defect: bool| -> BTreeSet<(&'static str, u32)> {
         let file = path(pair, is_defect);

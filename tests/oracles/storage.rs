@@ -172,3 +172,16 @@ fn merged_writes_to_packed_members_do_not_collide() {
     assert!(with("uint16 fee; address to;").is_empty());
     assert_eq!(with("address to; uint16 fee;").first(), Some(&5));
 }
+
+#[test]
+fn a_factory_pairs_a_proxy_with_its_implementation() {
+    let proxy = "import './Registry.sol'; contract Front is Forwarder { address upgrader = msg.sender; }";
+    let files = [(
+        "src/Registry.sol",
+        "contract Registry { uint public pending = 1; function init() external { require(pending != 0); pending = 0; } }",
+    )];
+    let factory = "contract Factory { function make() external { new Registry(); new Front(); } }";
+    assert_eq!(compare(proxy, &files), NONE);
+    let expected = "error: `upgrader` of Front shares storage with `pending` of Registry";
+    assert_eq!(compare(&format!("{proxy}{factory}"), &files), [expected]);
+}

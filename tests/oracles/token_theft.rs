@@ -79,7 +79,7 @@ fn told_of_dues(condition: &str) -> String {
             function divide(address from, uint256 part) external {{ require({condition}part <= due[from]); due[from] -= part; due[msg.sender] += part; }}
             function take() external {{ uint256 amount = due[msg.sender]; due[msg.sender] = 0; token.transfer(msg.sender, amount); }} }}"
     );
-    told::findings_of_seed(&mut Sandbox::single(&format!("{TOKEN}{dues}")), 3)
+    told::findings(&mut Sandbox::single(&format!("{TOKEN}{dues}")))
 }
 
 /// The contract creates the token itself, and the amount is chosen by an earlier call than the last.

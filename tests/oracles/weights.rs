@@ -231,7 +231,7 @@ fn findings_in_a_mock_are_information() {
             information[assertion] 3: assertion can fail: pay(), pay(), pay()
               An assertion states what always holds. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
             information[ether-theft] 4: anyone can take ether: take()
-              The net gain of alice is 1 ether; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
         "#]],
     );
 }
@@ -351,7 +351,20 @@ fn a_mock_that_is_included_is_told_like_a_product() {
             error[assertion] 3: assertion can fail: pay(), pay(), pay()
               An assertion states what always holds.
             error[ether-theft] 4: anyone can take ether: take()
-              The net gain of alice is 1 ether; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
+        "#]],
+    );
+}
+
+#[test]
+fn a_check_that_needs_an_extreme_constructor_argument_is_information() {
+    check_contract(
+        "contract A { uint256 weight; uint256 total; constructor(uint256 w) { weight = w; }
+            function add() external { total++; }
+            function share() external view returns (uint256) { return 1 / (total == 0 || weight >> 200 == 0 ? 1 : 0 * total); } }",
+        expect![[r#"
+            information[compiler-check] 5: division by zero: add(), share()
+              The same calls pass the check after the planned setup. Reported as information: it needs a deployment with extreme numbers.
         "#]],
     );
 }

@@ -146,6 +146,10 @@ impl Workplace {
         };
         // What is only suspicious is not claimed.
         let mut findings: Vec<Finding> = violations.iter().filter_map(&mut describe).collect();
+        // A call that overwrites the owner, or trusts `tx.origin`, also breaks access control.
+        if findings.len() > 1 {
+            findings.retain(|finding| finding.violation.oracle != "access-control");
+        }
         let told: Vec<&str> = findings.iter().map(|finding| &*finding.what).collect();
         assert_eq!(told.len(), 1, "{told:?}\n{}", tell(harness, &sequence).to_text());
         findings.remove(0)

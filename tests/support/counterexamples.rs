@@ -46,6 +46,6 @@ fn file(fixture: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/counterexamples/{fixture}.jsonl"))
 }
 
-fn store(folder: &Path) -> CorpusStore {
+pub(super) fn store(folder: &Path) -> CorpusStore {
     CorpusStore::in_folder(folder, ".", Box::new(|warning| drop(writeln!(std::io::stderr(), "{warning}")))).unwrap()
 }

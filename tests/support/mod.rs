@@ -12,6 +12,7 @@ pub mod forge;
 pub mod given;
 pub mod npm;
 pub mod poll;
+pub mod recordings;
 pub mod redact;
 pub mod report;
 pub mod running;

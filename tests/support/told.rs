@@ -1,29 +1,22 @@
-//! What the fuzzer finds in a few lines of Solidity, as a text that a test compares whole.
+//! The findings in a few lines of Solidity, as a text that a test compares whole.
 
-use super::{campaign::fuzz_build, sandbox::Sandbox};
+use super::{recordings, sandbox::Sandbox};
 use bellwether::{compile::Severity, finding::Finding, project::Config};
-use std::sync::Arc;
+use std::{panic::Location, sync::Arc};
 
 /// The findings of all contracts, each as level, oracle, line, message and reason.
+#[track_caller]
 pub fn findings(sandbox: &mut Sandbox) -> String {
     findings_under(sandbox, &Config::default())
 }
 
-/// The same with another seed.
-pub fn findings_of_seed(sandbox: &mut Sandbox, seed: u64) -> String {
-    told(sandbox, &Config::default(), seed)
-}
-
 /// The same with these settings.
+#[track_caller]
 pub fn findings_under(sandbox: &mut Sandbox, config: &Config) -> String {
-    told(sandbox, config, 1)
-}
-
-fn told(sandbox: &mut Sandbox, config: &Config, seed: u64) -> String {
     let build = sandbox.build();
     let errors = build.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Error);
     assert_eq!(errors.map(|error| &error.message).collect::<Vec<_>>(), Vec::<&String>::new());
-    text(&fuzz_build(&build, config, seed, 20_000).findings)
+    text(&recordings::findings(Location::caller().file(), &build, config))
 }
 
 /// The findings of the recorded sequences of this name.

@@ -84,7 +84,12 @@ fn assembly_that_asks_for_the_slot_of_the_variable() {
                 mstore(0, who)
                 mstore(32, balances.slot)
                 sstore(keccak256(0, 64), 1) } } }",
-        expect![[""]],
+        expect![[r#"
+            error[access-control] 3: anyone can change the owner: give(alice)
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
+            error[access-control] 4: anyone can change the owner: clear()
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
+        "#]],
     );
 }
 
@@ -119,7 +124,14 @@ fn slots_of_the_standard() {
             function set(address to) external { require(to.code.length == 0); _set(to); }
             function replace(address to) external { bytes32 slot = TARGET_SLOT; assembly { sstore(slot, to) } }
             function change(address to) external { bytes32 slot = LOGIC; assembly { sstore(slot, to) } } }",
-        expect![[""]],
+        expect![[r#"
+            error[access-control] 9: anyone can upgrade the contract: set(owner)
+              The attacker then controls the proxy's code, and all that it holds. Restrict this function to the role's holder.
+            error[access-control] 10: anyone can upgrade the contract: replace(owner)
+              The attacker then controls the proxy's code, and all that it holds. Restrict this function to the role's holder.
+            error[access-control] 11: anyone can upgrade the contract: change(owner)
+              The attacker then controls the proxy's code, and all that it holds. Restrict this function to the role's holder.
+        "#]],
     );
 }
 
@@ -248,7 +260,10 @@ fn a_constant_that_is_named_after_its_variable() {
     check(
         "contract A { address public owner = msg.sender; uint256 private constant OWNER_SLOT = 0;
             function give(address to) external { assembly { sstore(OWNER_SLOT, to) } } }",
-        expect![[""]],
+        expect![[r#"
+            error[access-control] 3: anyone can change the owner: give(alice)
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
+        "#]],
     );
 }
 

@@ -86,6 +86,8 @@ fn a_number_of_assembly_on_a_variable() {
             function pause() external {
                 assembly { sstore(0, 1) } } }",
         expect![[r#"
+            error[access-control] 3: anyone can change the owner: pause()
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
             warning[slot-collision] 4: `owner` of A is written as slot `0`: pause()
               The call writes to slot 0, where `owner` of A is kept: it was owner and is address(0x1) now.
         "#]],
@@ -340,6 +342,9 @@ fn assembly_that_is_a_text() {
         "contract A { uint256 public total = 7; address public owner = msg.sender;
             function disown() external {
                 assembly { sstore(owner_slot, 1) } } }",
-        expect![[""]],
+        expect![[r#"
+            error[access-control] 3: anyone can change the owner: disown()
+              `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
+        "#]],
     );
 }

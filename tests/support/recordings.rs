@@ -1,0 +1,106 @@
+//! The call sequences on which the tests in `tests/oracles` judge their contracts, so that they do not depend on the search.
+//!
+//! `tests/counterexamples/oracles/FILE.jsonl` has one saved finding on each line, with a hash of its test's sources. With
+//! `BELLWETHER_UPDATE=1`, a test without a recording searches for its findings and records them, if their replay gives the same report.
+
+use super::{
+    campaign::{fuzz_build, options, run},
+    counterexamples::store,
+    files::texts,
+    told::text,
+};
+use alloy_primitives::{hex, keccak256};
+use bellwether::{compile::Build, finding::Finding, fuzz::Options, project::Config};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex},
+};
+
+/// Transactions per contract after a recording, and without one: a contract that must stay clean has none.
+const EXECUTIONS: [u64; 2] = [500, 20_000];
+/// The fields that a saved finding needs.
+const FIELDS: [&str; 12] = [
+    "id",
+    "oracle",
+    "contract",
+    "contract_file",
+    "project",
+    "suite",
+    "suite_file",
+    "file",
+    "line",
+    "message",
+    "executions",
+    "seed",
+];
+
+/// Held while a recording is read or written.
+static FILES: Mutex<()> = Mutex::new(());
+
+/// The findings of a build in a test of this file.
+pub fn findings(test_file: &str, build: &Arc<Build>, config: &Config) -> Vec<Arc<Finding>> {
+    let name = test_file.trim_start_matches("tests/oracles/").trim_end_matches(".rs").replace('/', "-");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/counterexamples/oracles/{name}.jsonl"));
+    let sources: String = build.sources.iter().map(|source| &*source.text).collect();
+    let case = hex::encode(&keccak256(format!("{sources}{:?}{:?}", config.oracles, config.include))[..6]);
+    let recorded = lines(&file, &case);
+    if !recorded.is_empty() {
+        return replay(&recorded, build, config);
+    }
+    let executions = std::env::var("BELLWETHER_EXECUTIONS").map_or(EXECUTIONS[1], |count| count.parse().unwrap());
+    let found = fuzz_build(build, config, 1, executions).findings;
+    if !found.is_empty() && std::env::var_os("BELLWETHER_UPDATE").is_some() {
+        let saved = saved(&case, &found);
+        if text(&replay(&saved, build, config)) == text(&found) {
+            record(&file, &saved);
+        }
+    }
+    found
+}
+
+/// The findings of a short run that starts with these saved ones.
+fn replay(saved: &[Value], build: &Arc<Build>, config: &Config) -> Vec<Arc<Finding>> {
+    let corpus = tempfile::tempdir().unwrap();
+    for line in saved {
+        let path = corpus.path().join(line["path"].as_str().unwrap());
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, line.to_string()).unwrap();
+    }
+    let archive = Some(Arc::new(store(corpus.path())));
+    run(build, config, Options { archive, ..options(build, 1, EXECUTIONS[0]) }).findings
+}
+
+fn lines(file: &Path, case: &str) -> Vec<Value> {
+    let text = FILES.lock().map(|_held| fs::read_to_string(file).unwrap_or_default()).unwrap();
+    text.lines().filter(|line| line.contains(case)).map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+fn saved(case: &str, findings: &[Arc<Finding>]) -> Vec<Value> {
+    let corpus = tempfile::tempdir().unwrap();
+    let store = store(corpus.path());
+    findings.iter().for_each(|finding| store.keep_finding(&finding.harness.key(), finding));
+    store.flush();
+    let line = |(path, text): (PathBuf, String)| {
+        let mut saved: Value = serde_json::from_str(&text).unwrap();
+        let mut line = json!({ "case": case, "path": path.strip_prefix(corpus.path()).unwrap() });
+        FIELDS.iter().filter(|field| !saved[field].is_null()).for_each(|field| line[field] = saved[field].clone());
+        for call in saved["sequence"].as_array_mut().unwrap() {
+            call.as_object_mut().unwrap().retain(|key, value| key != "calldata" && key != "result" && *value != 0);
+        }
+        line["sequence"] = saved["sequence"].take();
+        line
+    };
+    texts(corpus.path()).into_iter().map(line).collect()
+}
+
+fn record(file: &Path, saved: &[Value]) {
+    let _held = FILES.lock().unwrap();
+    let old = fs::read_to_string(file).unwrap_or_default();
+    let mut all = Vec::from_iter(
+        old.split_inclusive('\n').map(str::to_owned).chain(saved.iter().map(|line| format!("{line}\n"))),
+    );
+    all.sort();
+    fs::create_dir_all(file.parent().unwrap()).and_then(|()| fs::write(file, all.concat())).unwrap();
+}
