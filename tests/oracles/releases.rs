@@ -35,11 +35,11 @@ const PAIRS: [Pair; 20] = [
         "assertion",
         "uint256 total;
         function add(uint256 x) external { require(x < 100); total += x; }
-        function check() external view { assert(total < 150); //~
+        function check() external view { assert(total < 100); //~
         }",
         "uint256 total;
-        function add(uint256 x) external { require(x < 100 && total + x < 150); total += x; }
-        function check() external view { assert(total < 150); }",
+        function add(uint256 x) external { require(x < 100 && total + x < 100); total += x; }
+        function check() external view { assert(total < 100); }",
     ),
     pair(
         "property",
