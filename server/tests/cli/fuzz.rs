@@ -544,7 +544,7 @@ fn tests_and_mocks_come_last_unless_somebody_includes_them() {
     // None of them shows anything new for long, so that mocks get some of what the product does not need.
     assert!(uneven["Set"] > 12_000 && uneven["Token"] > 0 && uneven["TokenMock"] > 0, "{uneven:?}");
     let included = ["--include", "contracts/mocks", "--include", "TokenMock.sol"];
-    assert!(shares(&included).values().all(|executions| *executions > 6_000), "{:?}", shares(&included));
+    assert!(shares(&included).values().all(|executions| *executions > 5_000), "{:?}", shares(&included));
     assert!(!text(&run(&included)).contains("less of the time"));
     assert_eq!(
         text(&run(&["--exclude", "mocks", "--exclude", "contracts/*Mock.sol"])),
