@@ -13,6 +13,7 @@ use tower_lsp_server::ls_types::Uri;
 const PAGES: &[(&str, &str)] = &[
     ("experiments.md", include_str!("../../../docs/experiments.md")),
     ("properties.md", include_str!("../../../docs/properties.md")),
+    ("search.md", include_str!("../../../docs/search.md")),
     ("settings.md", include_str!("../../../docs/settings.md")),
     ("oracles/README.md", include_str!("../../../docs/oracles/README.md")),
     ("oracles/access-control.md", include_str!("../../../docs/oracles/access-control.md")),
