@@ -42,7 +42,8 @@ pub(crate) struct ChainConfig {
     pub(crate) keeps_reverted_events: bool,
     /// `fuzz.seed`, from which the random cheatcodes draw.
     pub(crate) seed: U256,
-    /// Whether a prank may replace another and ends with its transaction, and `difficulty` never reverts, as in Echidna and Medusa.
+    /// Whether a prank may replace another and ends with its transaction, `difficulty` never reverts, `prankHere` exists
+    /// and `parseBytes` returns the bytes of its text, as in Echidna and Medusa.
     pub(crate) lenient_cheatcodes: bool,
     /// The hard fork that all code runs under. Without one, the executor's own applies.
     pub(crate) evm_version: Option<EvmVersion>,

@@ -113,6 +113,19 @@ fn medusa_deploys_its_targets_in_order_with_their_arguments() {
 }
 
 #[test]
+fn medusas_own_cheatcodes_work_in_its_harnesses() {
+    let source = "pragma solidity ^0.8.20;
+        interface Vm { function prankHere(address) external; function parseBytes(string calldata) external returns (bytes memory);
+            function parseBytes32(string calldata) external returns (bytes32); }
+        contract Harness { Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            function sender() external returns (address) { vm.prankHere(address(7)); return msg.sender; } //= passed
+            function pranks() external { address own = msg.sender; assert(this.sender() == address(7) && msg.sender == own); } //= passed
+            function parses() external { assert(vm.parseBytes('0xa').length == 3 && vm.parseBytes32('ab') == 'ab'); } //= passed
+        }";
+    check(source, "//- medusa.json\n{ \"fuzzing\": { \"targetContracts\": [\"Harness\"] } }", 200);
+}
+
+#[test]
 fn an_allow_list_that_matches_nothing_is_an_error() {
     let source = "pragma solidity ^0.8.20;\ncontract Fuse { function tick(uint256) external {}
         function echidna_holds() external pure returns (bool) { return true; } } //= not-run";

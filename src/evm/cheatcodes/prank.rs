@@ -26,6 +26,12 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("startPrank(address,address,bool)", "", start_prank_origin_delegate, ""),
         supported("stopPrank()", "", stop_prank, "Ends the prank."),
         supported(
+            "prankHere(address)",
+            "",
+            prank_here,
+            "Sets `msg.sender` for the rest of the current call. Only in an Echidna or Medusa harness.",
+        ),
+        supported(
             "readCallers()",
             "uint8,address,address",
             read_callers,
@@ -111,6 +117,12 @@ fn start_prank_delegate(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> A
 
 fn start_prank_origin_delegate(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     begin(call, arguments.address(0)?, Some(arguments.address(1)?), false, arguments.boolean(2)?)
+}
+
+fn prank_here(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    ensure(call.chain().lenient_cheatcodes, "this is Medusa's cheatcode, and forge does not have it")?;
+    call.cheats.next_caller = Some(arguments.address(0)?);
+    Ok(returns::nothing())
 }
 
 fn stop_prank(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {

@@ -44,6 +44,9 @@ pub(in crate::evm) fn run(
 }
 
 fn before(machine: &mut Machine, cheats: &mut Cheats, frame: &mut Interpreter, depth: usize) {
+    if let Some(caller) = cheats.next_caller.take() {
+        frame.input.caller_address = caller;
+    }
     let is_paused = cheats.state().is_gas_paused;
     cheats.meter.step(&mut frame.gas, depth, is_paused);
     let (account, opcode) = (frame.input.target_address, frame.bytecode.opcode());

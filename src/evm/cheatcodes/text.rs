@@ -110,7 +110,10 @@ fn parsed(arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
     parse(&arguments.text(0)?, kind).map(|value| value.abi_encode().into())
 }
 
-fn parse_bytes(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+fn parse_bytes(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    if call.chain().lenient_cheatcodes {
+        return Ok(DynSolValue::Bytes(arguments.bytes(0)?.to_vec()).abi_encode().into());
+    }
     parsed(arguments, &DynSolType::Bytes)
 }
 
@@ -126,7 +129,10 @@ fn parse_int(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     parsed(arguments, &DynSolType::Int(256))
 }
 
-fn parse_b256(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+fn parse_b256(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    if call.chain().lenient_cheatcodes {
+        return Ok(arguments.bytes(0)?.iter().copied().chain([0; 32]).take(32).collect());
+    }
     parsed(arguments, &DynSolType::FixedBytes(32))
 }
 

@@ -56,6 +56,8 @@ pub(in crate::evm) struct Cheats {
     state: Option<Arc<CheatState>>,
     /// The pranks that are on.
     pub(in crate::evm) pranks: Pranks,
+    /// The `msg.sender` that the frame which called `prankHere` gets when it resumes.
+    pub(in crate::evm) next_caller: Option<Address>,
     /// The broadcast that is on.
     pub(in crate::evm) broadcast: Option<Broadcast>,
     /// The revert that is expected of the next call.
@@ -126,6 +128,7 @@ impl Cheats {
             state.is_gas_paused || state.diff.is_some() || state.mappings.is_some() || !state.arbitrary.is_empty()
         };
         self.state.as_deref().is_some_and(watches)
+            || self.next_caller.is_some()
             || self.meter.resets
             || self.meter.section.is_some()
             || !self.safe_memory.is_empty()
