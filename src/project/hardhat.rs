@@ -47,7 +47,12 @@ pub(super) fn load(root: &Path, file: &Path) -> Project {
     for key in ["sources", "tests"].into_iter().filter(|key| paths.get(key) == Some(&Literal::Unknown)) {
         warn(None, format!("`paths.{key}` is computed, and this file is never executed; the default folder is used"));
     }
-    if let Some(solidity) = section("solidity") {
+    let (solidity, test) = (section("solidity"), section("test"));
+    for line in script.computed_spreads().into_iter().chain(script.outermost_spread().filter(|_| solidity.is_none())) {
+        let message = "this spread is computed, and this file is never executed; its keys have their defaults unless you write them out";
+        warn(Some(line), message.to_owned());
+    }
+    if let Some(solidity) = solidity {
         let compilers = Compilers::of(&solidity);
         if compilers.has_computed_version() {
             let message = "the version in `solidity` is computed, and this file is never executed; each file's pragma decides \
@@ -58,7 +63,7 @@ pub(super) fn load(root: &Path, file: &Path) -> Project {
         let tables = compilers.all().chain([&solidity]).filter(|it| matches!(it.value, Value::Table(_)));
         checked.extend(tables.map(|table| table.clone().nested("solidity")));
     }
-    if let Some(tests) = section("test").as_ref().and_then(|test| test.get("solidity")) {
+    if let Some(tests) = test.as_ref().and_then(|test| test.get("solidity")) {
         let tests = tests.at("profiles.default").unwrap_or(tests);
         configure_tests(&mut project, tests);
         checked.push(tests.clone().nested("test.solidity"));

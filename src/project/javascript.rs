@@ -2,7 +2,10 @@
 //! property. Nothing is ever executed; a computed value is [`Literal::Unknown`].
 
 use super::document::{DocumentNode, Value};
-use std::{cell::Cell, collections::BTreeMap};
+use std::{
+    cell::{Cell, RefCell},
+    collections::{BTreeMap, BTreeSet},
+};
 
 /// A value as it stands in the text.
 #[derive(Clone, Debug, PartialEq)]
@@ -75,6 +78,8 @@ pub(super) struct Script {
     /// The tokens at which the values of `const`, `let` and `var` begin.
     variables: BTreeMap<String, usize>,
     reads_left: Cell<usize>,
+    /// The lines of the spreads of computed objects in the values that were read.
+    computed_spreads: RefCell<BTreeSet<usize>>,
 }
 
 impl Script {
@@ -97,8 +102,9 @@ impl Script {
                 braces += usize::from(*token == Token::Mark('{'));
             }
         }
+        let (variables, computed_spreads) = Default::default();
         let mut script =
-            Self { tokens, partner, around, variables: BTreeMap::new(), reads_left: Cell::new(MAX_VALUES_READ) };
+            Self { tokens, partner, around, variables, reads_left: Cell::new(MAX_VALUES_READ), computed_spreads };
         script.variables = script.find_variables();
         script
     }
@@ -119,6 +125,17 @@ impl Script {
         places.truncate(64);
         let values = || places.iter().map(|&at| (self.value(at + 2, MAX_NESTING).0, self.tokens[at].1));
         values().find(|(value, _)| *value != Literal::Unknown).or_else(|| values().next())
+    }
+
+    /// The lines on which the properties that were read so far spread an object that only running the script would tell.
+    pub(super) fn computed_spreads(&self) -> BTreeSet<usize> {
+        self.computed_spreads.borrow().clone()
+    }
+
+    /// The line of the first spread in an outermost object.
+    pub(super) fn outermost_spread(&self) -> Option<usize> {
+        let is_spread = |at: &usize| self.around[*at].0 == 1 && (*at..at + 3).all(|dot| self.is_mark(dot, '.'));
+        (0..self.tokens.len()).find(is_spread).map(|at| self.tokens[at].1)
     }
 
     /// The literal at a token, and the token after it: a `,`, a closing bracket, or the end of the statement.
@@ -167,8 +184,9 @@ impl Script {
                 }
                 None if (at..at + 3).all(|dot| self.is_mark(dot, '.')) => {
                     let (spread, next) = self.value(at + 3, depth);
-                    if let Literal::Object(spread) = spread {
-                        entries.extend(spread);
+                    match spread {
+                        Literal::Object(spread) => entries.extend(spread),
+                        _ => drop(self.computed_spreads.borrow_mut().insert(self.tokens[at].1)),
                     }
                     (None, next)
                 }

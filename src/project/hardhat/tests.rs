@@ -148,3 +148,13 @@ fn solidity_tests_have_their_own_settings() {
     );
     assert!(matches!(&tree.show_warnings(&project)[..], [only] if only.contains("`test.solidity.isolate`")));
 }
+
+#[test]
+fn a_spread_that_cannot_be_read_is_a_warning_with_its_line() {
+    let warned = |config: &str| with(config).1.warnings.iter().map(|it| it.line.unwrap()).collect::<Vec<_>>();
+    let settings =
+        "export default { networks: { ...networks },\n solidity: { version: '0.8.28', settings: { ...base } } }";
+    assert_eq!(warned(&format!("import base from './base';\n{settings}")), [3]);
+    assert_eq!(warned(&format!("const base = {{ viaIR: true }};\n{settings}")), [0; 0]);
+    assert_eq!(warned("const base = require('./base');\nmodule.exports = { ...base, mocha: {} }"), [2]);
+}
