@@ -1,6 +1,5 @@
-//! Funding: the calls by which everyone has some of each token of a world, and lets the main instance take it, and those that call it
-//! for others. Tokens are minted,
-//! moved and approved by their own functions, as whoever may do so does it.
+//! Funding: the calls that give everyone some of each token of a world, and approve the contracts that pull it. Tokens are
+//! minted, moved and approved by their own functions.
 
 use super::{
     action::Action,
@@ -12,10 +11,14 @@ use crate::{
     evm::{Snapshot, Status},
     input::{CallId, EnvStep, Function, InstanceId, Mutability, Transaction, Type, Value},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, U256, hex};
 
 /// Tokens of one world of which everybody gets some; chosen by hand.
 const MAX_TOKENS: usize = 6;
+/// Dependencies that pull tokens and that everybody approves, at most. Heuristic.
+const MAX_MARKETS: usize = 2;
+/// The selector of `transferFrom`.
+const TRANSFER_FROM: [u8; 4] = hex!("23b872dd");
 /// What everybody gets: a thousand, with 18 decimals. Chosen by hand.
 const SOME: u128 = 1_000_000_000_000_000_000_000;
 /// The ether that is sent where tokens are bought with it: a hundred. Chosen by hand.
@@ -27,8 +30,15 @@ impl Draft<'_> {
         let table = self.generator.calls.clone();
         let others = || table.deployed().skip(1).map(|(id, _)| id);
         let tokens: Vec<Token> = others().filter_map(|id| self.token(id)).take(MAX_TOKENS).collect();
-        let callers = self.companions.callers.iter().map(|id| table.instance(*id).address);
-        let spenders: Vec<Address> = [table.main().address].into_iter().chain(callers).collect();
+        let markets = others().filter(|id| {
+            let instance = table.instance(*id);
+            !self.companions.callers.contains(id)
+                && instance.interface.by_signature("transferFrom(address,address,uint256)").is_none()
+                && memchr::memmem::find(&state.code(instance.address), &TRANSFER_FROM).is_some()
+        });
+        let helpers = self.companions.callers.iter().copied().chain(markets.take(MAX_MARKETS));
+        let spenders =
+            Vec::from_iter([InstanceId::MAIN].into_iter().chain(helpers).map(|id| table.instance(id).address));
         let mut prepared = Prepared { calls: Vec::new(), state };
         for token in tokens {
             for holder in World::senders() {

@@ -391,6 +391,21 @@ fn a_contract_whose_deployer_is_asked_is_made_by_its_factory() {
 }
 
 #[test]
+fn a_dependency_that_pulls_tokens_is_approved() {
+    let source = "contract Token {
+            mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) public allowance;
+            function approve(address to, uint256 n) external { allowance[msg.sender][to] = n; }
+            function transferFrom(address from, address, uint256 n) external { allowance[from][msg.sender] -= n; }
+        }
+        contract Market { Token token; constructor(Token token_) { token = token_; }
+            function sell(uint256 n) external { token.transferFrom(msg.sender, address(this), n); } }
+        contract Feed { uint256 public price; }
+        contract C { uint256 n; constructor(Market market, Feed feed) {} function f() external { n++; } }";
+    let calls = calls(source).join("; ");
+    assert!(calls.contains("bob: token.approve(market, 2^256 − 1)") && !calls.contains("approve(feed"), "{calls}");
+}
+
+#[test]
 fn who_is_called_back_is_there_and_may_take_tokens() {
     let source = "contract Token {
             mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) public allowance;
