@@ -15,7 +15,8 @@ use std::{
     sync::Arc,
 };
 
-type Texts = BTreeMap<PathBuf, Arc<str>>;
+/// Source texts by absolute path.
+pub(crate) type Texts = BTreeMap<PathBuf, Arc<str>>;
 
 /// The sources of an earlier version, and as much of its build as was needed.
 #[derive(Debug)]
@@ -53,6 +54,10 @@ impl Baseline {
             .filter(|it| is_written(it))
             .map(|source| (source.path.clone(), source.text.clone()))
             .collect();
+        Self::of_texts(name, texts)
+    }
+
+    pub(crate) fn of_texts(name: &str, texts: Texts) -> Self {
         Self { name: name.to_owned(), texts, built: None }
     }
 

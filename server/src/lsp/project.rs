@@ -1,6 +1,7 @@
 //! A [`FuzzedProject`] is one project with its builder, its campaign, and the results of both. It coalesces requests for builds
 //! (`build_queue.rs`) and drops results of older generations. How results are shown is decided elsewhere.
 
+mod accepted;
 pub(super) mod build;
 mod build_queue;
 pub(super) mod builder;

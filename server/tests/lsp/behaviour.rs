@@ -64,20 +64,41 @@ fn without_git_a_change_since_opening_is_shown_pinned_and_accepted() {
     client.shut_down_while_fuzzing();
 }
 
+fn git(project: &Project, words: &str) {
+    let words = format!("-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false {words}");
+    assert!(Command::new("git").args(words.split(' ')).current_dir(project.root()).output().unwrap().status.success());
+}
+
+/// A repository with the guard committed, and removed in the work tree.
+fn with_uncommitted_edit() -> Project {
+    let project = Project::files(&[("Fees.sol", SOURCE), ("bellwether.toml", "")]);
+    ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
+    project.write("Fees.sol", &SOURCE.replace(GUARD, ""));
+    project
+}
+
 #[test]
 fn uncommitted_edits_are_compared_with_head_until_they_are_committed() {
-    let project = Project::files(&[("Fees.sol", SOURCE), ("bellwether.toml", "")]);
-    let git = |words: &str| {
-        let words = format!("-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false {words}");
-        assert!(
-            Command::new("git").args(words.split(' ')).current_dir(project.root()).output().unwrap().status.success()
-        );
-    };
-    ["init", "add .", "commit -m first"].into_iter().for_each(git);
-    project.write("Fees.sol", &SOURCE.replace(GUARD, ""));
+    let project = with_uncommitted_edit();
     let (mut client, file) = (open(&project), project.path("Fees.sol"));
     client.diagnostics_with(&file, "a warning", is_warning);
-    git("commit -am second");
+    git(&project, "commit -am second");
     client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn accepted_behaviour_is_the_baseline_after_a_restart() {
+    let project = with_uncommitted_edit();
+    let (mut client, file) = (open(&project), project.path("Fees.sol"));
+    client.diagnostics_with(&file, "a warning", is_warning);
+    client.request("workspace/executeCommand", json!({ "command": "bellwether.acceptBehaviour", "arguments": [] }));
+    client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
+    client.shut_down_while_fuzzing();
+
+    project.write("Fees.sol", SOURCE);
+    let mut client = open(&project);
+    let reverts_again = |shown: &[Value]| shown.iter().any(|it| it["message"].to_string().contains("now reverts"));
+    client.diagnostics_with(&file, "a difference from the accepted version", reverts_again);
     client.shut_down_while_fuzzing();
 }

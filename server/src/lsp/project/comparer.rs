@@ -1,7 +1,10 @@
 //! A [`Comparer`] is the thread that reads and compiles a project's baseline and starts the behaviour diff. It has its own
 //! compiler, so a save never waits for it.
 
-use super::event::{EventSink, ProjectEvent};
+use super::{
+    accepted,
+    event::{EventSink, ProjectEvent},
+};
 use crate::baseline::{self, Baseline};
 use anyhow::{Result, anyhow};
 use bellwether::{
@@ -21,6 +24,8 @@ use std::{
 
 /// How often it looks for a new commit while there are edits. A commit changes no watched file.
 const POLL: Duration = Duration::from_secs(3);
+
+const ACCEPTED: &str = "the accepted behaviour";
 
 /// A build to compare.
 pub(super) struct Job {
@@ -113,10 +118,17 @@ impl Comparer {
         let revision = job.diff.base.as_deref().unwrap_or("HEAD");
         let commit = baseline::commit(project, revision, *trusted);
         let key = commit.as_ref().ok().cloned();
+        let read = |commit: String| match accepted::load(project, &commit) {
+            Some(texts) => Ok(Baseline::of_texts(ACCEPTED, texts)),
+            None => Baseline::of_commit(project, revision, &commit, *trusted),
+        };
         let chosen = match self.baseline.take() {
-            _ if *accept => Baseline::of_build("the accepted behaviour", build),
+            _ if *accept => {
+                key.iter().for_each(|commit| accepted::store(project, commit, build));
+                Baseline::of_build(ACCEPTED, build)
+            }
             Some((known, baseline)) if known == key && (key.is_some() || revision == "HEAD") => baseline,
-            _ => match commit.and_then(|commit| Baseline::of_commit(project, revision, &commit, *trusted)) {
+            _ => match commit.and_then(read) {
                 Err(_) if revision == "HEAD" => Baseline::of_build("the project as it was opened", build),
                 read => read?,
             },

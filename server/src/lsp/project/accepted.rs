@@ -1,0 +1,47 @@
+//! Stores the sources whose behaviour the user accepted, so that they stay the baseline after a restart.
+
+use crate::{baseline::Texts, user_file};
+use bellwether::{
+    compile::{Build, cache_folder, project_folder},
+    project::Project,
+};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, fs, path::PathBuf};
+
+#[derive(Serialize, Deserialize)]
+struct Accepted {
+    /// The commit that they replace as the baseline.
+    commit: String,
+    texts: BTreeMap<PathBuf, String>,
+}
+
+fn file(project: &Project) -> PathBuf {
+    project_folder(&cache_folder(project), &project.root).join("accepted-1.json")
+}
+
+/// Stores the project's own sources of a build. A failure is logged, and costs only the acceptance after a restart.
+pub(super) fn store(project: &Project, commit: &str, build: &Build) {
+    let own = build.sources.iter().filter(|source| !source.foreign && source.path.is_file());
+    let texts = own.map(|source| (source.path.clone(), source.text.to_string())).collect();
+    let file = file(project);
+    let write = || {
+        fs::create_dir_all(file.parent().unwrap_or(&file))?;
+        user_file::write(&file, &serde_json::to_string(&Accepted { commit: commit.to_owned(), texts })?)
+    };
+    if let Err(error) = write() {
+        tracing::warn!("cannot write {}: {error}; the behaviour is accepted until the server stops", file.display());
+    }
+}
+
+/// The sources that were accepted in place of this commit. Those of another commit are deleted.
+pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
+    let file = file(project);
+    let accepted: Accepted = serde_json::from_slice(&fs::read(&file).ok()?)
+        .inspect_err(|error| tracing::warn!("cannot read {}: {error}; accept the behaviour again", file.display()))
+        .ok()?;
+    if accepted.commit != commit {
+        let _ = fs::remove_file(file);
+        return None;
+    }
+    Some(accepted.texts.into_iter().map(|(path, text)| (path, text.into())).collect())
+}
