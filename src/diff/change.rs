@@ -2,7 +2,10 @@
 
 use super::{builds::EditId, edits::Edit};
 use crate::{
-    finding::{Assertion, RegressionError, RegressionTest, Story, pinning_test, test_path},
+    compile::Compiler,
+    finding::{
+        Assertion, RegressionError, RegressionTest, Story, Verified, VerifyError, pinning_test, test_path, verify_pin,
+    },
     harness::Harness,
     input::Sequence,
     project::{Level, Project},
@@ -138,5 +141,21 @@ impl Change {
             return pinning_test((&self.harness, &self.sequence), (name, expected), assertions, project, existing);
         };
         Err(RegressionError::NotVisible { why })
+    }
+
+    /// Compiles a test from [`Change::pin`] and runs it on the current code, in Bellwether's EVM. Writes nothing into the project.
+    ///
+    /// # Errors
+    ///
+    /// If it does not compile, pins the new behaviour and fails, or pins the old one and does not fail at its own check.
+    pub fn verify(
+        &self,
+        version: Version,
+        test: &RegressionTest,
+        project: &Project,
+        existing: Option<&str>,
+        compiler: &mut Compiler,
+    ) -> Result<Verified, VerifyError> {
+        verify_pin((&self.harness, &self.sequence), project, compiler, (test, existing), version == Version::After)
     }
 }

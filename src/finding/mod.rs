@@ -33,7 +33,7 @@ mod wrapper;
 
 pub(crate) use self::{
     ignore::ignored_change,
-    regression::{Assertion, pinning_test, test_path},
+    regression::{Assertion, pinning_test, test_path, verify_pin},
     signatures::Signatures,
     slots::Slots,
     story::name as account_name,

@@ -21,6 +21,7 @@ use existing::Existing;
 pub(crate) use pin::Assertion;
 use plan::Plan;
 use std::path::{Path, PathBuf};
+pub(crate) use verify::verify_pin;
 pub use verify::{Verified, VerifyError};
 use write::{Suite, Test};
 

@@ -2,7 +2,9 @@
 
 use crate::support::{forge::forge_test, sandbox::Sandbox, slow};
 use bellwether::{
+    compile::Compiler,
     diff::{DiffReport, Version},
+    finding::{Verified, VerifyError},
     fuzz::{Campaign, Event, Options},
 };
 use std::sync::{Arc, mpsc};
@@ -173,6 +175,20 @@ fn an_ignore_lowers_a_warning() {
     let ignored = "// bellwether-ignore behaviour: open now\nfunction setFee(uint to) external";
     let report = diff(&[("function setFee(uint to) external onlyOwner", ignored)]);
     assert_eq!(kinds(&report), ["hint setFee access-opened"]);
+}
+
+#[test]
+fn a_pinned_test_is_run_before_it_is_written() {
+    let (sandbox, report) = diff_in("", BANK, &[("* 2", "* 3")]);
+    let (project, change) = (sandbox.project(), &report.changes[0]);
+    let mut compiler = Compiler::new(&sandbox.cache(), &project.root, false);
+    let mut verify = |pinned, expected| {
+        change.verify(expected, &change.pin(pinned, &project, None).unwrap(), &project, None, &mut compiler)
+    };
+    assert_eq!(verify(Version::Before, Version::Before), Ok(Verified::Red));
+    assert_eq!(verify(Version::After, Version::After), Ok(Verified::Green));
+    assert!(matches!(verify(Version::After, Version::Before), Err(VerifyError::NotPinned(_))));
+    assert!(matches!(verify(Version::Before, Version::After), Err(VerifyError::NotPinned(_))));
 }
 
 #[test]

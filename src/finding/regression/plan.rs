@@ -39,6 +39,9 @@ use std::path::{Component, Path};
 /// The oldest compiler that tests are written for: the first with both `abicoder v2` and `unicode` strings.
 pub(super) const OLDEST: Version = Version::new(0, 7, 5);
 
+/// The message with which a test that pins a behaviour fails.
+pub(super) const PIN_MESSAGE: &str = "the pinned behaviour changed";
+
 /// A test, and the parts shared by all tests of the contract.
 pub(super) struct Plan {
     pub(super) suite: Suite,
@@ -84,8 +87,7 @@ impl Plan {
         project: &Project,
     ) -> Result<Self, RegressionError> {
         let replay = Replayed::of(harness, None, sequence).ok_or(RegressionError::Gone)?;
-        let (comment, message) =
-            (vec![format!("Pins this behaviour: {expected}.")], "the pinned behaviour changed".to_owned());
+        let (comment, message) = (vec![format!("Pins this behaviour: {expected}.")], PIN_MESSAGE.to_owned());
         // As for a property, the last call is a low-level one that keeps its result.
         let evidence = Evidence::Broken(Expected::True);
         Self::of(

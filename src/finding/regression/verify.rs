@@ -2,8 +2,8 @@
 //! `forge test`, and a test that passes with the bug present hides it.
 
 use super::{
-    inheriting,
-    plan::{OLDEST, message},
+    RegressionTest, inheriting,
+    plan::{OLDEST, PIN_MESSAGE, message},
     replay::Replayed,
 };
 use crate::{
@@ -11,6 +11,8 @@ use crate::{
     compile::{Build, Compiler, ContractId, Severity},
     evm::{Artifacts, BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, FailureKind, Outcome, Status, TEST_ADDRESS},
     finding::{model::Finding, story::ending},
+    harness::Harness,
+    input::Sequence,
     project::Project,
     world::{ACTORS, Blueprint, World},
 };
@@ -23,6 +25,8 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 pub enum Verified {
     /// It compiles, and fails because of the finding.
     Red,
+    /// It compiles and passes, as a test of the current behaviour must.
+    Green,
     /// It could not be run here, for this reason.
     NotRun(String),
 }
@@ -44,6 +48,16 @@ pub enum VerifyError {
         "no test was written, because it fails for another reason ({0}); use `bellwether replay` to check the finding"
     )]
     OtherFailure(String),
+    /// A test that pins a behaviour ends in this way on the current code, and should not.
+    #[error("no test was written, because on the current code it {0}; write it by hand from the calls in the hover")]
+    NotPinned(String),
+}
+
+/// How a test ends in Bellwether's EVM.
+enum Ending {
+    Passed,
+    Failed(Outcome),
+    NotRun(String),
 }
 
 /// Compiles `text` as the file at `path`, and runs its test function `name`.
@@ -51,12 +65,44 @@ pub(super) fn verify(
     finding: &Finding,
     project: &Project,
     compiler: &mut Compiler,
-    (path, text): (&Path, &str),
+    file: (&Path, &str),
     name: &str,
 ) -> Result<Verified, VerifyError> {
-    let harness = &*finding.harness;
+    match compile_and_run((&finding.harness, &finding.sequence), project, compiler, file, name)? {
+        Ending::Passed => Err(VerifyError::Green),
+        Ending::Failed(outcome) if is_the_finding(finding, &outcome) => Ok(Verified::Red),
+        Ending::Failed(outcome) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
+        Ending::NotRun(why) => Ok(Verified::NotRun(why)),
+    }
+}
+
+/// The same for a test that pins a behaviour. It must pass if that is the current one, and else fail at its own check.
+pub(crate) fn verify_pin(
+    calls: (&Harness, &Sequence),
+    project: &Project,
+    compiler: &mut Compiler,
+    (test, existing): (&RegressionTest, Option<&str>),
+    is_current: bool,
+) -> Result<Verified, VerifyError> {
+    let text = test.change.apply(existing.unwrap_or_default());
+    match compile_and_run(calls, project, compiler, (&test.path, &text), &test.name)? {
+        Ending::Passed if is_current => Ok(Verified::Green),
+        Ending::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
+        Ending::Failed(outcome) if !is_current && says(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
+        Ending::Failed(outcome) => Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome)))),
+        Ending::NotRun(why) => Ok(Verified::NotRun(why)),
+    }
+}
+
+fn compile_and_run(
+    (harness, sequence): (&Harness, &Sequence),
+    project: &Project,
+    compiler: &mut Compiler,
+    (path, text): (&Path, &str),
+    name: &str,
+) -> Result<Ending, VerifyError> {
     // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
-    let deployed = finding.sequence.setup.deployments().filter_map(|it| harness.deployed_contract(it.instance));
+    let deployed = sequence.setup.deployments().filter_map(|it| harness.deployed_contract(it.instance));
     let is_linked = |id: &ContractId| {
         super::inheriting::parent(harness).is_none() && !harness.build.contract(*id).creation.links.is_empty()
     };
@@ -64,7 +110,7 @@ pub(super) fn verify(
     let sources = linked.iter().map(|id| harness.build.source(harness.build.contract(*id).source));
     let mut texts: BTreeMap<_, _> = sources.map(|source| (source.path.clone(), source.text.clone())).collect();
     texts.insert(path.to_owned(), text.into());
-    let build = Arc::new(compiler.build_texts(&settings(finding, project), &texts));
+    let build = Arc::new(compiler.build_texts(&settings(harness, project), &texts));
     let is_test = |id: &ContractId| {
         let contract = build.contract(*id);
         build.source(contract.source).path == path && contract.is_deployable() && contract.abi.function(name).is_some()
@@ -81,42 +127,42 @@ pub(super) fn verify(
         build.find_contract(file, name)
     });
     let blueprints: Vec<Blueprint> = std::iter::once(test).chain(linked).map(Blueprint::Contract).collect();
-    run(finding, &build, test, &blueprints, name)
+    run(harness, &build, test, &blueprints, name)
 }
 
 /// The project with the compiler settings for the check.
-fn settings(finding: &Finding, project: &Project) -> Project {
+fn settings(harness: &Harness, project: &Project) -> Project {
     let mut project = project.clone();
     if project.compiler.via_ir {
         // Via-IR takes minutes. The compiler falls back to it if the stack is too deep.
         (project.compiler.via_ir, project.compiler.optimizer) = (false, Some(false));
     }
-    if finding.harness.compiled().solc < OLDEST && super::inheriting::parent(&finding.harness).is_none() {
+    if harness.compiled().solc < OLDEST && super::inheriting::parent(harness).is_none() {
         (project.compiler.solc, project.compiler.listed) = (None, Vec::new());
     }
     project
 }
 
-fn not_compiled(build: &Build, project: &Project) -> Result<Verified, VerifyError> {
+fn not_compiled(build: &Build, project: &Project) -> Result<Ending, VerifyError> {
     let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error);
-    let Some(error) = error else { return Ok(Verified::NotRun("its compiler is not installed".to_owned())) };
+    let Some(error) = error else { return Ok(Ending::NotRun("its compiler is not installed".to_owned())) };
     Err(VerifyError::Compile(format!("{}: {}", project.relative(&error.file), error.message)))
 }
 
 /// Deploys the test contract, calls `setUp()`, then the test.
 fn run(
-    finding: &Finding,
+    harness: &Harness,
     build: &Arc<Build>,
     test: ContractId,
     blueprints: &[Blueprint],
     name: &str,
-) -> Result<Verified, VerifyError> {
+) -> Result<Ending, VerifyError> {
     let programs = Arc::new(Programs::of(build));
     let world = World::of_tests(build, &programs, blueprints, build.test_config);
     let world = world.map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
     let mut executor = world.executor(&programs);
-    let unlinked = || Arc::new(BuildArtifacts { build: finding.harness.build.clone(), libraries: BTreeMap::new() });
-    let of_finding = finding.harness.world.artifacts.clone().unwrap_or_else(unlinked);
+    let unlinked = || Arc::new(BuildArtifacts { build: harness.build.clone(), libraries: BTreeMap::new() });
+    let of_finding = harness.world.artifacts.clone().unwrap_or_else(unlinked);
     executor.set_artifacts(Some(Arc::new(EitherBuild(world.artifacts.clone().unwrap_or_else(unlinked), of_finding))));
     // Forge does not fund the fuzzer's accounts.
     let mut state =
@@ -131,17 +177,18 @@ fn run(
             if let FailureKind::Cheatcode { name, .. } = failure.kind
                 && outcome.status != Status::Success
             {
-                return Ok(Verified::NotRun(format!("it compiles, but needs `vm.{name}`, which only forge has")));
+                return Ok(Ending::NotRun(format!("it compiles, but needs `vm.{name}`, which only forge has")));
             }
         }
         if outcome.status != Status::Success || state.has_failed() {
-            return match is_the_finding(finding, &outcome) {
-                true => Ok(Verified::Red),
-                false => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
-            };
+            return Ok(Ending::Failed(outcome));
         }
     }
-    Err(VerifyError::Green)
+    Ok(Ending::Passed)
+}
+
+fn says(outcome: &Outcome, message: &str) -> bool {
+    String::from_utf8_lossy(&outcome.output).contains(message)
 }
 
 /// Whether a test fails with the finding's message, or like the project's own test or `setUp()` that it calls.
@@ -154,7 +201,7 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome) -> bool {
             && expected.status == outcome.status
             && expected.output.get(..36) == outcome.output.get(..36)
     };
-    String::from_utf8_lossy(&outcome.output).contains(&message(finding))
+    says(outcome, &message(finding))
         || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
 }
 

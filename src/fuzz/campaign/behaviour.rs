@@ -13,7 +13,7 @@ use std::sync::{Arc, PoisonError};
 const FIRST_TURNS: usize = 4;
 
 impl Campaign {
-    /// Compares the behaviour of `build` with `baseline`, until the next rebase or call. Does nothing unless the campaign was last
+    /// Compares the behaviour of `build` with `baseline`, until the next rebase or call. Finds nothing unless the campaign was last
     /// rebased to `build`. `on_change` is called on any thread for each new or shrunk change, and must not block.
     pub fn compare(&self, baseline: Arc<Build>, build: &Arc<Build>, on_change: impl Fn() + Send + Sync + 'static) {
         let (generation, sessions) = {

@@ -41,11 +41,14 @@ impl TestVerifier {
         if let Some((_, verdict)) = verdicts.get(&finding.id).filter(|(known, _)| *known == text) {
             return verdict.clone();
         }
-        let toolchain = Toolchain::waiting(Timeouts::default());
-        let mut compiler =
-            Compiler::sharing(&toolchain, &cache_folder(project), &project.root, &self.workspace, self.trusted);
-        let verdict = test.verify(finding, project, existing, &mut compiler);
+        let verdict = test.verify(finding, project, existing, &mut self.compiler(project));
         verdicts.insert(finding.id.clone(), (text, verdict.clone()));
         verdict
+    }
+
+    /// A compiler that no save waits for.
+    pub(crate) fn compiler(&self, project: &Project) -> Compiler {
+        let toolchain = Toolchain::waiting(Timeouts::default());
+        Compiler::sharing(&toolchain, &cache_folder(project), &project.root, &self.workspace, self.trusted)
     }
 }

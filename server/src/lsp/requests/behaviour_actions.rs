@@ -2,7 +2,7 @@
 
 use super::{
     ignore::{WrittenIgnore, ignore_at},
-    regression_test::{WrittenTest, shown as open, written},
+    regression_test::{WrittenTest, shown as open, verified},
 };
 use crate::lsp::{
     behaviour::{Shown, shown},
@@ -61,7 +61,7 @@ fn find<'a>(view: &'a View, arguments: &[Value]) -> Result<(&'a Results, &'a Cha
     found.ok_or_else(|| format!("the current build has no change {id}; ask for the code actions again"))
 }
 
-/// Asks the client to write a test that pins one side of a change.
+/// Asks the client to write a test that pins one side of a change, after the test was compiled and run.
 pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
     let (results, change) = find(view, arguments)?;
     let version = match arguments.get(1).and_then(Value::as_str) {
@@ -69,9 +69,15 @@ pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> 
         Some("after") => Version::After,
         _ => return Err("the second argument must be \"before\" or \"after\"".to_owned()),
     };
-    let project = &results.compiled.as_ref().ok_or("the project is not compiled")?.project;
-    let WrittenTest { edit, uri, function } =
-        written(view, &change.test_path(project), project, |existing| change.pin(version, project, existing))?;
+    let compiled = results.compiled.as_ref().ok_or("the project is not compiled")?;
+    let project = &compiled.project;
+    let WrittenTest { edit, uri, function } = verified(
+        view,
+        &change.test_path(project),
+        project,
+        |existing| change.pin(version, project, existing),
+        |test, existing| change.verify(version, test, project, existing, &mut compiled.verifier.compiler(project)),
+    )?;
     Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| open(uri, function))))
 }
 

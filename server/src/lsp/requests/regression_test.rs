@@ -6,7 +6,9 @@ use crate::{
     user_file,
 };
 use bellwether::{
-    finding::{Finding, RegressionError, RegressionTest, TestChange, Verified, regression_path, regression_test},
+    finding::{
+        Finding, RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
+    },
     project::Project,
 };
 use ropey::Rope;
@@ -34,34 +36,38 @@ pub(crate) fn shown(uri: Uri, selection: Range) -> ShowDocumentParams {
 
 /// The edit for the test of a finding, or why there is none. The test is not compiled, so the edit must not be applied.
 pub(super) fn draft_test(view: &View, finding: &Finding, project: &Project) -> Result<WrittenTest, String> {
-    written(view, &regression_path(finding, project), project, |existing| regression_test(finding, project, existing))
+    let path = regression_path(finding, project);
+    let (test, existing) =
+        new_test(&view.documents, &path, project, |existing| regression_test(finding, project, existing))?;
+    edit(&view.documents, view.capabilities, &test, existing.as_deref()).ok_or_else(|| NO_URI.to_owned())
 }
 
-/// The edit for the test that `generate` makes from the current text of the file at `path`.
-pub(super) fn written(
+/// The edit for the test that `generate` makes from the current text of the file at `path`, if `verify` accepts it.
+pub(super) fn verified(
     view: &View,
     path: &Path,
     project: &Project,
     generate: impl FnOnce(Option<&str>) -> Result<RegressionTest, RegressionError>,
+    verify: impl FnOnce(&RegressionTest, Option<&str>) -> Result<Verified, VerifyError>,
 ) -> Result<WrittenTest, String> {
     let (test, existing) = new_test(&view.documents, path, project, generate)?;
+    if let Verified::NotRun(why) = verify(&test, existing.as_deref()).map_err(|error| error.to_string())? {
+        tracing::warn!("{} was not run: {why}; check it with `forge test`", test.name);
+    }
     edit(&view.documents, view.capabilities, &test, existing.as_deref()).ok_or_else(|| NO_URI.to_owned())
 }
 
 /// The edit that writes the regression test of the finding with this id, after the test was compiled and run, or why there is none.
 pub(super) fn write_test(view: &View, id: &str) -> Result<WrittenTest, String> {
     let (results, finding, project) = super::finding::find(view, id)?;
-    let path = regression_path(finding, project);
-    let (test, existing) =
-        new_test(&view.documents, &path, project, |existing| regression_test(finding, project, existing))?;
     let verifier = &results.compiled.as_ref().ok_or("the project is not compiled")?.verifier;
-    if let Verified::NotRun(why) =
-        verifier.verify(&test, finding, project, existing.as_deref()).map_err(|error| error.to_string())?
-    {
-        tracing::warn!("{} was not run: {why}; run `forge test` to see it fail", test.name);
-    }
-    let edit = edit(&view.documents, view.capabilities, &test, existing.as_deref());
-    edit.ok_or_else(|| NO_URI.to_owned())
+    verified(
+        view,
+        &regression_path(finding, project),
+        project,
+        |existing| regression_test(finding, project, existing),
+        |test, existing| verifier.verify(test, finding, project, existing),
+    )
 }
 
 /// `codeAction/resolve`: adds the edit to *Generate regression test*, whose data is the id of the finding.
