@@ -1,6 +1,11 @@
 //! A [`Law`] relates getter results before and after one call. Triage evaluates it, and a regression test asserts it.
 
-use super::{ledger::Asset, run::Record, runner::Runner};
+use super::{
+    intervention::{Intervention, Override},
+    ledger::Asset,
+    run::Record,
+    runner::Runner,
+};
 use crate::input::print::Names;
 use alloy_primitives::{Address, U256, keccak256};
 
@@ -33,6 +38,8 @@ pub(crate) struct Query {
 pub(crate) enum Law {
     Reverts,
     Succeeds,
+    /// It also succeeds after one wei was forced into this account.
+    SurvivesGift(Address),
     Equal(Term, Term),
     AtMost(Term, Term),
 }
@@ -100,6 +107,11 @@ impl Law {
         let (left, operator, right) = match self {
             Self::Reverts => return call.succeeded().then(|| "The call succeeds, but must revert.".to_owned()),
             Self::Succeeds => return (!call.succeeded()).then(|| "The call reverts, but must succeed.".to_owned()),
+            Self::SurvivesGift(account) => {
+                let gift = Intervention::Override(0, Override::Fund(Asset::Ether, *account, U256::ONE));
+                let run = runner.run(&call.scenario().with(&runner.harness.calls, &[gift]))?;
+                return Self::Succeeds.breach(runner, run.last());
+            }
             _ if !call.succeeded() => return None,
             Self::Equal(left, right) => (left, "==", right),
             Self::AtMost(left, right) => (left, "<=", right),

@@ -8,10 +8,10 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     triage::{
         attacker::sent_by,
-        books, griefing, growth,
+        books, donations, griefing, growth,
         moves::{
-            callee, donation, dust, is_of_token, is_plain, is_setting, is_user, ledger_of, moves, payer, received,
-            spent, success, with_newcomer,
+            donation, dust, is_of_token, is_plain, is_setting, is_user, ledger_of, payer, received, spent, success,
+            with_newcomer,
         },
     },
     trial::Trial,
@@ -20,7 +20,7 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{Branch, CallKind, Edge, Instruments, Operator, Status},
+    evm::{Branch, CallKind, Edge, Instruments, Status},
     experiment::{
         Asset,
         Intervention::{self, Drop, Insert, React},
@@ -78,10 +78,10 @@ impl Oracle for BlockedExit {
         all.extend((trial.may_search && last.succeeded()).then(|| attacks(trial, &last)).flatten().unwrap_or_default());
         let exploit = all.iter().find_map(|attack| {
             let run = trial.runner.run(attack)?;
-            let mut causes = [by_refusal, by_donation, by_insolvency].into_iter().filter(|_| !run.succeeded());
+            let mut causes = [by_refusal, donations::direct, by_insolvency].into_iter().filter(|_| !run.succeeded());
             causes.find_map(|cause| cause(trial, attack, &run)).or_else(|| griefing::judge(trial, attack, &run))
         });
-        let exploit = exploit.or_else(|| {
+        let exploit = exploit.or_else(|| donations::forced(trial, &all[0], &last)).or_else(|| {
             let run = trial.runner.run(&all[0]).filter(|run| run.succeeded() && has_loop(&run.branches))?;
             growth::judge(trial, &all[0], &run)
         })?;
@@ -157,38 +157,6 @@ fn by_refusal(trial: &mut Trial<'_>, attack: &Scenario, run: &Run) -> Option<Exp
     is_open.then(|| {
         Exploit::new(attack.clone(), Law::Succeeds, "a recipient that reverts blocks this function", loss, remedy)
     })
-}
-
-/// A direct transfer breaks an equality that the call requires, and no function repairs it.
-fn by_donation(trial: &mut Trial<'_>, attack: &Scenario, run: &Run) -> Option<Exploit> {
-    let (table, at) = (&trial.harness.calls, attack.last().checked_sub(1)?);
-    let (gift, victim) = (&attack.calls[at], run.last().transaction.sender);
-    let (asset, to) = match gift.arguments.first() {
-        Some(to) => (Asset::Erc20(callee(table, gift)), to.as_address()?),
-        None => (Asset::Ether, callee(table, gift)),
-    };
-    donation(table, asset, (gift.sender, to), U256::ONE).filter(|it| it == gift && gift.sender != victim)?;
-    let without = success(trial, attack, &[Drop(Select::At(vec![at]))])?;
-    let check = run.branches.iter().rfind(|it| it.in_source)?;
-    // A `receive` that writes storage takes a deposit or a bid.
-    let is_gift = asset != Asset::Ether || run.records[at].before.changes(&run.records[at].after).is_empty();
-    let is_strict = is_gift
-        && matches!(check.operator, Operator::Equal | Operator::Differ)
-        && check.left != check.right
-        && without.branches.iter().any(|it| Edge::of(it) == Edge::of(check).other());
-    let mut repairs =
-        moves(trial, victim).into_iter().filter(|it| it.arguments.iter().all(|it| it.as_address().is_some()));
-    if !is_strict || repairs.any(|repair| success(trial, attack, &[Insert(at + 1, vec![repair])]).is_some()) {
-        return None;
-    }
-    let loss = format!(
-        "After {} sends the contract {}, {}'s call reverts.",
-        trial.name(gift.sender),
-        asset.text(trial.harness, U256::ONE),
-        trial.name(victim)
-    );
-    let remedy = "Anyone can raise a balance, so do not require an exact one.";
-    Some(Exploit::new(attack.clone(), Law::Succeeds, "a donation blocks this function", loss, remedy))
 }
 
 /// Each of two depositors can withdraw, but the contract lacks the funds for the second.

@@ -44,6 +44,10 @@ impl Pin {
                 }
                 Assertion::Obeys(Law::Reverts) => after.require("!success", message),
                 Assertion::Obeys(Law::Succeeds) => after.require("success", message),
+                Assertion::Obeys(Law::SurvivesGift(account)) => {
+                    before.line(&format!("_forceWei({});", name(*account)));
+                    after.require("success", message);
+                }
                 Assertion::Obeys(law @ (Law::Equal(left, right) | Law::AtMost(left, right))) => {
                     after.line("if (!success) return;");
                     let [left, right] = [left, right].map(|side| term(side, &name, &mut before, &mut after));
@@ -67,6 +71,7 @@ impl Pin {
     pub(super) fn support(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
         let all = [
             ("_ask", include_str!("support/ask.sol")),
+            ("_forceWei", include_str!("support/force_wei.sol")),
             ("_wordAt", include_str!("support/word_at.sol")),
             ("_eventsHash", include_str!("support/events.sol")),
         ];

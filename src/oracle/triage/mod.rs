@@ -10,6 +10,7 @@ pub(super) mod callee;
 pub(super) mod caveats;
 pub(super) mod checks;
 pub(super) mod consent;
+pub(super) mod donations;
 pub(super) mod flatten;
 pub(super) mod griefing;
 pub(super) mod growth;
