@@ -106,10 +106,12 @@ impl Search<'_, '_> {
             .into_iter()
             .filter_map(|(_, old, new)| new.checked_sub(old));
         let amounts: BTreeSet<U256> = own.chain(credits).chain([U256::ONE]).collect();
+        let is_opening = |it: &Transaction| it.sender == self.attacker && it.call.target == contract;
+        let opened = run.records.iter().rfind(|it| is_opening(&it.transaction))?;
         let mut tried = Vec::new();
         for exit in self.moves.clone().into_iter().filter(|it| it.call.target == contract) {
             let exit =
-                if exit.call == self.call.call { reversed(&self.call) } else { Some(self.closing(exit, run.last())) };
+                if exit.call == self.call.call { reversed(&self.call) } else { Some(self.closing(exit, opened)) };
             let Some(exit) = exit else { continue };
             for amount in amounts.iter().take(MAX_AMOUNTS) {
                 let exit = [self.sized(&exit, *amount)];
