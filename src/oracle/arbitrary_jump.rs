@@ -21,6 +21,7 @@ use crate::{
     compile::{Build, Source},
     evm::{FailureKind, Instruments},
     project::Level,
+    syntax::tokens::{Token, tokens},
     world::is_deployer,
 };
 
@@ -90,6 +91,7 @@ impl Oracle for ArbitraryJump {
 
 /// Whether a source may have a variable of a function type. A fallback function of old looks the same.
 fn has_function_type(source: &Source) -> bool {
-    let mut words = source.text.match_indices("function");
-    words.any(|(at, word)| source.text[at + word.len()..].trim_start().starts_with('('))
+    // Only the heads are cut into tokens, since this runs over every source of a build.
+    let mut heads = source.text.match_indices("function").filter_map(|(at, _)| source.text[at..].split('(').next());
+    heads.any(|head| matches!(tokens(head)[..], [Token { text: "function", .. }]))
 }

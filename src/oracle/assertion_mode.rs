@@ -13,6 +13,7 @@ use crate::{
     evm::{Failure, Status},
     harness::Harness,
     project::crytic::{CryticConfig, Tool},
+    syntax::Definition,
 };
 use revm::context::result::HaltReason;
 
@@ -50,8 +51,10 @@ fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, 
     let (source, program) = (harness.build.source(place.source), harness.programs.get(failure.program));
     let helper =
         source.ast.function_at(place.span).filter(|it| it.kind == NodeKind::Function && it.selector.is_none())?;
-    let text = place.span.text(&source.text);
-    let is_shared = text == "assert(false)" || text.contains("AssertionFailed") || source.foreign && !source.is_test;
+    let words = Vec::from_iter(Definition::at(&source.text, place.span).words());
+    let is_shared = words == ["assert", "(", "false", ")"]
+        || words.contains(&"AssertionFailed")
+        || source.foreign && !source.is_test;
     if !is_shared || program.contract != harness.contract {
         return None;
     }

@@ -2,10 +2,11 @@
 
 use super::violation::Place;
 use crate::{
-    compile::{Build, OperationKind},
+    compile::{Build, OperationKind, Span},
     evm::Wrap,
     harness::{Harness, HarnessKind},
     project::{PlaceNames, name_words},
+    syntax::Comments,
 };
 
 const HARNESSES: [&str; 11] = [
@@ -51,11 +52,16 @@ pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<Strin
     if has_any(function, &NAMES) {
         return Some(format!("the name `{function}` suggests that wrapping is intended"));
     }
-    let (before, after) = build.source(place.source).text.split_at_checked(place.span.start as usize)?;
-    let above = before.rsplit('\n').nth(1).filter(|line| line.trim_start().starts_with("//"));
-    let own = after.lines().take(after.get(..place.span.len() as usize)?.lines().count());
-    let mut comments = own.chain(above).filter_map(|line| line.split_once("//"));
-    comments.any(|(_, comment)| approves(comment)).then(|| "a comment says that wrapping is intended".to_owned())
+    let source = build.source(place.source);
+    let own = source.lines.line(place.span.start)..=source.lines.line(place.span.end);
+    // On the same lines, or alone on the line above.
+    let is_about = |comment: &Span| {
+        let before = source.text[..comment.start as usize].rsplit('\n').next().unwrap_or_default();
+        own.contains(&source.lines.line(comment.start))
+            || source.lines.line(comment.end) + 1 == *own.start() && before.trim().is_empty()
+    };
+    let is_intended = Comments::of(&source.text).spans().filter(is_about).any(|it| approves(it.text(&source.text)));
+    is_intended.then(|| "a comment says that wrapping is intended".to_owned())
 }
 
 fn approves(comment: &str) -> bool {

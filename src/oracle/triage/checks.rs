@@ -8,6 +8,7 @@ use crate::{
         trial::Trial,
         violation::{Place, Violation},
     },
+    syntax::Definition,
     world::ACTORS,
 };
 use alloy_primitives::{Address, U256};
@@ -20,7 +21,7 @@ const MAX_TRIED: usize = 48;
 const LENGTHS: [u64; 3] = [20, 32, 64];
 
 /// Who calls, as people write it.
-const SENDERS: [&str; 2] = ["msg.sender", "msgSender()"];
+const SENDERS: [&str; 3] = ["sender", "msgSender", "_msgSender"];
 
 /// A side of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -108,7 +109,8 @@ pub(in crate::oracle) fn sides(trial: &mut Trial<'_>, violation: &Violation) -> 
     let last = trial.last.as_ref()?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
     let condition = asserted_condition(trial, violation)?;
-    let compares = condition.contains(['<', '>', '=']) && !condition.contains(['&', '|', '?']);
+    let has_any = |marks: [&str; 3]| marks.iter().any(|it| condition.contains(it));
+    let compares = has_any(["<", ">", "="]) && !has_any(["&", "|", "?"]);
     let check = failed_check(trial, &before, &transaction, violation)?;
     check.sides.filter(|_| compares)
 }
@@ -118,7 +120,7 @@ pub(in crate::oracle) fn accepted_sender(trial: &mut Trial<'_>, violation: &Viol
     let last = trial.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
     let condition = asserted_condition(trial, violation)?;
-    if !condition.contains("==") || !SENDERS.iter().any(|sender| condition.contains(sender)) {
+    if !condition.windows(2).any(|it| it == ["=", "="]) || !SENDERS.iter().any(|it| condition.contains(it)) {
         return None;
     }
     let check = failed_check(trial, &before, &transaction, violation)?;
@@ -133,11 +135,13 @@ pub(in crate::oracle) fn accepted_sender(trial: &mut Trial<'_>, violation: &Viol
     passes(trial, &before, &by_accepted, violation, &check).then_some(accepted)
 }
 
-/// What is between the brackets of an `assert`.
-fn asserted_condition<'a>(trial: &Trial<'a>, violation: &Violation) -> Option<&'a str> {
+/// The tokens between the brackets of an `assert`.
+fn asserted_condition<'a>(trial: &Trial<'a>, violation: &Violation) -> Option<Vec<&'a str>> {
     let source = trial.harness.build.source(violation.place.source);
-    let text = violation.place.span.text(&source.text);
-    text.strip_prefix("assert(")?.strip_suffix(')')
+    match &Vec::from_iter(Definition::at(&source.text, violation.place.span).words())[..] {
+        ["assert", "(", condition @ .., ")"] => Some(condition.to_vec()),
+        _ => None,
+    }
 }
 
 /// The check at which a call fails.
