@@ -62,6 +62,9 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
             trial.lower(Level::Information, "it needs a deployment with extreme numbers");
             Weight::always("The same calls pass the check after the planned setup.")
         }
+        Err(_) if caveats::arbitrary_numbers(trial, violation) => {
+            Weight::always("The same calls pass the check when the stand-in returns ordinary numbers.")
+        }
         Err(_) if caveats::is_empty_pool(trial, violation) => {
             trial.lower(Level::Information, "nothing has been deposited yet");
             Weight::always("The divisor depends on a variable that is still zero.")

@@ -14,6 +14,7 @@ use super::{
     triage::{
         arithmetic::{self, Arrival},
         attacker::{self, StrangerPower, Strangers},
+        caveats,
     },
     trial::Trial,
     violation::{Cause, Place, Violation},
@@ -90,6 +91,8 @@ impl Oracle for Overflow {
             return None;
         } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
+        } else {
+            caveats::arbitrary_numbers(trial, violation);
         }
         if let Some(reason) = intent::wrapping(&trial.harness().build, violation.place, &difference.wrap) {
             trial.lower(Level::Information, reason);

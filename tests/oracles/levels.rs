@@ -29,6 +29,15 @@ fn names_and_comments_lower_an_overflow_by_whole_words() {
 }
 
 #[test]
+fn only_real_comments_say_that_wrapping_is_intended() {
+    let source = |remark: &str| {
+        format!("contract A {{ uint256 n; function sub(uint256 x) external {{ {remark} unchecked {{ n -= x; }} }} }}")
+    };
+    check(&source("/* underflow is desired */"), "alice: sub(1)", "information[overflow]", "wrapping is intended.");
+    check(&source("require(x > 0, '// underflow is desired');"), "alice: sub(1)", "error[overflow]", "can do it.");
+}
+
+#[test]
 fn an_overflow_of_an_accumulator_is_information() {
     let source = "contract A { uint256 feeGrowth; function sub(uint256 n) external { unchecked { feeGrowth -= n; } } }";
     check(source, "alice: sub(1)", "information[overflow]", "meant to wrap.");
@@ -88,6 +97,47 @@ fn an_unrealistic_answer_of_a_mock_is_information() {
         function sync() external view { uint256 rate = source.rate(); assert(rate != 7 && rate < 1e60); } }";
     check(source, "rate.rate() returns 1e70; sync()", "information[assertion]", "from a mock to `rate`.");
     check(source, "rate.rate() returns 7; sync()", "error[assertion]", "breaks it.");
+}
+
+#[test]
+fn arithmetic_that_needs_a_stand_ins_numbers_is_information() {
+    let source = "interface IRate { function rate() external view returns (uint256); function isOpen() external view returns (bool); }
+        contract A { IRate source; uint256 supply; constructor(IRate source_) { source = source_; }
+        function mint(uint256 n) external { require(n * source.rate() < type(uint256).max); unchecked { supply += n; } }
+        function burn(uint256 n) external { source.rate(); unchecked { supply -= n; } } }";
+    let most = "115792089237316195423570985008687907853269984665640564039457584007913129639934";
+    let calls = format!("rate.rate() returns 1; alice: mint(5); alice: mint({most})");
+    check(source, &calls, "information[overflow]", "add the real contract to `[world]`.");
+    check(source, "rate.rate() returns 1; alice: burn(5)", "error[overflow]", "Every user can do it.");
+}
+
+#[test]
+fn the_books_of_the_attackers_own_token_are_no_gain() {
+    let loud = |entry: &str| {
+        let mut sandbox = Sandbox::single(&format!(
+            "interface IToken {{ function balanceOf(address) external returns (uint256); function transfer(address, uint256) external; }}
+            contract A {{ mapping(address => uint256) paid; mapping(address => mapping(address => uint256)) paidTo;
+                function pay(IToken token) external {{
+                    uint256 due = 5 - {entry}; require(due > 0); token.transfer(msg.sender, due); {entry} += due; }} }}"
+        ));
+        told::findings(&mut sandbox).contains("error[reentrancy]")
+    };
+    assert_eq!(
+        ["paid[address(token)]", "paidTo[address(token)][msg.sender]", "paid[msg.sender]"].map(loud),
+        [false, false, true]
+    );
+}
+
+#[test]
+fn a_proxy_whose_initializer_needs_a_contract_is_information() {
+    let mut sandbox = Sandbox::single(
+        "contract A { address logic;
+        function bind(address to, bytes calldata data) external { require(logic == address(0) && to.code.length > 0);
+            logic = to; if (data.length > 0) { (bool ok,) = to.delegatecall(data); require(ok); } }
+        fallback() external { (bool ok,) = logic.delegatecall(msg.data); require(ok); } }",
+    );
+    let text = told::findings(&mut sandbox);
+    assert!(text.contains("information[delegatecall]") && !text.contains("error["), "{text}");
 }
 
 #[test]

@@ -26,6 +26,13 @@ pub(super) fn is_keyed_by(account: Address, slot: U256, preimages: &[Preimage]) 
     keys(account, preimages).any(|key| slot.wrapping_sub(key) < U256::from(MAX_MEMBERS))
 }
 
+/// How many of the nested mapping keys that lead to a slot contain an account.
+pub(super) fn times_keyed(account: Address, slot: U256, preimages: &[Preimage]) -> usize {
+    let entry = |slot: U256| preimages.iter().find(|it| slot.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS));
+    let outer = |it: &&Preimage| entry(U256::from_be_bytes(*it.bytes.last_chunk::<32>()?));
+    std::iter::successors(entry(slot), outer).filter(|it| has_part(&it.bytes, account.as_slice())).count()
+}
+
 /// The hashes whose input contains an account.
 pub(super) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<Item = U256> {
     preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|it| it.hash.into())

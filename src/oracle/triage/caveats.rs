@@ -4,14 +4,14 @@ use super::attacker;
 use crate::{
     code::Stage,
     compile::NodeKind,
-    experiment::{Intervention, Override, Scenario},
-    input::{Field, FunctionKind, Transaction, Type, Value},
+    experiment::{Intervention, Override, Record, Scenario, map_amounts},
+    input::{CallId, Deed, Field, FunctionKind, Parameter, Reaction, Transaction, Type, Value},
     oracle::{
-        trial::Trial,
+        trial::{Trial, Witness},
         violation::{Cause, Violation},
     },
     project::Level,
-    world::is_actor,
+    world::{World, is_actor},
 };
 use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
@@ -57,6 +57,34 @@ pub(in crate::oracle) fn impossible_answers(trial: &mut Trial<'_>, calls: &[Tran
     }
 }
 
+/// Lowers a finding that disappears once every stand-in answers one token where it is asked for a number. Its zeros, and
+/// the numbers that the search chose for it, say nothing about the real contract. Returns whether it did.
+pub(in crate::oracle) fn arbitrary_numbers(trial: &mut Trial<'_>, violation: &Violation) -> bool {
+    let table = &trial.harness.calls;
+    let is_number = |call: &CallId| {
+        let function = table.function(*call);
+        function.kind == FunctionKind::Answer
+            && matches!(function.inputs[..], [Parameter { ty: Type::Uint(64..), .. }])
+            && !matches!(&*function.name, "allowance" | "balanceOf" | "decimals")
+    };
+    let answers = table.calls().iter().copied().filter(is_number).map(|call| {
+        let mut answer = Transaction::with_nothing(call, World::owner(), table);
+        map_amounts(table, &mut answer, |_| UNIT);
+        answer
+    });
+    let mut calls: Vec<Transaction> = answers.collect();
+    let has_stand_in = !calls.is_empty();
+    calls.extend(trial.sequence.transactions.iter().filter(|it| !is_number(&it.call)).cloned());
+    let needs_them = has_stand_in && trial.scenario_of(calls).is_some_and(|it| !trial.shows(&it, &[], violation));
+    if needs_them {
+        trial.lower(
+            Level::Information,
+            "it needs arbitrary numbers from a stand-in, so add the real contract to `[world]`",
+        );
+    }
+    needs_them
+}
+
 /// Whether a division by zero happens in a pool that is still empty: it needs no earlier call that moves an asset, and
 /// passes once a variable that has always been zero is set.
 pub(in crate::oracle) fn is_empty_pool(trial: &mut Trial<'_>, violation: &Violation) -> bool {
@@ -99,23 +127,31 @@ fn is_extreme(value: &Value) -> bool {
         || value.as_fixed_seq().or(value.as_array()).is_some_and(|items| items.iter().any(is_extreme))
 }
 
-/// The attacker's first call, if it works only once: after another account has made it, it has no effect and the
-/// attack fails.
+/// The attacker's first call that has an effect, if it works only once: after another account has made it, it has no effect and the
+/// attacker no longer chooses the recipient or callee.
 pub(in crate::oracle) fn initializer(
     trial: &mut Trial<'_>,
     attack: &Scenario,
     violation: &Violation,
 ) -> Option<Transaction> {
     let (sender, rival) = (attack.calls.last()?.sender, attacker::bystanders(&attack.calls).next()?);
-    let first = attack.calls.iter().position(|call| call.sender == sender)?;
-    let call = &attack.calls[first];
-    let late =
-        trial.vary(attack, &[Intervention::Insert(first, vec![attacker::sent_by(&trial.harness.calls, call, rival)])]);
+    // An attacker's contract keeps its script in its own storage.
+    let is_void = |it: &Record| it.before.changes(&it.after).iter().all(|change| is_actor(change.0));
+    let Witness { run, failure } = trial.witness(attack, violation)?;
+    let first = run.records.iter().position(|it| it.transaction.sender == sender && !is_void(it))?;
+    let (table, call) = (&trial.harness.calls, &attack.calls[first]);
+    let chosen = failure.kind.decisive();
+    let mut earlier = attacker::sent_by(table, call, rival);
+    if let Some(code) = chosen.filter(|it| call.names(*it, table)) {
+        earlier.put_in_place(code, rival, table);
+        earlier.reaction = Some(Box::new(Reaction::new(rival, Deed::Answer)));
+    }
+    let late = trial.vary(attack, &[Intervention::Insert(first, vec![earlier])]);
     let run = trial.runner.run(&late)?;
     let [early, own] = [first, first + 1].map(|at| &run.records[at]);
     let takes_funds = trial.runner.ledger(early).entries().any(|(_, account, it)| account == rival && it.is_positive());
-    (!takes_funds && own.before.changes(&own.after).is_empty() && !trial.shows(&late, &[], violation))
-        .then(|| call.clone())
+    let still_works = trial.witness(&late, violation).is_some_and(|it| it.failure.kind.decisive() == chosen);
+    (!takes_funds && is_void(own) && !still_works).then(|| call.clone())
 }
 
 /// Lowers an attack that begins with the initializer of a proxy, or of a contract that a factory initializes. It keeps

@@ -46,8 +46,7 @@ pub(in crate::oracle) fn foreign_spend(trial: &mut Trial<'_>, last: &Run) -> Opt
     let (asset, amount) = loses(trial, &scenario)?;
     let scenario = trial.minimize(scenario, |trial, it| loses(trial, it) == Some((asset, amount)));
     loses(trial, &by_outsider(trial, &scenario)).filter(|_| !is_named(table, &scenario, call.sender))?;
-    let Term::After(balance) = Term::holding(asset, victim) else { return None };
-    let law = Law::AtMost(Term::Before(balance.clone()), Term::After(balance));
+    let law = keeps(asset, victim)?;
     let loss = format!(
         "{} loses {} in a call by {}, without having agreed to it.",
         trial.name(victim),
@@ -98,8 +97,7 @@ fn drained(trial: &mut Trial<'_>, scenario: Scenario, victim: Address) -> Option
     // A call of the borrower itself may be an order.
     let is_unasked = scenario.calls.iter().all(|it| is_plain(table, it) && callee(table, it) != victim);
     loses(trial, &by_outsider(trial, &scenario)).filter(|_| is_unasked)?;
-    let Term::After(balance) = Term::holding(asset, victim) else { return None };
-    let law = Law::AtMost(Term::Before(balance.clone()), Term::After(balance));
+    let law = keeps(asset, victim)?;
     let loss = format!(
         "{} pays a fee of {} for a loan that {} asked for.",
         trial.name(victim),
@@ -153,6 +151,12 @@ pub(in crate::oracle) fn forced_approval(trial: &mut Trial<'_>, last: &Run) -> O
         format!("{} can then take the contract's {}.", trial.name(spender), Asset::Erc20(token).name(trial.harness));
     let remedy = "Do not call an address and data that the caller chooses.";
     works_for_all.then(|| Exploit::new(scenario, law, "anyone can make the contract approve them", loss, remedy))
+}
+
+/// The law that an account's balance of a token does not fall.
+fn keeps(asset: Asset, account: Address) -> Option<Law> {
+    let Term::After(balance) = Term::holding(asset, account) else { return None };
+    Some(Law::AtMost(Term::Before(balance.clone()), Term::After(balance)))
 }
 
 fn by_outsider(trial: &Trial<'_>, scenario: &Scenario) -> Scenario {

@@ -16,13 +16,15 @@ use crate::{
     oracle::{proof::Proof, trial::Trial, violation::Violation},
     world::{World, users},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, U256, hex};
 use std::collections::BTreeSet;
 
 /// A gain below this fraction of the payout is rounding. Heuristic.
 const ROUNDING: u64 = 10_000;
 /// Internal balances of the attacker that callbacks pass, and their most bits. Heuristic.
 const MAX_HELD: (usize, usize) = (2, 128);
+/// `balanceOf`, `transfer` and `transferFrom` of ERC-20.
+const TOKEN_CALLS: [[u8; 4]; 3] = [hex!("70a08231"), hex!("a9059cbb"), hex!("23b872dd")];
 const FLATTENED: &str = "without reentrancy";
 
 /// The ether that reentrancy gains.
@@ -210,6 +212,23 @@ fn gains_ether(trial: &mut Trial<'_>, attack: Scenario, open: usize, violation: 
     Some(Reentry { gain, attack: attack.calls })
 }
 
+/// If the last call uses the attacker's contract as a token: the slots that it writes for any sender. Those are the books
+/// of a token that is worth nothing, and not the attacker's credit.
+fn token_entries(
+    trial: &mut Trial<'_>,
+    attack: &Scenario,
+    run: &Run,
+    person: Address,
+) -> Option<BTreeSet<(Address, U256)>> {
+    run.calls.iter().find(|it| it.target == person && it.selector().is_some_and(|it| TOKEN_CALLS.contains(&it)))?;
+    let outer = &attack.calls[attack.last()];
+    let reaction = Some(Box::new(Reaction { deed: Deed::Answer, ..*outer.reaction.as_deref()? }));
+    let sender = if outer.sender == person { users().find(|it| *it != person)? } else { outer.sender };
+    let plain = Replace(attack.last(), vec![Transaction { sender, reaction, ..outer.clone() }]);
+    let run = trial.runner.run(&trial.vary(attack, &[plain]))?;
+    Some(run.last().before.changes(run.end()).into_iter().map(|change| (change.0, change.1)).collect())
+}
+
 fn is_ahead(trial: &mut Trial<'_>, attack: &Scenario, person: Address, violation: &Violation) -> Option<()> {
     let (run, open) = (trial.witness(attack, violation)?.run, attack.last());
     let subsets = flatten::pairs(trial.harness, &attack.calls[open]).into_iter().flatten().map(|call| vec![call]);
@@ -219,11 +238,18 @@ fn is_ahead(trial: &mut Trial<'_>, attack: &Scenario, person: Address, violation
     let observables = &[Observable::Storage, Observable::Holdings(vec![person])];
     let experiment =
         Experiment { scenario: attack, interventions: &interventions, observables, relation: Relation::Equal };
+    let of_token = token_entries(trial, attack, &run, person);
+    let is_credit = |account, slot| {
+        books::is_keyed_by(person, slot, &run.preimages)
+            && of_token.as_ref().is_none_or(|entries| {
+                !entries.contains(&(account, slot)) && books::times_keyed(person, slot, &run.preimages) < 2
+            })
+    };
     let owns = |word: U256| Address::from_word(word.into()) == person;
     let all = against_all(trial, experiment, &run, |divergence| match *divergence {
         Divergence::Balance { changes: [actual, flat], .. } => actual > flat,
         Divergence::Slot { account, slot, words: [actual, flat] } if account != person => {
-            actual > flat && books::is_keyed_by(person, slot, &run.preimages)
+            actual > flat && is_credit(account, slot)
                 || owns(actual) && !owns(flat) && !owns(run.last().before.slot(account, slot))
         }
         _ => false,

@@ -12,9 +12,9 @@ use crate::{
         Intervention::{Delay, Drop, Impersonate, Replace},
         Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
-    input::{Deed, EnvStep, FunctionKind, Origin, Reaction, Transaction},
+    input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
     oracle::{exploit::Exploit, trial::Trial},
-    project::Level,
+    project::{Config, Level},
     world::{World, attacker, is_called_initializer, is_deployer, users},
 };
 use alloy_primitives::{Address, U256, uint};
@@ -190,6 +190,23 @@ fn destroys(trial: &Trial<'_>, run: &Run) -> bool {
     !run.end().has_code(trial.harness.calls.main().address)
 }
 
+/// Whether a call asks a stand-in anything, or one of the project's mocks about its sender. Either may allow everything.
+fn asks_mock_authority(trial: &mut Trial<'_>, record: &Record) -> bool {
+    let (harness, sender) = (trial.harness, record.transaction.sender);
+    let Some(run) = trial.runner.run(&record.scenario()) else { return false };
+    run.calls.iter().filter(|node| node.depth > 0).any(|node| {
+        let Some(id) = harness.calls.at(node.target).filter(|id| *id != InstanceId::MAIN) else { return false };
+        let (instance, build) = (harness.calls.instance(id), &harness.build);
+        let is_mock = harness.contract_of(id).is_some_and(|id| {
+            let (file, name) = build.qualified_name(id);
+            build.source(build.contract(id).source).is_test
+                || Config::default().products().support(file, name).is_some()
+        });
+        !instance.interface.is_token()
+            && (instance.origin == Origin::StandIn || is_mock && books::has_part(&node.input, &sender[..]))
+    })
+}
+
 /// Blames the call that first writes the attacker's address, and sets the level by what the attack needs.
 fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Exploit> {
     let (harness, scenario) = (trial.harness, &exploit.scenario);
@@ -204,13 +221,7 @@ fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Expl
     }) {
         return None;
     }
-    // A stand-in for an authority allows everything.
-    let asks_stand_in = |it: &Record| {
-        let run = trial.runner.run(&it.scenario());
-        let callees = run.iter().flat_map(|run| &run.calls).filter_map(|node| harness.calls.at(node.target));
-        callees.map(|id| harness.calls.instance(id)).any(|it| it.origin == Origin::StandIn && !it.interface.is_token())
-    };
-    if run.records.iter().map(Rc::as_ref).any(asks_stand_in) {
+    if run.records.iter().any(|record| asks_mock_authority(trial, record)) {
         return None;
     }
     let stores_attacker = |word: U256| books::has_part(&word.to_be_bytes::<32>(), &attacker[..]);
