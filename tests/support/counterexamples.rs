@@ -16,36 +16,48 @@ use std::{
 
 /// Runs the fixture's sequences on a build of it, then fuzzes up to a total of `executions` transactions per contract.
 pub fn replay(fixture: &str, build: &Arc<Build>, config: &Config, executions: u64) -> Ended {
-    let corpus = tempfile::tempdir().unwrap();
     // A fixture without bugs has no file.
-    for line in std::fs::read_to_string(file(fixture)).unwrap_or_default().lines() {
-        let entry: Value = serde_json::from_str(line).unwrap();
-        let path = corpus.path().join(entry["path"].as_str().unwrap());
+    let text = std::fs::read_to_string(file(fixture)).unwrap_or_default();
+    run_from(&Vec::from_iter(text.lines().map(|line| serde_json::from_str(line).unwrap())), build, config, executions)
+}
+
+/// A run whose corpus folder starts with these files, each of which names its `path`.
+pub(super) fn run_from(files: &[Value], build: &Arc<Build>, config: &Config, executions: u64) -> Ended {
+    let corpus = tempfile::tempdir().unwrap();
+    for file in files {
+        let path = corpus.path().join(file["path"].as_str().unwrap());
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, line).unwrap();
+        std::fs::write(path, file.to_string()).unwrap();
     }
     run(build, config, Options { archive: Some(Arc::new(store(corpus.path()))), ..options(build, 1, executions) })
 }
 
 /// Replaces the fixture's sequences with those of the findings.
 pub fn record(fixture: &str, findings: &[Arc<Finding>]) {
+    let files = stored(|store| {
+        findings.iter().for_each(|it| store.keep(&it.harness.key(), &it.harness.calls, &it.sequence));
+    });
+    let lines =
+        files.iter().map(|(path, entry)| format!("{}\n", json!({ "path": path, "sequence": entry["sequence"] })));
+    std::fs::write(file(fixture), lines.collect::<String>()).unwrap();
+}
+
+/// The files that `keep` writes into an empty corpus folder, with their paths in it.
+pub(super) fn stored(keep: impl FnOnce(&CorpusStore)) -> Vec<(PathBuf, Value)> {
     let corpus = tempfile::tempdir().unwrap();
     let store = store(corpus.path());
-    for finding in findings {
-        store.keep(&finding.harness.key(), &finding.harness.calls, &finding.sequence);
-    }
+    keep(&store);
     store.flush();
-    let line = |(path, text): (PathBuf, String)| {
-        let entry: Value = serde_json::from_str(&text).unwrap();
-        format!("{}\n", json!({ "path": path.strip_prefix(corpus.path()).unwrap(), "sequence": entry["sequence"] }))
+    let read = |(path, text): (PathBuf, String)| {
+        (path.strip_prefix(corpus.path()).unwrap().to_owned(), serde_json::from_str(&text).unwrap())
     };
-    std::fs::write(file(fixture), texts(corpus.path()).into_iter().map(line).collect::<String>()).unwrap();
+    texts(corpus.path()).into_iter().map(read).collect()
 }
 
 fn file(fixture: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/counterexamples/{fixture}.jsonl"))
 }
 
-pub(super) fn store(folder: &Path) -> CorpusStore {
+fn store(folder: &Path) -> CorpusStore {
     CorpusStore::in_folder(folder, ".", Box::new(|warning| drop(writeln!(std::io::stderr(), "{warning}")))).unwrap()
 }

@@ -4,13 +4,12 @@
 //! `BELLWETHER_UPDATE=1`, a test without a recording searches for its findings and records them, if their replay gives the same report.
 
 use super::{
-    campaign::{fuzz_build, options, run},
-    counterexamples::store,
-    files::texts,
+    campaign::fuzz_build,
+    counterexamples::{run_from, stored},
     told::text,
 };
 use alloy_primitives::{hex, keccak256};
-use bellwether::{compile::Build, finding::Finding, fuzz::Options, project::Config};
+use bellwether::{compile::Build, finding::Finding, project::Config};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -62,14 +61,7 @@ pub fn findings(test_file: &str, build: &Arc<Build>, config: &Config) -> Vec<Arc
 
 /// The findings of a short run that starts with these saved ones.
 fn replay(saved: &[Value], build: &Arc<Build>, config: &Config) -> Vec<Arc<Finding>> {
-    let corpus = tempfile::tempdir().unwrap();
-    for line in saved {
-        let path = corpus.path().join(line["path"].as_str().unwrap());
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, line.to_string()).unwrap();
-    }
-    let archive = Some(Arc::new(store(corpus.path())));
-    run(build, config, Options { archive, ..options(build, 1, EXECUTIONS[0]) }).findings
+    run_from(saved, build, config, EXECUTIONS[0]).findings
 }
 
 fn lines(file: &Path, case: &str) -> Vec<Value> {
@@ -78,13 +70,9 @@ fn lines(file: &Path, case: &str) -> Vec<Value> {
 }
 
 fn saved(case: &str, findings: &[Arc<Finding>]) -> Vec<Value> {
-    let corpus = tempfile::tempdir().unwrap();
-    let store = store(corpus.path());
-    findings.iter().for_each(|finding| store.keep_finding(&finding.harness.key(), finding));
-    store.flush();
-    let line = |(path, text): (PathBuf, String)| {
-        let mut saved: Value = serde_json::from_str(&text).unwrap();
-        let mut line = json!({ "case": case, "path": path.strip_prefix(corpus.path()).unwrap() });
+    let files = stored(|store| findings.iter().for_each(|finding| store.keep_finding(&finding.harness.key(), finding)));
+    let line = |(path, mut saved): (PathBuf, Value)| {
+        let mut line = json!({ "case": case, "path": path });
         FIELDS.iter().filter(|field| !saved[field].is_null()).for_each(|field| line[field] = saved[field].clone());
         for call in saved["sequence"].as_array_mut().unwrap() {
             call.as_object_mut().unwrap().retain(|key, value| key != "calldata" && key != "result" && *value != 0);
@@ -92,7 +80,7 @@ fn saved(case: &str, findings: &[Arc<Finding>]) -> Vec<Value> {
         line["sequence"] = saved["sequence"].take();
         line
     };
-    texts(corpus.path()).into_iter().map(line).collect()
+    files.into_iter().map(line).collect()
 }
 
 fn record(file: &Path, saved: &[Value]) {
