@@ -70,6 +70,17 @@ impl<'a> Editor<'a> {
         }
     }
 
+    /// The time from the end of the first build until fuzzing stops, and the server's memory.
+    pub(crate) fn until_idle(mut self, limit: Duration) -> (Option<Duration>, Memory) {
+        let started = Instant::now();
+        let is_idle = |client: &Client| client.statuses.last().is_some_and(|status| status["state"] == "quiet");
+        while !is_idle(&self.client) && WARM_UP + started.elapsed() < limit {
+            std::thread::sleep(PAUSE);
+            self.client.discard_unread();
+        }
+        (is_idle(&self.client).then(|| WARM_UP + started.elapsed()), self.close().1)
+    }
+
     /// Three saves: the plant, its fix, and the original text. `solc` is what compiling the contract takes.
     pub(crate) fn try_plant(&mut self, plant: &Plant, solc: Duration, wants_test: bool) {
         let path = self.copy.root.join(&plant.site.file);

@@ -45,6 +45,9 @@ struct Arguments {
     /// Measure the behaviour diff on this many mutants, in place of plants.
     #[arg(long)]
     mutants: Option<usize>,
+    /// Measure only the time until the server goes idle, for at most this many seconds.
+    #[arg(long)]
+    idle: Option<u64>,
     /// Switch the behaviour diff off.
     #[arg(long)]
     without_diff: bool,
@@ -65,6 +68,9 @@ fn main() {
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("edit_loop").join(folder.file_name().unwrap());
     let copy = ProjectCopy::new(&folder, work.join("project"));
+    if let Some(seconds) = arguments.idle {
+        return table::print_idle(Editor::open(&copy, &arguments).until_idle(Duration::from_secs(seconds)));
+    }
     let mut compiler = Compiler::new(&default_cache(), &copy.root, false);
     let texts = copy.project().files().into_iter().map(|file| (file.clone(), copy.read(file)));
     let build = copy.compile(&mut compiler, texts);

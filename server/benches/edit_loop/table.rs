@@ -60,6 +60,11 @@ pub(crate) fn print(rows: &[Row<'_>], has_tests: bool, memory: &Memory) {
     writeln!(std::io::stdout().lock(), "{}", lines.join("\n")).unwrap();
 }
 
+pub(crate) fn print_idle((time, memory): (Option<Duration>, Memory)) {
+    let result = time.map_or("still fuzzing".to_owned(), |time| format!("idle {time:.0?} after the build"));
+    writeln!(std::io::stdout().lock(), "{result}; server's peak memory: {:.0} MiB", memory.most).unwrap();
+}
+
 fn line(Row { plant, solc_alone, shown, verdict }: &Row<'_>) -> String {
     let verdict = match verdict {
         None => String::new(),
