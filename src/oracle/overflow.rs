@@ -85,7 +85,7 @@ impl Oracle for Overflow {
         let difference = arithmetic::difference(trial, violation)?;
         let Strangers { power, attack } =
             attacker::unprivileged_with_victims(trial, &Violation { cause: cause(difference.wrap.kind), ..*violation });
-        if power == StrangerPower::None {
+        if power == StrangerPower::None || caveats::needs_privileged_signature(trial) {
             trial.lower(Level::Information, "only a privileged account can trigger it");
         } else if violation.cause == PRIVILEGED {
             return None;

@@ -51,6 +51,25 @@ fn an_overflow_of_the_owner_is_information() {
 }
 
 #[test]
+fn an_overflow_that_the_owner_must_sign_is_information() {
+    let findings = |signer: &str| {
+        told::findings(&mut Sandbox::single(&format!(
+            "contract A {{ address owner = msg.sender; uint8 supply = 200;
+            function mint(uint8 n, uint8 v, bytes32 r, bytes32 s) external {{
+                require(ecrecover(keccak256(abi.encode(this, n, supply)), v, r, s) {signer}); unchecked {{ supply += n; }} }} }}"
+        )))
+    };
+    assert!(findings("== owner").contains("information[overflow]"));
+    assert!(findings("!= address(0)").contains("error[overflow]"));
+}
+
+#[test]
+fn an_assert_about_the_sender_is_information_even_if_that_sender_has_no_ether() {
+    let source = "contract A { receive() external payable { assert(msg.sender == address(0xbeef)); } }";
+    check(source, "alice: receive{value: 1}()", "information[assertion]", "Use `require` for that.");
+}
+
+#[test]
 fn an_ignored_result_without_a_loss_is_information() {
     let source = "contract A { function relay(address to) external payable { to.call{value: msg.value}(''); } }";
     check(source, "alice: relay(bob)", "information[unchecked-call]", "changes no storage.");

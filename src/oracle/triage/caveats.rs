@@ -1,17 +1,19 @@
 //! Preconditions that a deployed system is unlikely to meet. Each lowers a finding to information and says why.
 
-use super::attacker;
+use super::{attacker, books::has_part};
 use crate::{
     code::Stage,
     compile::NodeKind,
+    evm::signatures::SIGNERS,
     experiment::{Intervention, Override, Record, Scenario, map_amounts},
-    input::{CallId, Deed, Field, FunctionKind, Parameter, Reaction, Transaction, Type, Value},
+    harness::Action,
+    input::{CallId, Deed, Field, FunctionKind, Parameter, Reaction, Sequence, Transaction, Type, Value},
     oracle::{
         trial::{Trial, Witness},
         violation::{Cause, Violation},
     },
     project::Level,
-    world::{World, is_actor},
+    world::{World, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
@@ -110,6 +112,19 @@ pub(in crate::oracle) fn names_own_contract(trial: &Trial<'_>) -> bool {
         matches!(field.leaf(function), Some(Type::Contract { .. })) && is_actor(account) && has_code
     };
     call.words(table).iter().any(is_own)
+}
+
+/// Whether the last call carries a signature, in a world whose setup or deployer gave a signer a role.
+pub(in crate::oracle) fn needs_privileged_signature(trial: &Trial<'_>) -> bool {
+    let (table, Sequence { setup, transactions }) = (&trial.harness.calls, trial.sequence);
+    let is_appointed = |signer: Address| {
+        let appoints = |call: &Transaction| is_deployer(call.sender) && call.names(signer, table);
+        let mut calls = setup.steps().iter().filter_map(|step| Action::of(step).transaction());
+        setup.deployments().any(|it| it.sender == signer || has_part(&it.encoded_arguments(), &signer[..]))
+            || calls.any(appoints)
+            || transactions[..transactions.len() - 1].iter().any(appoints)
+    };
+    transactions.last().is_some_and(|it| it.is_signed(table)) && SIGNERS.iter().any(|it| is_appointed(it.address))
 }
 
 /// Whether the violation needs a setup with a number above any real amount.

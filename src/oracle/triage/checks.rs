@@ -131,8 +131,9 @@ pub(in crate::oracle) fn accepted_sender(trial: &mut Trial<'_>, violation: &Viol
         _ => return None,
     };
     let accepted = Address::from_word(accepted.into());
+    let funded = before.with_balance(accepted, before.balance(accepted).max(transaction.value));
     let by_accepted = Transaction { sender: accepted, ..transaction };
-    passes(trial, &before, &by_accepted, violation, &check).then_some(accepted)
+    passes(trial, &funded, &by_accepted, violation, &check).then_some(accepted)
 }
 
 /// The tokens between the brackets of an `assert`.
