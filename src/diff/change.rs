@@ -156,6 +156,7 @@ impl Change {
         existing: Option<&str>,
         compiler: &mut Compiler,
     ) -> Result<Verified, VerifyError> {
-        verify_pin((&self.harness, &self.sequence), project, compiler, (test, existing), version == Version::After)
+        let (calls, text) = ((&*self.harness, &self.sequence), test.change.apply(existing.unwrap_or_default()));
+        verify_pin(calls, project, compiler, (&test.path, &text), &test.name, version == Version::After)
     }
 }

@@ -2,7 +2,7 @@
 //! `forge test`, and a test that passes with the bug present hides it.
 
 use super::{
-    RegressionTest, inheriting,
+    inheriting,
     plan::{OLDEST, PIN_MESSAGE, message},
     replay::Replayed,
 };
@@ -81,11 +81,11 @@ pub(crate) fn verify_pin(
     calls: (&Harness, &Sequence),
     project: &Project,
     compiler: &mut Compiler,
-    (test, existing): (&RegressionTest, Option<&str>),
+    file: (&Path, &str),
+    name: &str,
     is_current: bool,
 ) -> Result<Verified, VerifyError> {
-    let text = test.change.apply(existing.unwrap_or_default());
-    match compile_and_run(calls, project, compiler, (&test.path, &text), &test.name)? {
+    match compile_and_run(calls, project, compiler, file, name)? {
         Ending::Passed if is_current => Ok(Verified::Green),
         Ending::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
         Ending::Failed(outcome) if !is_current && says(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
