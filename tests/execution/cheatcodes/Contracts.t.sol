@@ -80,6 +80,11 @@ contract ContractsTest {
         require(!ok, "none");
     }
 
+    function test_medusas_prank_is_refused() public {
+        (bool ok,) = address(vm).call(abi.encodeWithSignature("prankHere(address)", address(7)));
+        require(!ok && msg.sender != address(7), "pranked");
+    }
+
     function test_by_another_account() public {
         vm.startPrank(address(0xa11ce));
         Plain plain = Plain(vm.deployCode("Plain"));
