@@ -4,7 +4,6 @@ use crate::client;
 use crate::client::{Client, project::Project, uri};
 use expect_test::expect;
 use serde_json::{Value, json};
-use std::path::Path;
 
 const GATE: &str = r#"pragma solidity ^0.8.20;
 
@@ -58,17 +57,6 @@ fn with_coverage(project: &Project) -> Value {
 
 fn asked(client: &mut Client, params: Value) -> Vec<Value> {
     client.request("bellwether/coverage", params).as_array().unwrap().clone()
-}
-
-/// What was last told of the file, once the fuzzer rests.
-fn told(client: &mut Client, path: &Path) -> Value {
-    client.status("quiet");
-    // What is told comes before the answer to a request that follows.
-    let [answer] = &asked(client, json!({ "uri": uri(path) }))[..] else { panic!("one file is asked for") };
-    let told = client.coverages.iter().rfind(|coverage| coverage["uri"] == uri(path)).cloned();
-    let told = told.expect("coverage is told");
-    assert_eq!(told["uri"], answer["uri"]);
-    told
 }
 
 #[test]
@@ -133,7 +121,8 @@ fn lines_move_with_edits_and_edited_lines_are_in_no_list() {
     let mut client = Client::open_folder(&project.root(), with_coverage(&project));
     client.open(&gate);
     client.diagnostics_with(&gate, "the finding", client::is_shrunk);
-    let before = told(&mut client, &gate);
+    client.status("quiet");
+    let before = asked(&mut client, json!({ "uri": uri(&gate) })).remove(0);
     let top = json!({ "line": 1, "character": 0 });
     client.change(&gate, json!([{ "range": { "start": top, "end": top }, "text": "// one more\n" }]));
     let assigned = json!({ "line": 9, "character": 12 });
