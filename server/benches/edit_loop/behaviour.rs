@@ -37,7 +37,9 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, all: &
     if !arguments.skip_forge {
         let killed = killed(&ProjectCopy::new(&arguments.folder, work.join("forge")), work, &mutants);
         let label = |mutant: &Mutant| mutant.label(&copy.read(&mutant.file));
-        let (killed, survivors): (Vec<_>, Vec<_>) = mutants.into_iter().partition(|(mutant, _)| killed[&label(mutant)]);
+        let with =
+            |is_killed| Vec::from_iter(mutants.iter().copied().filter(|it| killed[&label(it.0)] == Some(is_killed)));
+        let (killed, survivors) = (with(true), with(false));
         print(format!("killed by the tests: {}\nnot killed: {}", share(&killed), share(&survivors)));
         for (title, rows, is_shown) in [("only the tests", killed, false), ("only the diff", survivors, true)] {
             let rows = rows.iter().filter(|(_, reaction)| reaction.shown.is_some() == is_shown);
@@ -53,12 +55,13 @@ fn share(rows: &[&(&Mutant, Reaction)]) -> String {
     format!("{} of {} shown{}", times.len(), rows.len(), median.unwrap_or_default())
 }
 
-/// Whether forge fails a test with each mutant that passes without it. The answers are kept for later runs.
-fn killed(copy: &ProjectCopy, work: &Path, mutants: &[&(&Mutant, Reaction)]) -> BTreeMap<String, bool> {
+/// Whether forge fails a test with each mutant that passes without it; `None` if the tests do not compile with it. The answers
+/// are kept for later runs.
+fn killed(copy: &ProjectCopy, work: &Path, mutants: &[&(&Mutant, Reaction)]) -> BTreeMap<String, Option<bool>> {
     let stored = work.join("killed.json");
-    let mut known: BTreeMap<String, bool> =
+    let mut known: BTreeMap<String, Option<bool>> =
         fs::read(&stored).map(|it| serde_json::from_slice(&it).unwrap()).unwrap_or_default();
-    let failing = || -> BTreeSet<String> {
+    let failing = || -> Result<BTreeSet<String>, String> {
         let mut forge = copy.forge();
         forge.args(["--fuzz-seed", "1", "--no-match-test", "testFail"]);
         forge.envs([
@@ -67,15 +70,16 @@ fn killed(copy: &ProjectCopy, work: &Path, mutants: &[&(&Mutant, Reaction)]) -> 
             ("FOUNDRY_FUZZ_RUNS", "64"),
         ]);
         forge.envs([("FOUNDRY_INVARIANT_RUNS", "4"), ("FOUNDRY_INVARIANT_SHRINK_RUN_LIMIT", "0")]);
-        results(forge).unwrap().into_iter().filter(|(_, it)| it["status"] == "Failure").map(|(test, _)| test).collect()
+        Ok(results(forge)?.into_iter().filter(|(_, it)| it["status"] == "Failure").map(|(test, _)| test).collect())
     };
     let mut anyway = None;
     for (mutant, _) in mutants {
         let original = copy.read(&mutant.file);
         known.entry(mutant.label(&original)).or_insert_with(|| {
-            let anyway = anyway.get_or_insert_with(failing);
+            let anyway =
+                anyway.get_or_insert_with(|| failing().unwrap_or_else(|output| panic!("forge ran no test: {output}")));
             copy.write(&mutant.file, &mutant.apply(&original));
-            let is_killed = !failing().is_subset(anyway);
+            let is_killed = failing().ok().map(|tests| !tests.is_subset(anyway));
             copy.write(&mutant.file, &original);
             is_killed
         });
