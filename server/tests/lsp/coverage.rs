@@ -122,7 +122,9 @@ fn lines_move_with_edits_and_edited_lines_are_in_no_list() {
     client.open(&gate);
     client.diagnostics_with(&gate, "the finding", client::is_shrunk);
     client.status("quiet");
-    let before = asked(&mut client, json!({ "uri": uri(&gate) })).remove(0);
+    let [before] = &asked(&mut client, json!({ "uri": uri(&gate) }))[..] else { panic!("one file is asked for") };
+    assert_eq!(before["uri"], uri(&gate));
+    assert!(client.coverages.iter().any(|told| told["uri"] == before["uri"]), "coverage is told");
     let top = json!({ "line": 1, "character": 0 });
     client.change(&gate, json!([{ "range": { "start": top, "end": top }, "text": "// one more\n" }]));
     let assigned = json!({ "line": 9, "character": 12 });
