@@ -16,6 +16,7 @@ mod link;
 mod machine;
 mod nats;
 mod nats_places;
+mod nats_stream;
 mod object_places;
 mod objects;
 mod price;

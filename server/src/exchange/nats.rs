@@ -4,6 +4,7 @@
 use super::{
     machine::{Machine, Place},
     nats_places::NatsPlaces,
+    nats_stream,
     record_name::{OtherForms, RecordName},
     sent::{Sent, Stored},
     subjects::subjects,
@@ -92,7 +93,7 @@ impl Nats {
             discard: DiscardPolicy::Old,
             ..Config::default()
         };
-        let stream = context.get_or_create_stream(config).await.map_err(|error| Unusable {
+        let stream = nats_stream::open(&context, config).await.map_err(|error| Unusable {
             what: objection.because(format!("cannot create the stream: {error}")),
             remedy: "start the server with JetStream (`nats-server -js`), and with room for 1 GiB",
         })?;

@@ -4,6 +4,7 @@
 use super::{
     bill::Bill,
     machine::{ALL_TAKEN, MAX_BYTES, Machine, Note, Place, numbers_to_try},
+    nats_stream,
     subjects::subjects,
 };
 use async_nats::jetstream::{
@@ -60,7 +61,7 @@ impl NatsPlaces {
             allow_direct: true,
             ..Config::default()
         };
-        context.get_or_create_stream(config).await.map_err(|error| error.to_string())?;
+        nats_stream::open(context, config).await.map_err(|error| error.to_string())?;
         Self::visit(context, campaign).await
     }
 
