@@ -2,11 +2,12 @@
 //! the rest run at the EVM's own speed. Gas is not affected.
 
 use super::{
-    cheatcodes,
+    cheatcodes, hash_cache,
     hooks::Machine,
     observation::{FailureKind, Unpaid},
     placed_write::PlacedWrite,
     recorder::MadeCall,
+    selectors::{TRANSFER, TRANSFER_FROM},
 };
 use alloy_primitives::{Address, B256, U256, b256};
 use revm::{
@@ -20,10 +21,6 @@ use revm::{
     },
 };
 
-/// `transfer(address,uint256)` of ERC-20.
-const TRANSFER: [u8; 4] = [0xa9, 0x05, 0x9c, 0xbb];
-/// `transferFrom(address,address,uint256)` of ERC-20 and ERC-721.
-const TRANSFER_FROM: [u8; 4] = [0x23, 0xb8, 0x72, 0xdd];
 /// `safeTransferFrom(address,address,uint256)` of ERC-721.
 const SAFE_TRANSFER_FROM: [u8; 4] = [0x42, 0x84, 0x2e, 0x0e];
 /// `safeTransferFrom(address,address,uint256,bytes)` of ERC-721.
@@ -312,17 +309,34 @@ fn note_placed(at: &mut At<'_>, pc: usize, write: PlacedWrite) {
 
 fn hash(at: At<'_>) -> InstructionExecResult {
     if !at.host.chain.recorder.keeps_hashes() {
-        return system::keccak256(at);
+        return cached_hash(at);
     }
     let pc = pc(&at);
     let (offset, length) = (peek(&at, 0).unwrap_or_default(), peek(&at, 1).unwrap_or_default());
     let bytes = memory(&at, offset, length, MAX_PREIMAGE);
     let InstructionContext { interpreter, host } = at;
-    let result = system::keccak256(InstructionContext { interpreter: &mut *interpreter, host: &mut *host });
+    let result = cached_hash(InstructionContext { interpreter: &mut *interpreter, host: &mut *host });
     if let (Ok(()), Some(bytes), Some(hash)) = (&result, bytes, interpreter.stack.data().last()) {
         host.chain.recorder.hashed(pc, B256::from(*hash), bytes);
     }
     result
+}
+
+/// KECCAK256. Where it would expand memory or fail, it is left to the EVM.
+fn cached_hash(at: At<'_>) -> InstructionExecResult {
+    let [offset, length] = [0, 1].map(|depth| peek(&at, depth).and_then(|word| usize::try_from(word).ok()));
+    let range = offset.zip(length).and_then(|(offset, length)| Some(offset..offset.checked_add(length)?));
+    let Some(range) = range.filter(|range| range.end <= at.interpreter.memory.size()) else {
+        return system::keccak256(at);
+    };
+    if !at.interpreter.gas.record_regular_cost(at.host.gas_params().keccak256_cost(range.len())) {
+        return Err(InstructionResult::OutOfGas);
+    }
+    let hash = hash_cache::hash(&at.interpreter.memory.slice(range));
+    let stack = at.interpreter.stack.data_mut();
+    stack.truncate(stack.len() - 2);
+    stack.push(hash.into());
+    Ok(())
 }
 
 fn revert(at: At<'_>) -> InstructionExecResult {

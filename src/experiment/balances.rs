@@ -3,7 +3,7 @@
 
 use super::ledger::{Asset, Ledger, Transfer};
 use crate::{
-    evm::{Call, CallTarget, Executor, Moment, Snapshot, Status},
+    evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, selectors::BALANCE_OF},
     harness::Harness,
     world::ACTORS,
 };
@@ -107,7 +107,7 @@ impl Balances {
         }
         let data = match asset {
             Asset::Erc1155(_, id) => [&hex!("00fdd58e")[..], &holder.into_word()[..], &id.to_be_bytes::<32>()].concat(),
-            _ => [&hex!("70a08231")[..], &holder.into_word()[..]].concat(),
+            _ => [&BALANCE_OF[..], &holder.into_word()[..]].concat(),
         };
         let account = (state.balance(token), state.code_hash(token));
         let is_current = |it: &&Known| {

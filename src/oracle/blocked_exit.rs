@@ -20,7 +20,7 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    evm::{Branch, CallKind, Edge, Instruments, Status},
+    evm::{Branch, CallKind, Edge, Instruments, Status, selectors::BALANCE_OF},
     experiment::{
         Asset,
         Intervention::{self, Drop, Insert, React},
@@ -30,7 +30,7 @@ use crate::{
     project::Level,
     world::users,
 };
-use alloy_primitives::{U256, hex, map::HashSet};
+use alloy_primitives::{U256, map::HashSet};
 
 const META: OracleMeta = oracle_meta! {
     id: "blocked-exit",
@@ -39,9 +39,6 @@ const META: OracleMeta = oracle_meta! {
     level: Level::Warning,
     description: "An unprivileged account can make another user's withdrawal or call revert",
 };
-
-/// `balanceOf(address)`.
-const BALANCE_OF: [u8; 4] = hex!("70a08231");
 
 #[derive(Debug)]
 pub(super) struct BlockedExit;

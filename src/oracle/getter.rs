@@ -4,7 +4,7 @@
 use super::evidence::{Getter, Replay};
 use crate::{
     code::Definitions,
-    evm::{Call, CallTarget, Snapshot, Status},
+    evm::{Call, CallTarget, Snapshot, Status, selectors::BALANCE_OF},
     harness::Harness,
     input::InstanceId,
     syntax::tokens::tokens,
@@ -12,8 +12,6 @@ use crate::{
 use alloy_json_abi::StateMutability;
 use alloy_primitives::{Address, Bytes, U256};
 
-/// `balanceOf(address)`.
-const BALANCE_OF: [u8; 4] = [0x70, 0xa0, 0x82, 0x31];
 /// Words of a call that are tried as the key of a getter; chosen by hand.
 const MAX_KEYS: usize = 8;
 

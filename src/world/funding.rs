@@ -8,17 +8,15 @@ use super::{
     ground::World,
 };
 use crate::{
-    evm::{Snapshot, Status},
+    evm::{Snapshot, Status, selectors::TRANSFER_FROM},
     input::{CallId, EnvStep, Function, InstanceId, Mutability, Transaction, Type, Value},
 };
-use alloy_primitives::{Address, U256, hex};
+use alloy_primitives::{Address, U256};
 
 /// Tokens of one world of which everybody gets some; chosen by hand.
 const MAX_TOKENS: usize = 6;
 /// Dependencies that pull tokens and that everybody approves, at most. Heuristic.
 const MAX_MARKETS: usize = 2;
-/// The selector of `transferFrom`.
-const TRANSFER_FROM: [u8; 4] = hex!("23b872dd");
 /// What everybody gets: a thousand, with 18 decimals. Chosen by hand.
 const SOME: u128 = 1_000_000_000_000_000_000_000;
 /// The ether that is sent where tokens are bought with it: a hundred. Chosen by hand.

@@ -6,17 +6,16 @@ use super::{
     moves::{OUTSIDER, callee, donation, is_of_token, is_plain, received, spent, success},
 };
 use crate::{
+    evm::selectors::APPROVE,
     experiment::{Asset, Intervention::Replace, Law, Query, Run, Scenario, Term, Transfer},
     input::{InstanceId, Transaction},
     oracle::{exploit::Exploit, trial::Trial},
     world::{ACTORS, World, is_actor, is_deployer},
 };
-use alloy_primitives::{Address, B256, U256, b256, hex};
+use alloy_primitives::{Address, B256, U256, b256};
 
 /// `Approval(address,address,uint256)`.
 const APPROVAL: B256 = b256!("8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925");
-/// `approve(address,uint256)`.
-const APPROVE: [u8; 4] = hex!("095ea7b3");
 
 /// The last call takes tokens from an account that the attacker chooses, and that only approved the contract.
 pub(in crate::oracle) fn foreign_spend(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {

@@ -7,6 +7,7 @@ use super::{
     flatten,
 };
 use crate::{
+    evm::selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM},
     experiment::{
         Asset, Compared, Divergence, Experiment,
         Intervention::{self, Insert, React, Replace},
@@ -16,15 +17,14 @@ use crate::{
     oracle::{proof::Proof, trial::Trial, violation::Violation},
     world::{World, users},
 };
-use alloy_primitives::{Address, U256, hex};
+use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
 /// A gain below this fraction of the payout is rounding. Heuristic.
 const ROUNDING: u64 = 10_000;
 /// Internal balances of the attacker that callbacks pass, and their most bits. Heuristic.
 const MAX_HELD: (usize, usize) = (2, 128);
-/// `balanceOf`, `transfer` and `transferFrom` of ERC-20.
-const TOKEN_CALLS: [[u8; 4]; 3] = [hex!("70a08231"), hex!("a9059cbb"), hex!("23b872dd")];
+const TOKEN_CALLS: [[u8; 4]; 3] = [BALANCE_OF, TRANSFER, TRANSFER_FROM];
 const FLATTENED: &str = "without reentrancy";
 
 /// The ether that reentrancy gains.
