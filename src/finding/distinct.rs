@@ -19,7 +19,9 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     for finding in findings.into_iter().filter(|finding| finding.level != Level::Off) {
         // One line of a dependency is one finding, whichever contracts call it.
         let (place, oracle) = (finding.own_place(), finding.violation.oracle);
-        let place = (&finding.harness.build.source(place.source).name, place.span, oracle);
+        // Two kinds of attack on one function need two fixes.
+        let attack = SAMPLED.contains(&oracle).then_some(finding.violation.cause);
+        let place = (&finding.harness.build.source(place.source).name, place.span, oracle, attack);
         places.entry(place).or_default().push(finding);
     }
     fn owner(finding: &Finding) -> (bool, Reverse<bool>, bool, (&str, &str), bool) {

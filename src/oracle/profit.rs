@@ -3,7 +3,7 @@
 
 use super::{
     execution::Execution,
-    exploit::{Exploit, contract_place},
+    exploit::{Exploit, called, contract_place, function_place},
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     triage::{
@@ -26,7 +26,7 @@ use crate::{
         Intervention::{Drop, Replace},
         Law, Scenario, Select, Term, Transfer,
     },
-    input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
+    input::{CallId, Deed, EnvStep, FunctionKind, InstanceId, Parameter, Transaction, Type},
     project::Level,
     world::is_actor,
 };
@@ -39,6 +39,9 @@ const META: OracleMeta = oracle_meta! {
     level: Level::Warning,
     description: "An attacker profits within one block by inflating shares, moving a price or repeating a round trip",
 };
+
+const ONE_CALL: Cause = Cause::Other("an attacker profits from one call");
+const SEVERAL_CALLS: Cause = Cause::Other("an attacker profits without risk");
 
 /// A front-runner that takes less than one part in this many of a deposit only collects a fee. Heuristic.
 const VICTIM_SHARE: u64 = 10;
@@ -74,18 +77,37 @@ impl Oracle for Profit {
                     .any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
                 || Transfer::all(&outcome.logs).any(|it| it.asset.token() != Some(to))
         };
-        // An attack may end with any function, so the violation is the contract's.
-        if outcome.status == Status::Success && is_actor(call.sender) && moves_assets() {
-            violations.add(contract_place(harness), Cause::Other("an attacker profits without risk"));
+        if outcome.status != Status::Success || !is_actor(call.sender) || !moves_assets() {
+            return;
+        }
+        // An attack of several calls may end with any function, so its violation is the contract's.
+        violations.add(contract_place(harness), SEVERAL_CALLS);
+        if let Some((_, function)) = called(execution)
+            && (!call.value.is_zero() || function.inputs.iter().any(is_chosen))
+        {
+            violations.add(function_place(harness, CallId::main(function.id)), ONE_CALL);
         }
     }
 
-    fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let exploit = judge(trial, &trial.scenario()?)
-            .or_else(|| batches::repeated_claim(trial))
-            .or_else(|| trial.may_search.then(|| strategies::search(trial, judge))?)?;
-        Some(exploit.weight(trial))
+    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        let scenario = trial.scenario()?;
+        let attacker = scenario.calls.last()?.sender;
+        let is_one_call = scenario.calls.iter().filter(|call| call.sender == attacker).count() == 1;
+        let exploit = if violation.cause == ONE_CALL {
+            (is_one_call.then(|| judge(trial, &scenario)).flatten())
+                .or_else(|| batches::repeated_claim(trial))
+                .or_else(|| trial.may_search.then(|| strategies::one_call(trial, judge))?)
+        } else {
+            ((!is_one_call).then(|| judge(trial, &scenario)).flatten())
+                .or_else(|| trial.may_search.then(|| strategies::several_calls(trial, judge))?)
+        };
+        Some(exploit?.weight(trial))
     }
+}
+
+/// Whether the caller can name a contract or repeat an entry in this parameter.
+fn is_chosen(parameter: &Parameter) -> bool {
+    matches!(parameter.ty, Type::Address | Type::Contract { .. } | Type::Array(_))
 }
 
 fn judge(trial: &mut Trial<'_>, scenario: &Scenario) -> Option<Exploit> {

@@ -45,27 +45,27 @@ pub(in crate::oracle) fn gain(trial: &mut Trial<'_>, scenario: &Scenario) -> Opt
 
 type Judge = fn(&mut Trial<'_>, &Scenario) -> Option<Exploit>;
 
-/// The first gain that `judge` accepts.
-pub(in crate::oracle) fn search(trial: &mut Trial<'_>, judge: Judge) -> Option<Exploit> {
+/// The first gain from a variation of the last call that `judge` accepts.
+pub(in crate::oracle) fn one_call(trial: &mut Trial<'_>, judge: Judge) -> Option<Exploit> {
+    let mut search = Search::new(trial, judge)?;
+    search.own_contract().or_else(|| search.refund())
+}
+
+/// The first gain from calls around the last one that `judge` accepts.
+pub(in crate::oracle) fn several_calls(trial: &mut Trial<'_>, judge: Judge) -> Option<Exploit> {
     let (whole, attacker) = with_newcomer(trial)?;
-    let mut before = whole.clone();
-    let call =
-        own(&trial.harness.calls, &before.calls.pop().filter(|it| it.call.target == InstanceId::MAIN)?, attacker);
-    let mut search = Search { moves: moves(trial, attacker), trial, judge, judged: 0, attacker, before, call };
-    search.own_contract().or_else(|| {
-        let run = success(search.trial, &then(&search.before, std::slice::from_ref(&search.call)), &[])?;
-        let ledger = search.trial.runner.ledger(run.last());
-        let (asset, amount) = spent(ledger, attacker).unwrap_or((Asset::Ether, U256::ZERO));
-        let trade = received(ledger, attacker);
-        let pays_zero = has_effect(run.last()) && Transfer::all(&run.last().outcome.logs).any(|it| it.from == attacker);
-        trade
-            .and_then(|(bought, _)| {
-                search.refund(asset, amount).or_else(|| search.manipulation([bought, asset], amount))
-            })
-            .or_else(|| search.round_trip(&whole, amount, pays_zero))
-            .or_else(|| search.funded_round_trip(&run))
-            .or_else(|| trade.is_none().then(|| search.inflation(&run, asset, amount))?)
-    })
+    let mut search = Search::new(trial, judge)?;
+    let run = search.run()?;
+    search.moves = moves(search.trial, attacker);
+    let ledger = search.trial.runner.ledger(run.last());
+    let (asset, amount) = spent(ledger, attacker).unwrap_or((Asset::Ether, U256::ZERO));
+    let trade = received(ledger, attacker);
+    let pays_zero = has_effect(run.last()) && Transfer::all(&run.last().outcome.logs).any(|it| it.from == attacker);
+    trade
+        .and_then(|(bought, _)| search.manipulation([bought, asset], amount))
+        .or_else(|| search.round_trip(&whole, amount, pays_zero))
+        .or_else(|| search.funded_round_trip(&run))
+        .or_else(|| trade.is_none().then(|| search.inflation(&run, asset, amount))?)
 }
 
 struct Search<'a, 'h> {
@@ -80,7 +80,19 @@ struct Search<'a, 'h> {
     moves: Vec<Transaction>,
 }
 
-impl Search<'_, '_> {
+impl<'a, 'h> Search<'a, 'h> {
+    fn new(trial: &'a mut Trial<'h>, judge: Judge) -> Option<Self> {
+        let (mut before, attacker) = with_newcomer(trial)?;
+        let call = before.calls.pop().filter(|it| it.call.target == InstanceId::MAIN)?;
+        let call = own(&trial.harness.calls, &call, attacker);
+        Some(Self { trial, judge, judged: 0, attacker, before, call, moves: Vec::new() })
+    }
+
+    /// The run in which the attacker makes the call as it is, if that succeeds.
+    fn run(&mut self) -> Option<Run> {
+        success(self.trial, &then(&self.before, std::slice::from_ref(&self.call)), &[])
+    }
+
     fn sized(&self, call: &Transaction, amount: U256) -> Transaction {
         sized(&self.trial.harness.calls, call, amount)
     }
@@ -154,7 +166,11 @@ impl Search<'_, '_> {
     }
 
     /// Sends only as much ether as comes back.
-    fn refund(&mut self, asset: Asset, spent: U256) -> Option<Exploit> {
+    fn refund(&mut self) -> Option<Exploit> {
+        let run = (!self.call.value.is_zero()).then(|| self.run())??;
+        let ledger = self.trial.runner.ledger(run.last());
+        received(ledger, self.attacker)?;
+        let (asset, spent) = spent(ledger, self.attacker).unwrap_or((Asset::Ether, U256::ZERO));
         let value = self.call.value.checked_sub(spent).filter(|it| asset == Asset::Ether && !it.is_zero())?;
         self.attempt(then(&self.before, &[Transaction { value, ..self.call.clone() }]))
     }
