@@ -19,7 +19,7 @@ use crate::{
     evm::{Executor, Instruments, Outcome},
     harness::{Harness, HarnessKind},
     input::{CallTable, MadeCalls, Sequence, Transaction},
-    project::Level,
+    project::{Config, Level, Products},
 };
 use std::sync::Arc;
 
@@ -58,6 +58,8 @@ pub struct OracleSet {
     made: MadeCalls,
     /// Whether sampled oracles search for attacks.
     pub(crate) may_search: bool,
+    /// Tells the project's mocks from its production contracts.
+    products: Arc<Products>,
 }
 
 impl OracleSet {
@@ -85,6 +87,7 @@ impl OracleSet {
             runs: 0,
             made: MadeCalls::default(),
             may_search: true,
+            products: Arc::new(Config::default().products()),
         }
     }
 
@@ -100,6 +103,11 @@ impl OracleSet {
             *every_transaction |= oracle.judges_all(&harness.calls);
         }
         Self { harness: Some(harness.clone()), ..set }
+    }
+
+    /// The same set with a project's `include` setting.
+    pub(crate) fn under(self, config: &Config) -> Self {
+        Self { products: Arc::new(config.products()), ..self }
     }
 
     /// The instruments that an executor needs for them.
@@ -174,10 +182,10 @@ impl OracleSet {
         }
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
-        let (made, may_search) = (std::mem::take(&mut self.made), self.may_search);
+        let (made, may_search, products) = (std::mem::take(&mut self.made), self.may_search, self.products.clone());
         let mut judge =
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
-        let mut trial = Trial::new(harness, executor, &mut judge, sequence, last, &made);
+        let mut trial = Trial::new(harness, executor, &mut judge, sequence, last, &made, &products);
         trial.may_search = may_search;
         let weight = oracle
             .weigh(violation, &mut trial)

@@ -10,7 +10,7 @@ use crate::{
     experiment::{Intervention, Run, Runner, Scenario, Select},
     harness::{Action, Checkpoints, Harness},
     input::{MadeCalls, Sequence, Setup, Transaction},
-    project::Level,
+    project::{Level, Products},
 };
 use alloy_primitives::Address;
 use std::{ops::ControlFlow, rc::Rc};
@@ -31,6 +31,7 @@ pub struct Trial<'a> {
     pub(super) last: Option<LastCall<'a>>,
     /// Calls that led to new states.
     pub(super) made: &'a MadeCalls,
+    pub(super) products: &'a Products,
     pub(super) notes: Notes,
     /// Whether an oracle may search for an attack around the sequence. A shrunk one must be the attack itself.
     pub(super) may_search: bool,
@@ -81,6 +82,7 @@ impl<'a> Trial<'a> {
         sequence: &'a Sequence,
         last: Option<LastCall<'a>>,
         made: &'a MadeCalls,
+        products: &'a Products,
     ) -> Self {
         let (runner, start) =
             (Runner::new(harness, executor, BUDGET), last.as_ref().map(|it| Rc::new(it.start.clone())));
@@ -91,6 +93,7 @@ impl<'a> Trial<'a> {
             sequence,
             last,
             made,
+            products,
             notes: Notes::default(),
             may_search: true,
             start,

@@ -149,7 +149,9 @@ impl Fuzzer {
             }
             let way = || way(state, transaction, path, &session.harness.calls);
             let before = self.oracles.runs();
-            if session.claim(violation, way) && session.confirm_call(&mut self.oracles, state, transaction, violation) {
+            if session.claim(violation, Some(transaction), way)
+                && session.confirm_call(&mut self.oracles, state, transaction, violation)
+            {
                 session.refresh();
             }
             let runs = self.oracles.runs() - before;

@@ -1,7 +1,7 @@
 //! Confirming: a violation becomes a finding only if a replay from a clean world shows it, and the findings of an earlier build
 //! are replayed on this one.
 
-use super::{model::Session, sessions::is_product};
+use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
     compile::{Build, ContractId, SourceRange},
     corpus::State,
@@ -24,7 +24,7 @@ impl Session {
     /// gone: of findings that no longer fail, and of those whose id changed with the name of their contract or file. Findings
     /// of an oracle that is switched off now are kept for when it is switched on again.
     pub(crate) fn replay(&self, old: &[Arc<Finding>]) -> Vec<String> {
-        let mut oracles = OracleSet::of(&self.harness, oracle::all());
+        let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let mut gone = Vec::new();
         // What is wrong with a layout is seen by comparing it, not by a replay.
         for finding in old.iter().filter(|finding| !oracle::is_layout_change(&finding.violation)) {
@@ -176,9 +176,9 @@ impl Session {
 
     /// Claims a violation that came about in this `way`: true for the first fuzzer that sees it, and never for an oracle that was switched
     /// off meanwhile.
-    pub(crate) fn claim(&self, violation: Violation, way: impl FnOnce() -> u64) -> bool {
+    pub(crate) fn claim(&self, violation: Violation, last: Option<&Transaction>, way: impl FnOnce() -> u64) -> bool {
         let runs = FREE_TRIAL_RUNS + self.executions() / EXECUTIONS_PER_TRIAL_RUN;
-        self.findings.claim(violation, || self.level(&violation) != Level::Off, runs, way)
+        self.findings.claim(violation, || self.level(&violation) != Level::Off, runs, last.map(Entrance::of), way)
     }
 
     /// Confirms a claimed violation of a transaction on a state. Most claims are weighed many times before one of them is proved, so the

@@ -2,8 +2,10 @@
 
 use crate::{
     finding::Finding,
+    input::{CallId, Transaction},
     oracle::{SAMPLED, Violation, is_layout_change},
     project::{Config, Level},
+    world::is_deployer,
 };
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
@@ -27,6 +29,19 @@ enum Claim {
     Confirmed(Arc<Finding>),
 }
 
+/// How the last call reaches a violation. Code that several functions share may be harmless behind all but one of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Entrance {
+    call: CallId,
+    is_by_deployer: bool,
+}
+
+impl Entrance {
+    pub(crate) fn of(last: &Transaction) -> Self {
+        Self { call: last.call, is_by_deployer: is_deployer(last.sender) }
+    }
+}
+
 /// A violation that was put off.
 #[derive(Debug, Default)]
 struct PutOff {
@@ -34,6 +49,7 @@ struct PutOff {
     times: u64,
     /// The ways in which it came about.
     ways: BTreeSet<u64>,
+    entrances: BTreeSet<Entrance>,
     /// Transactions that were run to try them.
     runs: u64,
     /// A finding whose level was lowered. It stays until another sequence proves more.
@@ -84,14 +100,16 @@ pub(crate) fn is_due(times: u64) -> bool {
 pub(crate) struct Findings(Mutex<Claims>);
 
 impl Findings {
-    /// Claims a violation if it `counts`: true for the first fuzzer that sees it. One that was put off is claimed again when the number of
-    /// times that it was seen is a power of two, or a cube, while its trials took fewer than `runs`; and when it comes about in another `way`, as long as the trials of all that
-    /// were put off take no more than so many `runs`, of which each has its part.
+    /// Claims a violation if it `counts`: true for the first fuzzer that sees it. One that was put off is claimed again:
+    /// - once for each entrance;
+    /// - in a new `way`, while its trials took less than its part of `runs`;
+    /// - when it was seen a power of two or a cube of times, while its trials took less than `runs`.
     pub(crate) fn claim(
         &self,
         violation: Violation,
         counts: impl Fn() -> bool,
         runs: u64,
+        entrance: Option<Entrance>,
         way: impl FnOnce() -> u64,
     ) -> bool {
         let mut claims = self.lock();
@@ -108,7 +126,8 @@ impl Findings {
                 Claim::PutOff(put_off) => {
                     put_off.times += 1;
                     let is_new_way = put_off.runs < runs / all && put_off.is_new(way());
-                    (is_new_way || put_off.runs < runs && is_due(put_off.times)) && counts()
+                    let is_new_entrance = entrance.is_some_and(|it| put_off.entrances.insert(it));
+                    (is_new_entrance || is_new_way || put_off.runs < runs && is_due(put_off.times)) && counts()
                 }
                 Claim::Open | Claim::Confirmed(_) => false,
             },
@@ -205,6 +224,7 @@ mod tests {
     use super::*;
     use crate::{
         compile::{SourceId, Span},
+        input::FunctionId,
         oracle::layout_change,
     };
 
@@ -213,7 +233,7 @@ mod tests {
         let findings = Findings::default();
         let violation = layout_change((SourceId(0), Span::new(0, 1)));
         let mut claim = |way: &u64| {
-            let is_claimed = findings.claim(violation, || true, affordable, || *way);
+            let is_claimed = findings.claim(violation, || true, affordable, None, || *way);
             if is_claimed {
                 findings.put_off(violation, 10);
             }
@@ -226,6 +246,18 @@ mod tests {
     fn what_was_put_off_is_tried_again_in_another_way() {
         // It is seen for the second, fourth and eighth time as well.
         assert_eq!(tried(&[1, 1, 1, 1, 1, 1, 2, 2], 1_000), [true, true, false, true, false, false, true, true]);
+    }
+
+    #[test]
+    fn each_function_gets_one_trial_when_nothing_else_can_be_afforded() {
+        let (findings, violation) = (Findings::default(), layout_change((SourceId(0), Span::new(0, 1))));
+        let claimed = [0, 0, 0, 1, 1, 0, 2].map(|function| {
+            let entrance = Entrance { call: CallId::main(FunctionId(function)), is_by_deployer: false };
+            let is_claimed = findings.claim(violation, || true, 0, Some(entrance), || 0);
+            findings.put_off(violation, 10);
+            is_claimed
+        });
+        assert_eq!(claimed, [true, true, false, true, false, false, true]);
     }
 
     #[test]

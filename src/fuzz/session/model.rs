@@ -186,7 +186,7 @@ impl Session {
             failed.is_some_and(|(length, violation)| {
                 let prefix =
                     Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
-                self.claim(violation, || 0) && self.confirm(&mut oracles, &prefix, violation)
+                self.claim(violation, None, || 0) && self.confirm(&mut oracles, &prefix, violation)
             })
         })
     }
@@ -271,7 +271,7 @@ impl Session {
     /// The oracles that are switched on.
     pub(crate) fn oracles(&self) -> OracleSet {
         let config = self.config.read().unwrap_or_else(PoisonError::into_inner);
-        OracleSet::of(&self.harness, oracle::enabled(&config))
+        OracleSet::of(&self.harness, oracle::enabled(&config)).under(&config)
     }
 
     /// Adds the coverage of a transaction; true if any of it is new.

@@ -14,7 +14,7 @@ use crate::{
     },
     input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
     oracle::{exploit::Exploit, trial::Trial},
-    project::{Config, Level},
+    project::Level,
     world::{World, attacker, is_called_initializer, is_deployer, users},
 };
 use alloy_primitives::{Address, U256, uint};
@@ -75,7 +75,9 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Opti
     let (holder, guard) = held.or_else(|| vacant_guard(trial, &start, &call))?;
     let is_exclusive = guard.left == U256::from_be_slice(&holder[..]);
     let passes = |trial: &mut Trial<'_>, run: &Run| {
-        run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_exclusive || has_power(trial, run))
+        // The author of a new record passes the same check as the author of an old one, and has taken nothing.
+        let is_taken = is_exclusive && (is_bare || held.is_none() || replaces(run, holder));
+        run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_taken || has_power(trial, run))
     };
     let scenario = alone(trial, &passes).filter(|it| it.calls.len() > 1)?;
     let (function, holder) = (&trial.harness.calls.function(call.call).name, trial.name(holder));
@@ -88,6 +90,13 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Opti
     exploit.law = exploit.law.filter(|_| !denied.succeeded());
     let rated = rated(trial, exploit, &passes)?;
     Some(Exploit { level: if is_exclusive && held.is_some() { rated.level } else { Level::Warning }, ..rated })
+}
+
+/// Whether the calls before the last one overwrite a stored copy of an account's address.
+fn replaces(run: &Run, account: Address) -> bool {
+    let has_it = |word: U256| books::has_part(&word.to_be_bytes::<32>(), &account[..]);
+    let changes = run.records[0].before.changes(&run.last().before);
+    changes.into_iter().any(|(.., old, new)| has_it(old) && !has_it(new))
 }
 
 type Goal<'a> = &'a dyn Fn(&mut Trial<'_>, &Run) -> bool;
@@ -199,8 +208,7 @@ fn asks_mock_authority(trial: &mut Trial<'_>, record: &Record) -> bool {
         let (instance, build) = (harness.calls.instance(id), &harness.build);
         let is_mock = harness.contract_of(id).is_some_and(|id| {
             let (file, name) = build.qualified_name(id);
-            build.source(build.contract(id).source).is_test
-                || Config::default().products().support(file, name).is_some()
+            build.source(build.contract(id).source).is_test || trial.products.support(file, name).is_some()
         });
         !instance.interface.is_token()
             && (instance.origin == Origin::StandIn || is_mock && books::has_part(&node.input, &sender[..]))

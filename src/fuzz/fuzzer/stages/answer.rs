@@ -183,9 +183,10 @@ impl Fuzzer {
             let accepted = Transaction { reaction, ..transaction.clone() };
             budget.spend();
             if self.run_and_judge(executor, state, &accepted).status == Status::Success {
-                // What only a contract can do leads to states of its own. A try that fails is no entry to mutate, so it is not executed.
+                // A contract of the world may have taken the same path, but the state with the attacker's contract is another one.
+                // A try that fails is no entry to mutate, so it is not executed.
                 if !budget.is_spent() {
-                    self.execute(executor, state, accepted, KeepState::IfNewPath, budget);
+                    self.execute(executor, state, accepted, KeepState::Yes, budget);
                 }
                 return (answer, true);
             }

@@ -203,7 +203,7 @@ impl Fuzzer {
             // A finding is shown by the last step of its sequence.
             let judged = if step.left == 0 { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {
-                if session.claim(violation, || path) {
+                if session.claim(violation, None, || path) {
                     let sequence = Sequence { setup: setup.clone(), transactions: Vec::new() };
                     session.confirm(&mut self.oracles, &sequence, violation);
                 }
