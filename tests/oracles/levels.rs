@@ -79,10 +79,14 @@ fn an_ignored_result_without_a_loss_is_information() {
 #[test]
 fn an_old_assert_that_guards_input_is_information_outside_a_harness() {
     let body = "{ uint total; function guard(uint n) public { assert(n < 10); total += n; }
-        function add(uint n) public { total += n; assert(total < 10); } }";
+        function add(uint n) public { total += n; assert(total < 10); }
+        uint calls; function late(uint n) public { calls++; assert(n <= total); total -= n; }
+        function reset(uint n) public { assert(n == 0 || total == 0); total = n; } }";
     let build =
         Sandbox::new(&format!("//- A.sol\npragma solidity ^0.4.24; contract A {body} contract MyFuzz {body}")).build();
     assert_eq!(verdict(&build, "A", "guard(10)"), "information[assertion]");
+    assert_eq!(verdict(&build, "A", "late(7)"), "information[assertion]");
+    assert_eq!(verdict(&build, "A", "reset(7); reset(7)"), "information[assertion]");
     assert_eq!(verdict(&build, "A", "add(10)"), "error[assertion]");
     assert_eq!(verdict(&build, "MyFuzz", "guard(10)"), "error[assertion]");
 }

@@ -72,7 +72,12 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, violation: &Violati
         trial.run(&before, call);
         trial.runner.executor.observation().writes.len()
     });
-    (done == 0 && all > 0).then_some(other)
+    // Bookkeeping such as a checkpoint may come first, if the check compares an argument itself.
+    let sides = failed_check(trial, &before, failing, violation)?.sides;
+    let is_argument = |side: &ComparedWord| {
+        !side.word.is_zero() && failing.words(&trial.harness.calls).iter().any(|(_, word)| *word == side.word)
+    };
+    (all > done && (done == 0 || sides.iter().flatten().any(is_argument))).then_some(other)
 }
 
 /// Whether the same call shows the violation right after the setup, or after the call that created its contract.
@@ -197,10 +202,13 @@ fn passes(
     let observation = trial.runner.executor.observation();
     let fails = |failure: &Failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid);
     let enters = |block| observation.blocks.iter().any(|seen| (seen.program, seen.block) == (check.program, block));
+    // A condition that ends early does not read the entry that the call then writes.
+    let writes =
+        |read: &SlotAccess| observation.writes.iter().any(|it| (it.address, it.slot) == (read.address, read.slot));
     !shows
         && !observation.failures.iter().any(fails)
         && check.block.is_some_and(enters)
-        && check.reads.iter().all(|read| observation.reads.contains(read))
+        && check.reads.iter().all(|read| observation.reads.contains(read) || writes(read))
 }
 
 /// The same call with another word in one of its arguments, or another amount of ether: near the two sides of a comparison, too.
