@@ -10,6 +10,9 @@ use std::{
 /// Levels of folders between a project's folder and a file of ours, at most, as in `archive/1/Vault-3f2a9c01d4e5/corpus/`.
 const MAX_FOLDER_DEPTH: usize = 4;
 
+/// The file in which the language server keeps the behaviour that the user accepted.
+const ACCEPTED: &str = "accepted-1.json";
+
 /// Files that were not used for this long are removed; chosen by hand.
 const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 /// Younger files are kept: another server may have just written them, and still use them. Chosen by hand.
@@ -45,17 +48,20 @@ pub(crate) fn surplus(
 
 /// Removes everything of projects of which nothing was used for long, except `own`.
 pub(super) fn remove_projects(projects: &Path, own: &Path, now: SystemTime) {
-    for folder in folders(projects).filter(|folder| folder != own && is_project(folder)) {
+    let is_old = |path: &PathBuf| {
+        let modified = path.metadata().and_then(|it| it.modified());
+        modified.is_ok_and(|used| now.duration_since(used).is_ok_and(|age| age > MAX_AGE))
+    };
+    for folder in folders(projects).filter(|folder| folder != own && is_project(folder) && is_old(folder)) {
         let mut found = Listing::default();
         for part in ["build", "archive"] {
             let forms = folders(&folder.join(part)).filter(|form| number(form).is_some());
             forms.for_each(|form| found.search(form, MAX_FOLDER_DEPTH - 2));
             found.folders.push(folder.join(part));
         }
+        found.files.extend(Some(folder.join(ACCEPTED)).filter(|file| file.is_file()));
         found.folders.push(folder);
-        let used =
-            found.files.iter().chain(&found.folders).filter_map(|path| path.metadata().ok()?.modified().ok()).max();
-        if used.is_some_and(|used| now.duration_since(used).is_ok_and(|age| age > MAX_AGE)) {
+        if found.files.iter().chain(&found.folders).filter(|path| path.exists()).all(is_old) {
             found.remove();
         }
     }
@@ -143,6 +149,7 @@ mod tests {
             ("own-000000000000", compiled.as_str()),
             ("old-111111111111", &compiled),
             ("old-111111111111", &entry),
+            ("old-111111111111", ACCEPTED),
             ("old-111111111111", "build/2/.tmpHalf"),
             ("used-222222222222", &compiled),
             ("used-222222222222", &entry),
