@@ -27,7 +27,11 @@ pub(super) fn opens_access(
     transaction: &Transaction,
 ) -> bool {
     let harness = lockstep.harness;
-    if step.kinds != [ChangeKind::NowSucceeds] || !harness.calls.can_change_state(transaction.call) {
+    // A call by the owner would not show that anyone can make it.
+    if step.kinds != [ChangeKind::NowSucceeds]
+        || transaction.sender == World::owner()
+        || !harness.calls.can_change_state(transaction.call)
+    {
         return false;
     }
     let mut succeeds = |side: usize, sender| {
