@@ -21,7 +21,6 @@ use crate::{
     compile::{Build, Source},
     evm::{FailureKind, Instruments},
     project::Level,
-    syntax::tokens::{Token, tokens},
     world::is_deployer,
 };
 
@@ -91,7 +90,7 @@ impl Oracle for ArbitraryJump {
 
 /// Whether a source may have a variable of a function type. A fallback function of old looks the same.
 fn has_function_type(source: &Source) -> bool {
-    // Only the heads are cut into tokens, since this runs over every source of a build.
-    let mut heads = source.text.match_indices("function").filter_map(|(at, _)| source.text[at..].split('(').next());
-    heads.any(|head| matches!(tokens(head)[..], [Token { text: "function", .. }]))
+    // No tokens are cut, since this runs over every source of a build. A comment may stand before the bracket.
+    let mut rests = source.text.split("function").skip(1);
+    rests.any(|rest| rest.trim_start().starts_with(['(', '/']))
 }
