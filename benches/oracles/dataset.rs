@@ -13,7 +13,7 @@ use bellwether::{
     project::{Level, Project},
 };
 use serde::Deserialize;
-use std::{collections::BTreeMap, error::Error, fs, path::Path};
+use std::{collections::BTreeMap, error::Error, fs, path::Path, sync::Arc};
 
 /// The oracles that match each category. Front-running and short addresses are not counted.
 const CATEGORIES: [(&str, &[&str]); 8] = [
@@ -26,6 +26,9 @@ const CATEGORIES: [(&str, &[&str]); 8] = [
     ("time_manipulation", &["timestamp"]),
     ("unchecked_low_level_calls", &["unchecked-call", "exception-disorder"]),
 ];
+
+/// A file gets this fraction of the budget first, and all of it only if a label is missed.
+const FIRST_PASS: u64 = 10;
 
 #[derive(Deserialize)]
 struct File {
@@ -51,29 +54,36 @@ pub fn measure(folder: &Path, executions: u64, wanted: impl Fn(&str) -> bool) ->
         fs::copy(folder.join(&file.path), root.path().join("Labelled.sol"))?;
         let project = Project::load(root.path())?;
         let build = build(&project);
-        let options = Options { executions: Some(executions), ..options(&build, 1, 0) };
-        let ended = (!build.contracts.is_empty()).then(|| run(&build, &project.config, options));
+        let fuzz = |executions| {
+            let options = Options { executions: Some(executions), ..options(&build, 1, 0) };
+            (!build.contracts.is_empty()).then(|| run(&build, &project.config, options))
+        };
+        let is_missed = |findings: &[Arc<Finding>]| {
+            let mut labels = file.vulnerabilities.iter().filter_map(|label| Some((label, category(label)?.1)));
+            labels.any(|(label, oracles)| level(&build, findings, label, oracles).is_none())
+        };
+        let ended =
+            fuzz(executions / FIRST_PASS).filter(|ended| !is_missed(&ended.findings)).or_else(|| fuzz(executions));
         for label in &file.vulnerabilities {
-            let Some((category, oracles)) = CATEGORIES.iter().find(|it| it.0 == label.category) else { continue };
-            let findings = ended.iter().flat_map(|ended| &ended.findings);
-            let mut matching = findings.filter(|finding| oracles.contains(&finding.violation.oracle));
-            let hits = matching.clone().filter(|it| locations(it).any(|range| is_labelled(&build, range, label)));
-            let level = hits.map(|finding| finding.level).min();
+            let Some((category, oracles)) = category(label) else { continue };
+            let findings = ended.as_ref().map_or(&[][..], |ended| &ended.findings);
+            let level = level(&build, findings, label, oracles);
             let counts = [true, level.is_some(), level.is_some_and(|level| level <= Level::Warning)];
             rows.entry(category).or_default().iter_mut().zip(counts).for_each(|(sum, it)| *sum += usize::from(it));
             let cause = match (&ended, level) {
                 (_, Some(level)) if level <= Level::Warning => continue,
                 (_, Some(_)) => "Found, but below warning",
-
                 (None, _) => "Not compiled",
                 (Some(ended), _) if !ended.errors.is_empty() => "A contract of the file was not deployed",
-                _ if matching.next().is_some() => "The oracle reports another function only",
+                _ if findings.iter().any(|it| oracles.contains(&it.violation.oracle)) => {
+                    "The oracle reports another function only"
+                }
                 _ => "The oracle reports nothing",
             };
             misses.entry(cause).or_default().push(format!("- {category}: `{}` {:?}", file.name, label.lines));
         }
     }
-    line(&format!("\n### Labelled folder\n\nSeed 1, {executions} transactions for each file.\n"));
+    line(&format!("\n### Labelled folder\n\nSeed 1, at most {executions} transactions for each file.\n"));
     line("| category | labels | found | at warning or above |\n|---|---:|---:|---:|");
     let total = [0, 1, 2].map(|column| rows.values().map(|row| row[column]).sum());
     for (category, [labels, found, serious]) in rows.into_iter().chain([("all", total)]) {
@@ -83,6 +93,16 @@ pub fn measure(folder: &Path, executions: u64, wanted: impl Fn(&str) -> bool) ->
         line(&format!("\n{cause} ({}):\n\n{}", labels.len(), labels.join("\n")));
     }
     Ok(())
+}
+
+fn category(label: &Label) -> Option<(&'static str, &'static [&'static str])> {
+    CATEGORIES.into_iter().find(|it| it.0 == label.category)
+}
+
+/// The level of the most serious hit.
+fn level(build: &Build, findings: &[Arc<Finding>], label: &Label, oracles: &[&str]) -> Option<Level> {
+    let matching = findings.iter().filter(|finding| oracles.contains(&finding.violation.oracle));
+    matching.filter(|it| locations(it).any(|range| is_labelled(build, range, label))).map(|it| it.level).min()
 }
 
 fn locations(finding: &Finding) -> impl Iterator<Item = SourceRange> {
