@@ -10,8 +10,8 @@ use super::{
         attacker::sent_by,
         books, donations, griefing, growth,
         moves::{
-            donation, dust, is_of_token, is_plain, is_setting, is_user, ledger_of, payer, received, spent, success,
-            with_newcomer,
+            donation, dust, is_of_token, is_plain, is_setting, is_user, ledger_of, moves, payer, received, sized,
+            spent, success, with_newcomer,
         },
     },
     trial::Trial,
@@ -23,14 +23,14 @@ use crate::{
     evm::{Branch, CallKind, Edge, Instruments, Status, selectors::BALANCE_OF},
     experiment::{
         Asset,
-        Intervention::{self, Drop, Insert, React},
+        Intervention::{self, Drop, Insert, React, Replace},
         Law, Override, Run, Scenario, Select,
     },
     input::{CallId, Deed, EnvStep, Reaction},
     project::Level,
-    world::users,
+    world::{World, users},
 };
-use alloy_primitives::{U256, map::HashSet};
+use alloy_primitives::{Address, U256, map::HashSet};
 
 const META: OracleMeta = oracle_meta! {
     id: "blocked-exit",
@@ -124,10 +124,33 @@ fn attacks(trial: &mut Trial<'_>, last: &Run) -> Option<Vec<Scenario>> {
         let own = scenario.calls.iter().filter(|call| call.sender == victim);
         let mut mirrored: Vec<_> = own.map(|call| sent_by(table, call, newcomer)).collect();
         all.push(trial.vary(&scenario, &[Insert(scenario.last(), mirrored.clone())]));
+        all.extend(after_top_ups(trial, &scenario, newcomer).unwrap_or_default());
         let exit = Insert(scenario.last(), vec![mirrored.pop()?]);
         all.push(trial.vary(&scenario, &[exit, Insert(0, mirrored)]));
     }
     Some(all)
+}
+
+/// The victim deposits, the deployer pays in as much again, such as a reward, and then a newcomer deposits and withdraws.
+fn after_top_ups(trial: &mut Trial<'_>, scenario: &Scenario, newcomer: Address) -> Option<Vec<Scenario>> {
+    let (table, victim) = (&trial.harness.calls, scenario.calls.last()?.sender);
+    let payout = |trial: &mut Trial<'_>, scenario: &Scenario| {
+        let run = success(trial, scenario, &[])?;
+        received(trial.runner.ledger(run.last()), victim).map(|paid| (paid, run))
+    };
+    // Other calls could explain a shortfall.
+    let alone = trial.vary(scenario, &[Drop(Select::NotSentBy(victim))]);
+    payout(trial, &alone)?;
+    let alone = trial.minimize(alone, |trial, shorter| payout(trial, shorter).is_some());
+    let ((asset, due), exit) = payout(trial, &alone)?;
+    let mut top_ups = Vec::from_iter(moves(trial, World::owner()).iter().map(|it| sized(table, it, due)));
+    top_ups.retain(|call| {
+        success(trial, &exit.last().scenario(), &[Replace(0, vec![call.clone()])])
+            .is_some_and(|run| spent(trial.runner.ledger(run.last()), call.sender).is_some_and(|it| it.0 == asset))
+    });
+    let mirrored = alone.calls.iter().map(|call| sent_by(table, call, newcomer));
+    let inserted = |top_up| Insert(alone.last(), [top_up].into_iter().chain(mirrored.clone()).collect());
+    Some(top_ups.into_iter().map(|top_up| trial.vary(&alone, &[inserted(top_up)])).collect())
 }
 
 /// The attacker made itself a recipient of the victim's call, and rejects the payment.

@@ -192,6 +192,10 @@ fn round_trip(trial: &mut Trial<'_>, scenario: &Scenario, found: &Gain) -> Optio
     {
         return None;
     }
+    // A call that pays by itself opens no position.
+    if trial.runner.ledger(enter).change(found.asset, buyer).is_positive() {
+        return None;
+    }
     let mut gain_after = |intervention| gain(trial, &trial.vary(scenario, &[intervention])).map(|_| ());
     if enter.transaction.call.target != exit.transaction.call.target || gain_after(Drop(Select::At(vec![at]))).is_some()
     {
