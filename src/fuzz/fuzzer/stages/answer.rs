@@ -22,6 +22,9 @@ const ALL_WAYS: u64 = 2;
 /// Calls back that are tried for one call at most; chosen by hand: a contract has a dozen functions that change something.
 const MAX_CALLS: usize = 24;
 
+/// Earlier calls that a user repeats at most. Heuristic.
+const MAX_FOLLOWED: usize = 8;
+
 /// Answers that are tried for one call at most; chosen by hand: what is answered is checked for its type, and then compared.
 const MAX_ANSWERS: usize = 4;
 
@@ -63,6 +66,8 @@ impl Fuzzer {
         let person = if is_deployer(asked) { users().next().unwrap_or(asked) } else { asked };
         let session = self.session.clone();
         transaction.put_in_place(asked, person, &session.harness.calls);
+        let follows = person != asked && times <= ALL_WAYS;
+        let state = if follows { self.follow(executor, state, [asked, person], budget) } else { state };
         let open = OpenCall {
             harness: &session.harness,
             outer: &transaction,
@@ -119,6 +124,28 @@ impl Fuzzer {
             let both = Vec::from_iter(std::iter::once(call).chain(repaid.call_back().cloned()));
             self.call_back(executor, &state, repaid.with_callback_calls(both.into_iter()), budget);
         }
+    }
+
+    /// The state after a user has repeated the deployer's last calls, which may be what leads to the callback.
+    fn follow(
+        &mut self,
+        executor: &mut Executor,
+        start: Arc<State>,
+        [deployer, user]: [Address; 2],
+        budget: &mut TransactionBudget<'_>,
+    ) -> Arc<State> {
+        let mut state = start.clone();
+        for call in
+            start.last_calls(MAX_FOLLOWED).into_iter().filter(|it| it.sender == deployer && it.reaction.is_none())
+        {
+            if budget.is_spent() || self.session.harness.is_test_call(call.call) {
+                break;
+            }
+            let mut call = call.clone();
+            call.put_in_place(deployer, user, &self.session.harness.calls);
+            state = self.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
+        }
+        state
     }
 
     /// Runs a call in which somebody calls back. Returns whether it succeeds.
