@@ -163,3 +163,21 @@ fn one_bound_of_memory_is_for_all() {
     spend(&two);
     assert!((1 << 20..=2 << 20).contains(&memory(&two)), "{}", memory(&two));
 }
+
+#[test]
+fn a_finding_that_is_confirmed_again_does_not_delay_idling() {
+    let build = Sandbox::single(
+        "interface IFeed { function price() external view returns (uint); }
+        contract MockFeed is IFeed { uint public price = 100; function setPrice(uint8 next) external { price = next; } }
+        contract A { IFeed feed; uint total; constructor(IFeed it) { feed = it; }
+            function add() external { total += 1; }
+            function share() external view returns (uint) { return 1e18 / (total * feed.price()); } }",
+    )
+    .build();
+    for seed in 1..=4 {
+        let options = Options { contracts: vec!["A".to_owned()], quiet_after: 3_000, ..until_quiet(seed) };
+        let ended = crate::support::campaign::run(&build, &Default::default(), options);
+        assert_eq!(ended.findings.len(), 1);
+        assert!(ended.progress[0].executions < 5_000, "seed {seed}: {}", ended.progress[0].executions);
+    }
+}

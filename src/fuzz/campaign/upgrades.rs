@@ -39,7 +39,9 @@ impl Campaign {
                 }
             }
         }
-        findings.into_iter().for_each(|finding| session.publish(Arc::new(finding)));
+        for finding in findings {
+            session.publish(Arc::new(finding));
+        }
     }
 
     /// The ids of the findings on layouts.

@@ -9,8 +9,8 @@ use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status, spread},
     fuzz::session::{Session, seeds::as_forge_calls},
-    harness::{Action, HarnessKind},
-    input::{CallId, CallTable, Field, Parameter, Transaction, Type},
+    harness::{Action, Harness, HarnessKind},
+    input::{CallId, CallTable, Field, InstanceId, Parameter, Transaction, Type},
     oracle::{SAMPLED, WriteGoal, is_stated},
     search::KeepState,
     world::is_deployer,
@@ -129,6 +129,8 @@ impl Fuzzer {
         }
 
         let Observation { path, edges, .. } = *executor.observation();
+        // A call that pays its sender may take the same edges as the many that pay nothing, so it is sampled apart.
+        let edges = edges ^ u64::from(executor.observation().failures.iter().any(|it| is_payout(it.kind)));
         let is_sampled = outcome.status == Status::Success && !session.is_support();
         let skipped =
             if is_sampled { self.sampling.skipped(transaction.call, edges, self.clock) } else { SAMPLED.map(|_| true) };
@@ -220,7 +222,9 @@ impl Fuzzer {
         if covers_more {
             self.search.approach.forget_taken(&session.coverage);
             // New paths through covered code never run out, so they do not keep a session awake.
-            session.refresh();
+            if concerns_contract(harness, &transaction, executor.observation()) {
+                session.refresh();
+            }
         }
         if new_path || covers_more || comes_nearer {
             let missed = self.missed_objectives(executor, &outcome);
@@ -344,6 +348,19 @@ impl Fuzzer {
         self.session.share(self.index, Shared::State(state.clone()));
         self.follow_evictions();
     }
+}
+
+/// Whether a call says something about the fuzzed contract. A dependency's own functions take long to cover and do not.
+fn concerns_contract(harness: &Harness, transaction: &Transaction, observation: &Observation) -> bool {
+    let target = transaction.call.target;
+    harness.kind() != HarnessKind::Contract
+        || target == InstanceId::MAIN
+        || harness.calls.is_created(target)
+        || observation.blocks.iter().any(|it| harness.programs.get(it.program).contract == harness.contract)
+}
+
+fn is_payout(kind: FailureKind) -> bool {
+    matches!(kind, FailureKind::TokenMove { .. } | FailureKind::CallOut { pays: true, .. })
 }
 
 /// A hash over the set of instructions whose results went around; 0 if none did, or nothing looks at results.

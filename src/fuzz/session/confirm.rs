@@ -205,16 +205,13 @@ impl Session {
         self.confirm(oracles, &sequence, violation)
     }
 
-    /// Confirms a claimed violation and reports the finding with its full sequence, which is shrunk later. Returns whether there is
-    /// one: what is put off is nothing new, however often it is looked at.
+    /// Confirms a claimed violation and reports the finding with its full sequence, which is shrunk later. Returns whether it is
+    /// new: a finding that is confirmed again and again must not keep the session from going idle.
     pub(crate) fn confirm(&self, oracles: &mut OracleSet, sequence: &Sequence, violation: Violation) -> bool {
         let elapsed = Some(self.shared.started.elapsed());
         let discovery = Discovery { seed: self.seed, executions: self.executions(), elapsed };
         match self.describe(oracles, sequence.clone(), violation, discovery) {
-            Ok(finding) => {
-                self.publish(Arc::new(finding));
-                return true;
-            }
+            Ok(finding) => return self.publish(Arc::new(finding)),
             Err(Unproven::NotClaimed) => self.findings.put_off(violation, 0),
             Err(Unproven::NotShown) => {
                 tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a clean world; dropped")
@@ -223,9 +220,10 @@ impl Session {
         false
     }
 
-    pub(crate) fn publish(&self, finding: Arc<Finding>) {
+    /// Reports a finding; false if one that is as serious is already known.
+    pub(crate) fn publish(&self, finding: Arc<Finding>) -> bool {
         if !self.findings.insert(finding.clone()) {
-            return;
+            return false;
         }
         if !oracle::is_layout_change(&finding.violation) {
             self.archive_finding(&finding);
@@ -236,6 +234,7 @@ impl Session {
         if finding.level != Level::Off {
             self.tell(Event::Found { generation: self.generation, finding });
         }
+        true
     }
 
     /// The finding with another sequence, if it is claimed of that one as well, at no lower level.
