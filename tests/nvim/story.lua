@@ -91,6 +91,10 @@ local function no_finding()
 end
 
 step('found')
+await('the shortened sequence', function()
+  local found = vim.diagnostic.get(vault)[1]
+  return found and not found.message:find('not shortened yet', 1, true)
+end)
 local finding = the_finding()
 equal('source', { 'bellwether', 'assertion' }, { finding.source, finding.code })
 equal('the line of the note', finding.lnum, (place('//~ ERROR')))
