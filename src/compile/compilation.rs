@@ -159,7 +159,12 @@ impl Compilation<'_> {
 }
 
 /// The project's own files that can be read, each with the compilers that it may be compiled with.
-pub(super) fn units(project: &Project, graph: &Graph, names: Vec<&str>) -> Vec<PendingFile> {
+pub(super) fn units(
+    project: &Project,
+    graph: &Graph,
+    names: Vec<&str>,
+    published: &dyn Fn() -> Vec<Version>,
+) -> Vec<PendingFile> {
     let choice = project.compiler.solc.as_ref();
     let mut hints = None;
     let mut known: HashMap<Vec<Pragma>, VecDeque<Version>> = HashMap::new();
@@ -182,7 +187,7 @@ pub(super) fn units(project: &Project, graph: &Graph, names: Vec<&str>) -> Vec<P
                 let mut requirements = requirements.clone();
                 requirements.extend(choice.and_then(SolcChoice::requirement).cloned().map(Pragma::from));
                 let hints = hints.get_or_insert_with(|| project.compiler_hints());
-                versions::candidates(&requirements, hints).into()
+                versions::candidates(&requirements, hints, published).into()
             }
         });
         let candidates = candidates.clone();

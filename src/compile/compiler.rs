@@ -137,7 +137,9 @@ impl Compiler {
             notes: BTreeMap::new(),
             pending: BTreeMap::new(),
         };
-        let units = units(project, graph, [whole, graph.deployed_dependencies(project)].concat());
+        let units = units(project, graph, [whole, graph.deployed_dependencies(project)].concat(), &|| {
+            self.toolchain.published()
+        });
         units.iter().for_each(|unit| compilation.note_ignored_settings(unit));
         (compilation, units)
     }

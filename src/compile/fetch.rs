@@ -4,6 +4,7 @@
 
 use super::{
     process::{Processes, RunError},
+    published,
     search_path::SearchPath,
     solc::Timeouts,
 };
@@ -22,6 +23,9 @@ pub(super) const STAGED: &str = "install-";
 /// npm's retries of a request, and its timeout for one in milliseconds; chosen by hand. With its defaults it would try for over
 /// five minutes.
 const NPM_LIMITS: [&str; 2] = ["--fetch-retries=1", "--fetch-timeout=30000"];
+
+/// How long a build waits for each source of the list of releases. Heuristic.
+const LIST_LIMIT: Duration = Duration::from_secs(5);
 
 /// Called when a compiler was fetched, or could not be.
 pub(super) type FetchListener = Box<dyn Fn() + Send + Sync>;
@@ -152,8 +156,7 @@ pub(super) fn by_svm(version: &Version, limit: Duration) -> Result<(), SvmFailur
     let (send, receive) = mpsc::channel();
     let wanted = version.clone();
     let install = move || {
-        // Another thread may have chosen it already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        choose_tls_provider();
         let installed = svm::blocking_install(&wanted).map_err(|error| SvmFailure {
             is_unreachable: matches!(error, svm::SvmError::ReqwestError(_) | svm::SvmError::UnsuccessfulResponse(..)),
             words: error.to_string().lines().next().unwrap_or("failed").to_owned(),
@@ -171,6 +174,22 @@ pub(super) fn by_svm(version: &Version, limit: Duration) -> Result<(), SvmFailur
     }
 }
 
+/// The releases that svm's server lists for this platform.
+pub(super) fn releases_by_svm() -> Option<Vec<Version>> {
+    let (send, receive) = mpsc::channel();
+    let list = move || {
+        choose_tls_provider();
+        send.send(svm::blocking_all_versions().ok())
+    };
+    std::thread::Builder::new().name("svm".to_owned()).spawn(list).ok()?;
+    receive.recv_timeout(LIST_LIMIT).ok()?
+}
+
+fn choose_tls_provider() {
+    // Another thread may have chosen it already.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+}
+
 /// Where and how npm installs.
 pub(super) struct Npm {
     pub(super) processes: Processes,
@@ -181,19 +200,30 @@ pub(super) struct Npm {
 }
 
 impl Npm {
-    /// Installs a package in a folder of its own and then moves that into place, so that an interrupted install leaves nothing half-made, and
-    /// no `.npmrc` of a workspace is read.
+    /// The releases that the registry lists.
+    pub(super) fn releases(&self) -> Option<Vec<Version>> {
+        let (npm, staging) = (self.search.find("npm")?, self.staging().ok()?);
+        let mut command = self.search.command(&npm, staging.path());
+        command.args(["view", "solc", "versions", "--json"]).args(NPM_LIMITS);
+        published::parse(&self.processes.run(command, Vec::new(), LIST_LIMIT).ok()?.stdout)
+    }
+
+    /// An empty package to run npm in, so that it reads no `.npmrc` of a workspace.
+    fn staging(&self) -> Result<tempfile::TempDir, String> {
+        let failure = |error: std::io::Error| format!("{}: {error}", self.folder.display());
+        std::fs::create_dir_all(&self.folder).map_err(failure)?;
+        let staging = tempfile::Builder::new().prefix(STAGED).tempdir_in(&self.folder).map_err(failure)?;
+        std::fs::write(staging.path().join("package.json"), "{\"private\":true}").map_err(failure)?;
+        Ok(staging)
+    }
+
+    /// Installs a package in a folder of its own and then moves that into place, so that an interrupted install leaves nothing half-made.
     pub(super) fn install(&self, version: &Version) -> Result<(), String> {
         let npm = self.search.find("npm").ok_or_else(|| "there is no npm on PATH".to_owned())?;
         if self.search.find("node").is_none() {
             return Err("there is no node on PATH".to_owned());
         }
-        std::fs::create_dir_all(&self.folder).map_err(|error| format!("{}: {error}", self.folder.display()))?;
-        let staging = tempfile::Builder::new()
-            .prefix(STAGED)
-            .tempdir_in(&self.folder)
-            .map_err(|error| format!("{}: {error}", self.folder.display()))?;
-        std::fs::write(staging.path().join("package.json"), "{\"private\":true}").map_err(|error| error.to_string())?;
+        let staging = self.staging()?;
         let mut command = self.search.command(&npm, staging.path());
         command
             .args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--loglevel=error"])

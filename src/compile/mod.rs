@@ -28,6 +28,7 @@ mod needed;
 mod pragma;
 mod process;
 mod progress;
+mod published;
 mod releases;
 mod search_path;
 mod solc;
@@ -102,6 +103,7 @@ pub fn needed_compilers(project: &Project, trusted: bool, cache: &Path) -> Vec<N
         };
         (wanted, graph.closures.name(unit.id).to_owned())
     };
-    let units = units(project, &graph, own.collect());
-    needed::gather(units.into_iter().map(wanted), &cache.join(PACKAGES))
+    let packages = cache.join(PACKAGES);
+    let units = units(project, &graph, own.collect(), &|| published::stored(&packages));
+    needed::gather(units.into_iter().map(wanted), &packages)
 }

@@ -1,4 +1,4 @@
-//! The releases of solc: a built-in list, and any later release that a project names.
+//! The releases of solc: the published ones, a built-in list as the fallback, and any later release that a project names.
 
 use semver::{Comparator, Op, Version, VersionReq};
 use std::collections::BTreeSet;
@@ -6,14 +6,21 @@ use std::collections::BTreeSet;
 /// `(minor, first patch, last patch)` of every series from 0.4.11, the first with standard JSON.
 const SERIES: [(u64, u64, u64); 5] = [(4, 11, 26), (5, 0, 17), (6, 0, 12), (7, 0, 6), (8, 0, 37)];
 
-/// The built-in releases and the later ones that requirements begin at, oldest first. Only a download shows whether those exist.
-pub(super) fn releases<'a>(requirements: impl IntoIterator<Item = &'a VersionReq>) -> Vec<Version> {
+/// The newest built-in release.
+pub(super) const LAST_BUILT_IN: Version = Version::new(0, SERIES[SERIES.len() - 1].0, SERIES[SERIES.len() - 1].2);
+
+/// The known releases, oldest first. A later one that a requirement begins at counts too, since `published` may be old or empty.
+pub(super) fn releases<'a>(
+    requirements: impl IntoIterator<Item = &'a VersionReq>,
+    published: &[Version],
+) -> Vec<Version> {
     let series = SERIES
         .into_iter()
         .flat_map(|(minor, first, last)| (first..=last).map(move |patch| Version::new(0, minor, patch)));
     let mut releases: Vec<_> = series.collect();
     let named = requirements.into_iter().flat_map(|requirement| &requirement.comparators).filter_map(lower_bound);
-    let later: BTreeSet<_> = named.filter(|version| Some(version) > releases.last()).collect();
+    let later: BTreeSet<_> =
+        named.chain(published.iter().cloned()).filter(|version| *version > LAST_BUILT_IN).collect();
     releases.extend(later);
     releases
 }
@@ -30,7 +37,7 @@ fn lower_bound(comparator: &Comparator) -> Option<Version> {
 
 /// The newest release that meets every requirement.
 pub(super) fn newest(requirements: &[VersionReq]) -> Option<Version> {
-    releases(requirements)
+    releases(requirements, &[])
         .into_iter()
         .rfind(|version| requirements.iter().all(|requirement| requirement.matches(version)))
 }

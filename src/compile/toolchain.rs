@@ -6,7 +6,7 @@ use super::{
     hardhat_cache,
     process::Processes,
     progress::{CompileStage, StageReporter},
-    releases,
+    published, releases,
     search_path::{Membership, Workspaces},
     solc::{Package, Solc, SolcEnvironment, SolcError, Timeouts},
 };
@@ -280,12 +280,7 @@ impl ProjectToolchain {
         }
         let has_native = svm::version_binary(&version.to_string()).is_file();
         let (shared, wanted) = (self.shared.clone(), version.clone());
-        let npm = Npm {
-            processes: shared.processes.clone(),
-            search: shared.workspaces.search_path(self.membership.is_trusted()),
-            folder: self.folder.clone(),
-            limits: shared.limits,
-        };
+        let npm = self.npm();
         let fetch = move || shared.fetch(&wanted, has_native, &npm);
         match self.shared.fetches.order((self.folder.clone(), version.clone()), fetch) {
             Fetch::Running => {
@@ -293,6 +288,23 @@ impl ProjectToolchain {
                 CompilerLookup::Pending(version)
             }
             Fetch::Failed(more) => CompilerLookup::Missing(no_compiler(&requirements, [attempts, more].concat())),
+        }
+    }
+
+    /// The published releases. Empty if no list could ever be downloaded.
+    pub(super) fn published(&self) -> Vec<Version> {
+        if self.offline {
+            return published::stored(&self.folder);
+        }
+        published::current(&self.folder, || self.npm().releases().or_else(fetch::releases_by_svm))
+    }
+
+    fn npm(&self) -> Npm {
+        Npm {
+            processes: self.shared.processes.clone(),
+            search: self.shared.workspaces.search_path(self.membership.is_trusted()),
+            folder: self.folder.clone(),
+            limits: self.shared.limits,
         }
     }
 

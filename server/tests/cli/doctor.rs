@@ -101,6 +101,16 @@ fn a_machine_on_which_all_is_well() {
 }
 
 #[test]
+fn an_open_pragma_wants_the_newest_published_release_or_else_the_newest_built_in_one() {
+    let machine = Machine::new(&[("foundry.toml", "[profile.default]\n"), ("src/A.sol", "pragma solidity ^0.8.20;")]);
+    let said = machine.said(&machine.doctor(&[]));
+    assert!(said.contains("solc: 0.8.37 for src/A.sol"), "{said}");
+    machine.write("home/.cache/bellwether/solc/releases.json", r#"["0.8.77", "0.9.0"]"#);
+    let said = machine.said(&machine.doctor(&[]));
+    assert!(said.contains("solc: 0.8.77 for src/A.sol"), "{said}");
+}
+
+#[test]
 fn each_thing_that_is_wrong_is_told_with_what_to_do() {
     let machine = Machine::new(&[
         ("foundry.toml", "[profile.default]\n"),
