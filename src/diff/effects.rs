@@ -3,9 +3,7 @@
 use super::{builds::BuildPair, change::ChangeKind, storage::LayoutPair};
 use crate::{
     compile::ContractId,
-    evm::{
-        CHEATCODE_ADDRESS, Call, CallTarget, Executor, Outcome, Preimage, SlotWrite, Snapshot, Status, TEST_ADDRESS,
-    },
+    evm::{CHEATCODE_ADDRESS, Call, CallTarget, Executor, Outcome, Preimage, SlotWrite, Snapshot, Status},
     experiment::{Asset, Balances, Ledger, magnitude},
     finding::{Assertion, Signatures, Slots, account_name},
     harness::Harness,
@@ -112,7 +110,8 @@ impl Comparison<'_> {
 
     fn stored(&self) -> Vec<Stored> {
         let written = self.sides.iter().flat_map(|side| &side.writes).map(|write| (write.address, write.slot));
-        let is_scaffolding = |address| is_actor(address) || [TEST_ADDRESS, CHEATCODE_ADDRESS].contains(&address);
+        let test = self.harness.test_address();
+        let is_scaffolding = |address| is_actor(address) || [test, CHEATCODE_ADDRESS].contains(&address);
         let written = Vec::from_iter(written.filter(|(address, _)| !is_scaffolding(*address)).collect::<BTreeSet<_>>());
         let by_account = written.chunk_by(|one, next| one.0 == next.0);
         by_account.flat_map(|slots| self.stored_in(slots[0].0, slots.iter().map(|(_, slot)| *slot))).collect()

@@ -207,7 +207,8 @@ impl<'a> Lockstep<'a> {
     /// Drops the differences that any edit would cause: those that follow from gas or from the bytecode.
     fn drop_noise(&mut self, kinds: &mut Vec<ChangeKind>, call: &Call, [old, new]: &[Effects; 2], edits: &[EditId]) {
         if self.measures_gas() {
-            let is_test = matches!(call.target, CallTarget::Account(crate::evm::TEST_ADDRESS, _));
+            let is_test =
+                matches!(call.target, CallTarget::Account(callee, _) if callee == self.harness.test_address());
             kinds.retain(|kind| *kind <= ChangeKind::NowReverts && !is_test);
             let note =
                 |id: &EditId| format!("the values in calls of {} that read gasleft()", self.builds.edits[*id].name());

@@ -127,7 +127,13 @@ pub(super) fn look_for_cheatcodes<const IS_INSTRUMENTED: bool>(
 /// except in tests, where forge sets the two independently.
 pub(super) fn gas_price(at: At<'_>) -> InstructionExecResult {
     let configured = at.host.journaled_state.database.chain().map_or(0, |chain| chain.gas_price);
-    let price = match at.host.chain.cheats.as_deref().filter(|cheats| cheats.are_allowed(at.host.tx.kind)) {
+    let price = match at
+        .host
+        .chain
+        .cheats
+        .as_deref()
+        .filter(|cheats| cheats.are_allowed(at.host.tx.kind, &at.host.journaled_state.database))
+    {
         Some(cheats) => cheats.state().gas_price.unwrap_or(configured),
         None => configured.max(at.host.block.basefee),
     };

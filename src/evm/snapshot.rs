@@ -5,7 +5,7 @@ use super::{
     account_state::AccountState,
     cheats::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
-        FAILED_SLOT, TEST_ADDRESS,
+        FAILED_SLOT,
     },
     moment::Moment,
     scripted::Scripted,
@@ -207,7 +207,7 @@ impl Snapshot {
     }
 
     /// The state that forge's tests begin in: block 1 at second 1, a sender with ether, the cheatcodes' account and the console's, and the
-    /// contract that deploys for others by CREATE2. The test contract is deployed from [`DEFAULT_SENDER`] at [`TEST_ADDRESS`].
+    /// contract that deploys for others by CREATE2. The test contract is deployed from [`DEFAULT_SENDER`] at [`TEST_ADDRESS`](super::TEST_ADDRESS).
     pub fn for_tests() -> Self {
         Self { chain: None, ..Self::for_tests_on(Arc::default()) }
     }
@@ -218,7 +218,7 @@ impl Snapshot {
         Self::empty(Moment::new(1, 1))
             .with_cheatcodes()
             .with_code(CREATE2_FACTORY, Bytes::from_static(CREATE2_FACTORY_CODE))
-            .with_balance(TEST_ADDRESS, balance)
+            .with_balance(chain.test_address, balance)
             .with_balance(DEFAULT_SENDER, balance)
             .with_account(chain.sender, |account| (account.info.balance, account.info.nonce) = (balance, 1))
             .with_chain(chain)
@@ -234,6 +234,11 @@ impl Snapshot {
     /// The chain settings, if a configuration gives any.
     pub(crate) fn chain(&self) -> Option<&Arc<ChainConfig>> {
         self.chain.as_ref()
+    }
+
+    /// Where a test contract is deployed on this chain.
+    pub(crate) fn test_address(&self) -> Address {
+        self.chain_or_forge().test_address
     }
 
     /// The chain settings, or else forge's defaults.

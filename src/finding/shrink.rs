@@ -15,7 +15,7 @@ mod repeats;
 mod together;
 
 use crate::{
-    evm::{DEFAULT_SENDER, TEST_ADDRESS},
+    evm::DEFAULT_SENDER,
     harness::{Harness, HarnessKind},
     input::{
         BlockWords, CallId, Deed, EnvStep, Field, FunctionKind, Position, Reaction, Sequence, Setup, SetupStep, Shape,
@@ -186,7 +186,7 @@ impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
     /// Whether a test function that seeds a sequence is not called as forge calls it: first, and by the default sender.
     fn misplaces_test(&self, sequence: &Sequence) -> bool {
         let is_misplaced = |(index, call): (usize, &Transaction)| {
-            self.harness.calls.instance(call.call.target).address == TEST_ADDRESS
+            self.harness.calls.instance(call.call.target).address == self.harness.test_address()
                 && (index > 0 || call.sender != DEFAULT_SENDER)
         };
         self.harness.suite().is_some() && sequence.transactions.iter().enumerate().any(is_misplaced)

@@ -251,6 +251,7 @@ impl Harness {
 
     /// The name of an account in findings.
     pub(crate) fn name_of(&self, address: Address) -> Option<String> {
+        let address = if address == crate::evm::TEST_ADDRESS { self.test_address() } else { address };
         match World::account(address, &self.calls) {
             Account::Actor(actor) => Some(actor.name.to_owned()),
             Account::Instance(InstanceId::MAIN) if !self.has_fixed_setup() || self.crytic().is_some() => {
@@ -259,6 +260,11 @@ impl Harness {
             Account::Instance(id) => Some(self.calls.instance(id).name.clone()),
             Account::Literal(address) => self.world.name(address).map(str::to_owned),
         }
+    }
+
+    /// Where a test contract is deployed in its world.
+    pub(crate) fn test_address(&self) -> Address {
+        self.world.genesis.test_address()
     }
 
     /// Its identity over builds.

@@ -26,6 +26,8 @@ pub(crate) struct ChainConfig {
     pub(crate) gas_price: u64,
     /// The account that deploys the test contract and calls its tests.
     pub(crate) sender: Address,
+    /// The address of the test contract, which follows from the sender.
+    pub(crate) test_address: Address,
     /// `tx.origin` of those calls, if it is not their sender.
     pub(crate) origin: Option<Address>,
     /// The balance of the test contract and of its sender, in wei.
@@ -64,6 +66,7 @@ impl ChainConfig {
         call_gas: 1 << 30,
         gas_price: 0,
         sender: address!("1804c8AB1F12E6bbf3894d4083f33e07309d1f38"),
+        test_address: address!("7FA9385bE102ac3EAc297483Dd6233D62b3e1496"),
         origin: None,
         initial_balance: U256::from_limbs([u64::MAX, 0xffff_ffff, 0, 0]),
         isolate: false,
@@ -76,6 +79,11 @@ impl ChainConfig {
         evm_version: None,
         host: None,
     };
+
+    /// Sets the sender. The test contract is the second contract that it creates.
+    pub(super) fn set_sender(&mut self, sender: Address) {
+        (self.sender, self.test_address) = (sender, sender.create(1));
+    }
 }
 
 impl Default for ChainConfig {

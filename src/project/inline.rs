@@ -39,7 +39,7 @@ impl InlineConfig {
         chain.assertions_revert = flag("assertions_revert").unwrap_or(chain.assertions_revert);
         chain.seed = self.get("fuzz.seed").and_then(DocumentNode::uint).unwrap_or(chain.seed);
         chain.legacy_assertions = flag("legacy_assertions").unwrap_or(chain.legacy_assertions);
-        chain.sender = self.get("sender").and_then(DocumentNode::address).unwrap_or(chain.sender);
+        chain.set_sender(self.get("sender").and_then(DocumentNode::address).unwrap_or(chain.sender));
         chain.evm_version =
             self.get("evm_version").and_then(|it| parse_evm_version(it.text()?).ok()).or(chain.evm_version);
     }

@@ -7,10 +7,11 @@ const MAX_GAS: u64 = 1 << 34;
 
 /// The chain for the values that `get` gives for the keys of `foundry.toml`. The key table reports wrong values.
 pub(super) fn read<'a>(get: impl Fn(&str) -> Option<&'a DocumentNode>) -> ChainConfig {
-    let default = ChainConfig::default();
+    let mut default = ChainConfig::default();
     let number = |key, default| get(key).and_then(DocumentNode::u64).unwrap_or(default);
     let flag = |key, default| get(key).and_then(DocumentNode::boolean).unwrap_or(default);
     let address = |key, default| get(key).and_then(DocumentNode::address).unwrap_or(default);
+    default.set_sender(address("sender", default.sender));
     let gas_limit = get("gas_limit").and_then(gas).unwrap_or(default.call_gas);
     ChainConfig {
         timestamp: number("block_timestamp", default.timestamp),
@@ -22,7 +23,6 @@ pub(super) fn read<'a>(get: impl Fn(&str) -> Option<&'a DocumentNode>) -> ChainC
         block_gas_limit: get("block_gas_limit").and_then(gas).unwrap_or(gas_limit),
         call_gas: gas_limit.min(MAX_GAS),
         gas_price: number("gas_price", default.gas_price),
-        sender: address("sender", default.sender),
         initial_balance: get("initial_balance").and_then(DocumentNode::uint).unwrap_or(default.initial_balance),
         seed: get("fuzz.seed").and_then(DocumentNode::uint).unwrap_or(default.seed),
         isolate: flag("isolate", default.isolate),

@@ -60,12 +60,36 @@ fn tests_run_on_the_configured_chain() {
             Latch latch = new Latch();
             function test_block() public view {{ require(block.timestamp == 77 && block.number == 5 && block.chainid == 10); }}
             function test_call() public view {{ require(msg.sender == address(0x11) && gasleft() > 8e9); }}
+            function test_address() public view {{
+                require(address(this) == 0x3112881D2b752d513Cce716adC0B6cBc28C3Fb7d && address(this).balance > 0);
+            }}
             function test_library() public pure {{ require(address(L) == address(0x5005)); }}
             /** forge-config: default.isolate = true */
             function test_isolated() public {{ latch.set(); require(latch.n() == 0); }}
             /// forge-config: other.isolate = true
             function test_not_isolated() public {{ latch.set(); require(latch.n() == 1); }}
             function test_wip() public pure {{ revert(); }}
+            function test_fails() public pure {{ revert(); }}
+        }}"
+    )));
+}
+
+#[test]
+fn a_test_contract_that_the_sender_moved_is_also_the_caller_of_its_targets() {
+    only_the_canary_fails(&mut Sandbox::new(&format!(
+        "{FOUNDRY}sender = '0x0000000000000000000000000000000000000011'
+        //- src/Owned.sol
+        contract Owned {{
+            address owner = msg.sender;
+            bool public breached;
+            function poke() external {{ breached = breached || msg.sender != owner; }}
+        }}
+        //- test/T.t.sol
+        import '../src/Owned.sol';
+        contract T {{
+            Owned owned = new Owned();
+            function targetSenders() public view returns (address[] memory all) {{ all = new address[](1); all[0] = address(this); }}
+            function invariant_only_the_owner_calls() public view {{ require(!owned.breached()); }}
             function test_fails() public pure {{ revert(); }}
         }}"
     )));

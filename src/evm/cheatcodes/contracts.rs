@@ -6,12 +6,7 @@ use super::{
     error::CheatError,
     host, returns,
 };
-use crate::{
-    code::Stage,
-    compile::Contract,
-    evm::cheats::{Artifacts, TEST_ADDRESS},
-    project::HostAccess,
-};
+use crate::{code::Stage, compile::Contract, evm::cheats::Artifacts, project::HostAccess};
 use alloy_json_abi::ContractObject;
 use alloy_primitives::{Address, U256};
 use revm::context_interface::CreateScheme;
@@ -123,7 +118,8 @@ fn artifact_path(call: &CheatCall<'_>, arguments: Arguments<'_>, stage: Stage) -
 }
 
 fn current_file(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    let test = deployed_at(call, TEST_ADDRESS).or_else(|| with_code(call, &call.machine.tx.data, Stage::Creation));
+    let test = deployed_at(call, call.chain().test_address)
+        .or_else(|| with_code(call, &call.machine.tx.data, Stage::Creation));
     Ok(returns::text(test.ok_or(CheatError::new("no running contract found"))?.0))
 }
 

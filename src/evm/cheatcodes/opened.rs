@@ -10,9 +10,7 @@ use super::{
     state_diff, table, transaction,
 };
 use crate::evm::{
-    cheats::{
-        CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, StandsFor, TEST_ADDRESS,
-    },
+    cheats::{CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, StandsFor},
     hooks::Machine,
 };
 use alloy_primitives::{Bytes, U256};
@@ -140,7 +138,9 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         CallInput::Bytes(_) => input.as_ref(),
         CallInput::SharedBuffer(range) => memory.get(range.clone()).unwrap_or_default(),
     };
-    if call.target_address == CHEATCODE_ADDRESS && cheats.are_allowed(machine.tx.kind) {
+    if call.target_address == CHEATCODE_ADDRESS
+        && cheats.are_allowed(machine.tx.kind, &machine.journaled_state.database)
+    {
         return answer(machine, cheats, call, input, depth);
     }
     if call.target_address == CONSOLE_ADDRESS {
@@ -152,7 +152,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         }
         return ended_with(call, InstructionResult::Return, Bytes::new(), left).into();
     }
-    if depth == 0 && call.target_address == TEST_ADDRESS {
+    if depth == 0 && call.target_address == machine.journaled_state.database.test_address() {
         // As in forge, calling `setUp()` or a test does not use up a nonce: addresses under `startBroadcast()` depend on it.
         let mut sender = account(machine, call.caller);
         let nonce = sender.nonce().saturating_sub(1);

@@ -23,9 +23,11 @@ pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
     let before = &machine.journaled_state.database;
     let chain = before.chain_or_forge();
     let selector = machine.tx.data.first_chunk::<4>();
-    let is_test = (machine.tx.caller, target) == (DEFAULT_SENDER, TEST_ADDRESS);
+    let is_test = (machine.tx.caller, target) == (DEFAULT_SENDER, chain.test_address);
     if is_test && selector != Some(&SET_UP) {
         machine.tx.caller = chain.sender;
+    } else if machine.tx.caller == TEST_ADDRESS {
+        machine.tx.caller = chain.test_address;
     }
     cheats.begin(before.cheats(), machine.tx.caller);
     if chain.lenient_cheatcodes {
@@ -33,7 +35,7 @@ pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
     }
     cheats.origin = chain.origin.filter(|_| is_test);
     let inline = selector.filter(|_| is_test).and_then(|selector| chain.isolate_overrides.get(selector));
-    cheats.isolates = inline.copied().unwrap_or(chain.isolate) && cheats.are_allowed(machine.tx.kind);
+    cheats.isolates = inline.copied().unwrap_or(chain.isolate) && cheats.are_allowed(machine.tx.kind, before);
     let state = cheats.state();
     machine.block.gas_limit = chain.block_gas_limit;
     machine.cfg.chain_id = state.chain_id.unwrap_or(chain.chain_id);

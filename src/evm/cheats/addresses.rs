@@ -8,7 +8,8 @@ pub const CHEATCODE_ADDRESS: Address = address!("7109709ECfa91a80626fF3989D68f67
 pub const CONSOLE_ADDRESS: Address = address!("000000000000000000636F6e736F6c652e6c6f67");
 /// The account that forge deploys test contracts and calls them from.
 pub const DEFAULT_SENDER: Address = address!("1804c8AB1F12E6bbf3894d4083f33e07309d1f38");
-/// The address of a test contract: the second that [`DEFAULT_SENDER`] creates.
+/// The default address of a test contract: the second that [`DEFAULT_SENDER`] creates. As the sender of a transaction, it
+/// stands for the test contract wherever a configured sender puts that.
 pub const TEST_ADDRESS: Address = address!("7FA9385bE102ac3EAc297483Dd6233D62b3e1496");
 /// The contract that deploys for others by CREATE2, at the same address on most chains.
 pub const CREATE2_FACTORY: Address = address!("4e59b44847b379578588920cA78FbF26c0B4956C");

@@ -2,7 +2,6 @@
 //! the recorder in the EVM's context.
 
 use super::{
-    addresses::TEST_ADDRESS,
     artifacts::Artifacts,
     expected_calls::{ExpectedCall, ExpectedCreate},
     expected_emits::ExpectedEmits,
@@ -13,6 +12,7 @@ use super::{
     state::CheatState,
     state_diff::StateDiff,
 };
+use crate::evm::Snapshot;
 use alloy_primitives::{Address, Log, TxKind, U256};
 use std::{
     collections::BTreeMap,
@@ -141,8 +141,8 @@ impl Cheats {
     }
 
     /// Whether a transaction may use cheatcodes. If not, their account behaves like any other.
-    pub(in crate::evm) fn are_allowed(&self, transaction: TxKind) -> bool {
-        !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != TEST_ADDRESS)
+    pub(in crate::evm) fn are_allowed(&self, transaction: TxKind, state: &Snapshot) -> bool {
+        !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != state.test_address())
     }
 
     /// What outlives the transaction.

@@ -8,7 +8,7 @@ use super::{
     write::{Call, CallBack, Does, Expect, Form, QUESTION, Reacting, Suite},
 };
 use crate::{
-    evm::{DEFAULT_SENDER, Snapshot, TEST_ADDRESS, signatures::Signature},
+    evm::{DEFAULT_SENDER, Snapshot, signatures::Signature},
     finding::story::wait,
     harness::{Action, Harness},
     input::{Deed, FunctionKind, InstanceId, Parameter, Reaction, Transaction, Value},
@@ -145,7 +145,7 @@ impl<'a> Writer<'a> {
         let callee = transaction.at.unwrap_or(self.harness.calls.instance(transaction.call.target).address);
         let created = step.created.filter(|_| !matches!(expect, Expect::Finding(_)));
         let is_test = self.suite.parent.is_some()
-            && callee == TEST_ADDRESS
+            && callee == self.harness.test_address()
             && (transaction.sender == DEFAULT_SENDER || self.harness.suite().is_some());
         let stop = step.before.stop_cheatcode().filter(|_| self.may_prank);
         let form = match is_test {

@@ -52,7 +52,7 @@ pub(super) fn variables(
     state: &Snapshot,
     is_shadowed: impl Fn(&str) -> bool,
 ) -> BTreeMap<Address, String> {
-    let mut names = BTreeMap::from([(TEST_ADDRESS, "address(this)".to_owned())]);
+    let mut names = BTreeMap::from([TEST_ADDRESS, state.test_address()].map(|it| (it, "address(this)".to_owned())));
     let Some(layout) = &parent.storage else { return names };
     for variable in &layout.storage {
         let (Some(ty), Ok(slot)) = (layout.types.get(&variable.storage_type), variable.slot.parse::<U256>()) else {
@@ -64,7 +64,7 @@ pub(super) fn variables(
             label if label.starts_with("contract ") && !label.ends_with(']') => format!("address({name})"),
             _ => continue,
         };
-        let word: U256 = state.slot(TEST_ADDRESS, slot) >> (8 * variable.offset as usize);
+        let word: U256 = state.slot(state.test_address(), slot) >> (8 * variable.offset as usize);
         let address = Address::from_word(word.into());
         if !address.is_zero() && !is_shadowed(name) && !is_private(build, parent, name) {
             names.entry(address).or_insert(expression);

@@ -274,7 +274,7 @@ fn expectations(finding: Option<&Finding>, transactions: &[Transaction], evidenc
     }
     let is_exploit = matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle);
     let expect = |call: &Transaction| {
-        let is_test = finding.harness.calls.instance(call.call.target).address == TEST_ADDRESS;
+        let is_test = finding.harness.calls.instance(call.call.target).address == finding.harness.test_address();
         let is_attack = is_exploit && !is_test && (call.sender == last.sender || call.reaction.is_some());
         if is_attack { Expect::Any } else { Expect::Success }
     };

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     code::Programs,
     compile::{Build, Compiler, ContractId, Severity},
-    evm::{Artifacts, BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, FailureKind, Outcome, Status, TEST_ADDRESS},
+    evm::{Artifacts, BuildArtifacts, Call, CallTarget, DEFAULT_SENDER, FailureKind, Outcome, Status},
     finding::{model::Finding, story::ending},
     harness::Harness,
     input::Sequence,
@@ -168,8 +168,9 @@ fn run(
     let mut state =
         ACTORS.iter().fold(world.genesis.clone(), |state, actor| state.with_balance(actor.address, U256::ZERO));
     let functions = ["setUp", name].into_iter().filter_map(|name| build.contract(test).abi.function(name)?.first());
-    let calls = functions.map(|function| CallTarget::Account(TEST_ADDRESS, function.selector().0.into()));
-    for target in std::iter::once(CallTarget::Create(TEST_ADDRESS, world.creations[0].clone())).chain(calls) {
+    let address = state.test_address();
+    let calls = functions.map(|function| CallTarget::Account(address, function.selector().0.into()));
+    for target in std::iter::once(CallTarget::Create(address, world.creations[0].clone())).chain(calls) {
         let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
         let outcome = executor.run(&state, &call);
         state = executor.commit();
@@ -197,7 +198,7 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome) -> bool {
         let expected = &replay.last.outcome;
         let (CallTarget::Account(callee, _) | CallTarget::Create(callee, _)) = replay.last.call.target;
         // The data may hold addresses or gas, which depend on the build.
-        (callee == TEST_ADDRESS || outcome.status == Status::Success)
+        (callee == finding.harness.test_address() || outcome.status == Status::Success)
             && expected.status == outcome.status
             && expected.output.get(..36) == outcome.output.get(..36)
     };

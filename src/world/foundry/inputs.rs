@@ -1,7 +1,7 @@
 //! The inputs that a test contract fixes: the rows of its table tests, and the calls of `beforeTestSetup`.
 
 use crate::{
-    evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Snapshot, Status, TEST_ADDRESS},
+    evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Snapshot, Status},
     input::{
         Function, FunctionId, Interface, Omission, Parameter, Property, PropertyKind, TestRules, Type, Value,
         encode::{decode, encode},
@@ -99,7 +99,7 @@ impl Inputs<'_> {
 
 /// What the test contract returns to forge, unless it reverts.
 pub(super) fn call(executor: &mut Executor, state: &Snapshot, data: Vec<u8>) -> Option<Bytes> {
-    let target = CallTarget::Account(TEST_ADDRESS, data.into());
+    let target = CallTarget::Account(state.test_address(), data.into());
     let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
     let outcome = executor.run(state, &call);
     (outcome.status == Status::Success).then_some(outcome.output)

@@ -64,7 +64,7 @@ fn rules(calls: &CallTable, blueprints: &[Blueprint], world: &World, programs: &
         .instances()
         .iter()
         .zip(blueprints)
-        .map(|(instance, blueprint)| instance.address != TEST_ADDRESS && !cheats(blueprint))
+        .map(|(instance, blueprint)| instance.address != world.genesis.test_address() && !cheats(blueprint))
         .collect();
     let allowed = calls.calls().iter().copied().filter(|call: &CallId| is_called[usize::from(call.target.0)]);
     let known = World::senders();

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     code::Programs,
     compile::{Build, ContractId, NodeKind},
-    evm::{DEFAULT_SENDER, TEST_ADDRESS},
+    evm::DEFAULT_SENDER,
     input::{
         BlockReads, CallId, CallRules, CallTable, Delays, Deployment, EnvStep, Fitting, FunctionId, Instance,
         InstanceId, Interface, Omission, Property, PropertyKind, Setup, SetupStep, TestRules, Transaction,
@@ -39,7 +39,8 @@ pub(in crate::world) fn plan(
     let (refused, config) = (BTreeSet::new(), WorldConfig::default());
     let choice = Choice { build, programs, refused: &refused, asked: None, configured: (main, &config) };
     let mut all = Instances::new(choice);
-    all.add(Blueprint::Contract(main), TEST_ADDRESS, None);
+    let address = super::settings::of_suite(build, main, &[]).1.test_address;
+    all.add(Blueprint::Contract(main), address, None);
     let (test, blueprints) = (all.instances[0].clone(), all.blueprints.clone());
     let mut properties = properties(&test.interface);
     properties.retain(|it| !is_helper(build, main, &test.interface.function(it.call.function).name));
@@ -76,7 +77,7 @@ pub(in crate::world) fn plan(
     let inputs = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.read(&mut properties);
     let people = all.add_made(&state);
     let targets = Targets::ask(&mut executor, &state);
-    for (address, names) in targets.interfaces.iter().filter(|(address, _)| **address != TEST_ADDRESS) {
+    for (address, names) in targets.interfaces.iter().filter(|(other, _)| **other != address) {
         all.set_interfaces(*address, names);
     }
     if targets.includes_created() {

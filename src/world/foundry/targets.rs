@@ -13,6 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// What invariants call, as far as the test contract says it.
 #[derive(Debug, Default)]
 pub(super) struct Targets {
+    /// The address of the test contract.
+    test: Address,
     /// Contracts; all if nothing is said of contracts, artifacts and selectors.
     pub(super) contracts: BTreeSet<Address>,
     /// Contracts that are not called.
@@ -41,8 +43,11 @@ impl Targets {
         let texts = |values: Vec<DynSolValue>| values.iter().filter_map(|it| it.as_str().map(str::to_owned)).collect();
         let contracts = addresses(ask("targetContracts", "address[]"));
         let excluded = addresses(ask("excludeContracts", "address[]"));
-        let senders = addresses(ask("targetSenders", "address[]"));
-        let excluded_senders = addresses(ask("excludeSenders", "address[]"));
+        let test = state.test_address();
+        let [senders, excluded_senders] = ["targetSenders", "excludeSenders"].map(|name| {
+            let listed: BTreeSet<Address> = addresses(ask(name, "address[]"));
+            listed.into_iter().map(|it| if it == test { TEST_ADDRESS } else { it }).collect()
+        });
         let excluded_artifacts = texts(ask("excludeArtifacts", "string[]"));
         let selectors = by_key(ask("targetSelectors", "(address,bytes4[])[]"), DynSolValue::as_address, selector);
         let excluded_selectors =
@@ -54,6 +59,7 @@ impl Targets {
         }
         let interfaces = by_key(ask("targetInterfaces", "(address,string[])[]"), DynSolValue::as_address, name);
         Self {
+            test,
             contracts,
             excluded,
             selectors,
@@ -82,7 +88,7 @@ impl Targets {
         let names = [name.to_owned(), format!("{file}:{name}")];
         let artifact = names.iter().find_map(|name| self.artifacts.get(name));
         let is_target = (self.contracts.is_empty() || self.contracts.contains(&contract))
-            && (self.artifacts.is_empty() || artifact.is_some() || contract == TEST_ADDRESS)
+            && (self.artifacts.is_empty() || artifact.is_some() || contract == self.test)
             && !self.excluded.contains(&contract)
             && !names.iter().any(|name| self.excluded_artifacts.contains(name));
         let selected = artifact.filter(|selectors| !selectors.is_empty());
