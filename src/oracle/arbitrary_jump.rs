@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     code::Programs,
-    compile::{Build, Source},
+    compile::{Build, Comments, Source},
     evm::{FailureKind, Instruments},
     project::Level,
     world::is_deployer,
@@ -90,7 +90,8 @@ impl Oracle for ArbitraryJump {
 
 /// Whether a source may have a variable of a function type. A fallback function of old looks the same.
 fn has_function_type(source: &Source) -> bool {
-    // No tokens are cut, since this runs over every source of a build. A comment may stand before the bracket.
-    let mut rests = source.text.split("function").skip(1);
-    rests.any(|rest| rest.trim_start().starts_with(['(', '/']))
+    let follows =
+        |text: &str, marks: &[char]| text.split("function").skip(1).any(|it| it.trim_start().starts_with(marks));
+    // A comment may stand before the bracket. Most sources need no second look, and this runs over all of them.
+    follows(&source.text, &['(', '/']) && follows(&Comments::of(&source.text).blanked(&source.text), &['('])
 }

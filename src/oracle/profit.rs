@@ -93,14 +93,11 @@ impl Oracle for Profit {
         let scenario = trial.scenario()?;
         let attacker = scenario.calls.last()?.sender;
         let is_one_call = scenario.calls.iter().filter(|call| call.sender == attacker).count() == 1;
-        let exploit = if violation.cause == ONE_CALL {
-            (is_one_call.then(|| judge(trial, &scenario)).flatten())
-                .or_else(|| batches::repeated_claim(trial))
-                .or_else(|| trial.may_search.then(|| strategies::one_call(trial, judge))?)
-        } else {
-            ((!is_one_call).then(|| judge(trial, &scenario)).flatten())
-                .or_else(|| trial.may_search.then(|| strategies::several_calls(trial, judge))?)
-        };
+        let wants_one_call = violation.cause == ONE_CALL;
+        let search = if wants_one_call { strategies::one_call } else { strategies::several_calls };
+        let exploit = ((is_one_call == wants_one_call).then(|| judge(trial, &scenario)).flatten())
+            .or_else(|| wants_one_call.then(|| batches::repeated_claim(trial))?)
+            .or_else(|| trial.may_search.then(|| search(trial, judge))?);
         Some(exploit?.weight(trial))
     }
 }

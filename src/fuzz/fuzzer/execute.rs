@@ -3,6 +3,7 @@
 use super::{
     budget::TransactionBudget,
     model::{Fuzzer, InFlight},
+    sampling::SampleGroup,
     steer::distance_to_target,
 };
 use crate::{
@@ -128,12 +129,10 @@ impl Fuzzer {
             session.shared.count_success();
         }
 
-        let Observation { path, edges, .. } = *executor.observation();
-        // A call that pays its sender may take the same edges as the many that pay nothing, so it is sampled apart.
-        let edges = edges ^ u64::from(executor.observation().failures.iter().any(|it| is_payout(it.kind)));
+        let path = executor.observation().path;
         let is_sampled = outcome.status == Status::Success && !session.is_support();
-        let skipped =
-            if is_sampled { self.sampling.skipped(transaction.call, edges, self.clock) } else { SAMPLED.map(|_| true) };
+        let group = is_sampled.then(|| SampleGroup::of(transaction.call, executor.observation()));
+        let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
         for violation in self.oracles.judge_without(skipped, executor, &outcome) {
             // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
             let mut calls = state.ancestors().filter_map(|state| state.from.as_ref());
@@ -158,8 +157,8 @@ impl Fuzzer {
             }
             let runs = self.oracles.runs() - before;
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
-            if let Some(oracle) = SAMPLED.iter().position(|id| *id == violation.oracle) {
-                self.sampling.count(transaction.call, edges, oracle, runs);
+            if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
+                self.sampling.count(group, oracle, runs);
             }
         }
         outcome
@@ -357,10 +356,6 @@ fn concerns_contract(harness: &Harness, transaction: &Transaction, observation: 
         || target == InstanceId::MAIN
         || harness.calls.is_created(target)
         || observation.blocks.iter().any(|it| harness.programs.get(it.program).contract == harness.contract)
-}
-
-fn is_payout(kind: FailureKind) -> bool {
-    matches!(kind, FailureKind::TokenMove { .. } | FailureKind::CallOut { pays: true, .. })
 }
 
 /// A hash over the set of instructions whose results went around; 0 if none did, or nothing looks at results.

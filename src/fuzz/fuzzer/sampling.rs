@@ -1,7 +1,11 @@
 //! [`Sampling`] chooses the transactions that sampled oracles see. Those oracles could experiment on almost any call, so
 //! each gets a fixed share of the runs, split evenly between functions and their paths.
 
-use crate::{input::CallId, oracle::SAMPLED};
+use crate::{
+    evm::{FailureKind, Observation},
+    input::CallId,
+    oracle::SAMPLED,
+};
 use alloy_primitives::map::HashMap;
 
 /// Transactions for each run of one oracle's experiments. Heuristic.
@@ -15,27 +19,40 @@ const PATH_GROUPS: u64 = 16;
 
 type PerOracle<T> = [T; SAMPLED.len()];
 
+/// Calls that share a budget: a function, and a group of its paths.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct SampleGroup(CallId, u64);
+
+impl SampleGroup {
+    pub(super) fn of(call: CallId, observation: &Observation) -> Self {
+        // A call that pays its sender may take the same edges as the many that pay nothing, so it is sampled apart.
+        let is_payout = |kind| matches!(kind, FailureKind::TokenMove { .. } | FailureKind::CallOut { pays: true, .. });
+        let pays = observation.failures.iter().any(|it| is_payout(it.kind));
+        Self(call, (observation.edges ^ u64::from(pays)) % PATH_GROUPS)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Sampling {
     /// Whether no call is skipped for now.
     pub(super) takes_all: bool,
-    spent: HashMap<(CallId, u64), PerOracle<u64>>,
+    spent: HashMap<SampleGroup, PerOracle<u64>>,
     total: PerOracle<u64>,
     groups: PerOracle<u64>,
 }
 
 impl Sampling {
-    /// Which oracles skip a call that took this set of edges, after `clock` transactions.
-    pub(super) fn skipped(&self, call: CallId, edges: u64, clock: u64) -> PerOracle<bool> {
+    /// Which oracles skip a call of this group, after `clock` transactions.
+    pub(super) fn skipped(&self, group: SampleGroup, clock: u64) -> PerOracle<bool> {
         let allowed = (clock + 3 * clock.min(EARLY)) / SHARE;
-        let spent = self.spent.get(&(call, edges % PATH_GROUPS)).copied().unwrap_or_default();
+        let spent = self.spent.get(&group).copied().unwrap_or_default();
         std::array::from_fn(|at| {
             !self.takes_all && (self.total[at] >= 2 * allowed || spent[at] * self.groups[at] > allowed)
         })
     }
 
-    pub(super) fn count(&mut self, call: CallId, edges: u64, oracle: usize, runs: u64) {
-        let spent = &mut self.spent.entry((call, edges % PATH_GROUPS)).or_default()[oracle];
+    pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64) {
+        let spent = &mut self.spent.entry(group).or_default()[oracle];
         self.groups[oracle] += u64::from(*spent == 0);
         *spent += runs + OVERHEAD;
         self.total[oracle] += runs + OVERHEAD;

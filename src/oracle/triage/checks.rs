@@ -72,12 +72,13 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, violation: &Violati
         trial.run(&before, call);
         trial.runner.executor.observation().writes.len()
     });
+    if all <= done || done == 0 {
+        return (all > done).then_some(other);
+    }
     // Bookkeeping such as a checkpoint may come first, if the check compares an argument itself.
-    let sides = failed_check(trial, &before, failing, violation)?.sides;
-    let is_argument = |side: &ComparedWord| {
-        !side.word.is_zero() && failing.words(&trial.harness.calls).iter().any(|(_, word)| *word == side.word)
-    };
-    (all > done && (done == 0 || sides.iter().flatten().any(is_argument))).then_some(other)
+    let sides = failed_check(trial, &before, failing, violation)?.sides?;
+    let words = failing.words(&trial.harness.calls);
+    sides.iter().any(|side| !side.word.is_zero() && words.iter().any(|(_, word)| *word == side.word)).then_some(other)
 }
 
 /// Whether the same call shows the violation right after the setup, or after the call that created its contract.

@@ -94,9 +94,12 @@ pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Opti
 
 /// Whether the calls before the last one overwrite a stored copy of an account's address.
 fn replaces(run: &Run, account: Address) -> bool {
-    let has_it = |word: U256| books::has_part(&word.to_be_bytes::<32>(), &account[..]);
     let changes = run.records[0].before.changes(&run.last().before);
-    changes.into_iter().any(|(.., old, new)| has_it(old) && !has_it(new))
+    changes.into_iter().any(|(.., old, new)| holds(old, account) && !holds(new, account))
+}
+
+fn holds(word: U256, account: Address) -> bool {
+    books::has_part(&word.to_be_bytes::<32>(), &account[..])
 }
 
 type Goal<'a> = &'a dyn Fn(&mut Trial<'_>, &Run) -> bool;
@@ -232,11 +235,10 @@ fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Expl
     if run.records.iter().any(|record| asks_mock_authority(trial, record)) {
         return None;
     }
-    let stores_attacker = |word: U256| books::has_part(&word.to_be_bytes::<32>(), &attacker[..]);
     let fault = run
         .records
         .iter()
-        .position(|it| it.before.changes(&it.after).iter().any(|change| stores_attacker(change.3)))
+        .position(|it| it.before.changes(&it.after).iter().any(|change| holds(change.3, attacker)))
         .unwrap_or(0);
 
     let first = &scenario.calls[0];

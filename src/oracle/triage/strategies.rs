@@ -47,14 +47,15 @@ type Judge = fn(&mut Trial<'_>, &Scenario) -> Option<Exploit>;
 
 /// The first gain from a variation of the last call that `judge` accepts.
 pub(in crate::oracle) fn one_call(trial: &mut Trial<'_>, judge: Judge) -> Option<Exploit> {
-    let mut search = Search::new(trial, judge)?;
+    let (whole, attacker) = with_newcomer(trial)?;
+    let mut search = Search::new(trial, judge, whole, attacker)?;
     search.own_contract().or_else(|| search.refund())
 }
 
 /// The first gain from calls around the last one that `judge` accepts.
 pub(in crate::oracle) fn several_calls(trial: &mut Trial<'_>, judge: Judge) -> Option<Exploit> {
     let (whole, attacker) = with_newcomer(trial)?;
-    let mut search = Search::new(trial, judge)?;
+    let mut search = Search::new(trial, judge, whole.clone(), attacker)?;
     let run = search.run()?;
     search.moves = moves(search.trial, attacker);
     let ledger = search.trial.runner.ledger(run.last());
@@ -81,8 +82,7 @@ struct Search<'a, 'h> {
 }
 
 impl<'a, 'h> Search<'a, 'h> {
-    fn new(trial: &'a mut Trial<'h>, judge: Judge) -> Option<Self> {
-        let (mut before, attacker) = with_newcomer(trial)?;
+    fn new(trial: &'a mut Trial<'h>, judge: Judge, mut before: Scenario, attacker: Address) -> Option<Self> {
         let call = before.calls.pop().filter(|it| it.call.target == InstanceId::MAIN)?;
         let call = own(&trial.harness.calls, &call, attacker);
         Some(Self { trial, judge, judged: 0, attacker, before, call, moves: Vec::new() })
