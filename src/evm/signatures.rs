@@ -63,8 +63,8 @@ pub(crate) fn has_placeholder(data: &[u8]) -> bool {
 pub(crate) struct Signature {
     pub(crate) signer: &'static Signer,
     pub(crate) digest: B256,
-    /// The offset of `r`, which `s` follows.
     pub(crate) r_at: usize,
+    pub(crate) s_at: usize,
     /// The offset of `v`; `None` for a compact signature (EIP-2098).
     pub(crate) v_at: Option<usize>,
     /// The input of `ecrecover` that yields the signer.
@@ -110,24 +110,34 @@ impl Signatures {
             let Ok(Signed { is_odd, r, s }) = Signed::of(&signer.key, digest) else { continue };
             let v = PLACEHOLDER_V + u8::from(is_odd);
             let input = [digest, B256::with_last_byte(v), r.into(), s.into()].map(|word| word.0).concat();
-            for r_at in memchr::memmem::find_iter(calldata, &[placeholder.0, PLACEHOLDER_S.0].concat()) {
-                data[r_at..r_at + 64].copy_from_slice(&input[64..]);
-                let v_at = find_v(calldata, r_at);
+            for r_at in memchr::memmem::find_iter(calldata, &placeholder) {
+                let Some(stride) = stride(calldata, r_at) else { continue };
+                let (s_at, v_at) = (r_at + stride, find_v(calldata, r_at, stride));
+                data[r_at..r_at + 32].copy_from_slice(&input[64..96]);
+                data[s_at..s_at + 32].copy_from_slice(&input[96..]);
                 match v_at {
                     Some(at) => data[at] = v,
-                    None => data[r_at + 32] |= u8::from(is_odd) << 7,
+                    None => data[s_at] |= u8::from(is_odd) << 7,
                 }
-                self.made.push(Signature { signer, digest, r_at, v_at, input: input.clone() });
+                self.made.push(Signature { signer, digest, r_at, s_at, v_at, input: input.clone() });
             }
         }
         Some(data)
     }
 }
 
+/// The distance from `r` to its `s`: one word, or the size of the array if `r` and `s` are in arrays of their own.
+fn stride(data: &[u8], r_at: usize) -> Option<usize> {
+    let is_s = |at: usize| data.get(at..at + 32) == Some(&PLACEHOLDER_S[..]);
+    let before = data[..r_at].rchunks_exact(32).take_while(|word| word.starts_with(MARK)).count();
+    let mut strides = (1..=SIGNERS.len() + 1).map(|words| 32 * words);
+    strides.find(|stride| is_s(r_at - 32 * before + stride)).filter(|stride| is_s(r_at + stride))
+}
+
 /// The offset of `v` in 65 packed bytes, in `(v, r, s)` or in `(r, s, v)`.
-fn find_v(data: &[u8], r_at: usize) -> Option<usize> {
+fn find_v(data: &[u8], r_at: usize, stride: usize) -> Option<usize> {
     let is_word = |at: &usize| data.get(*at..at + 32) == Some(&B256::with_last_byte(PLACEHOLDER_V)[..]);
-    let word = || r_at.checked_sub(32).into_iter().chain([r_at + 64]).find(is_word).map(|at| at + 31);
+    let word = || r_at.checked_sub(stride).into_iter().chain([r_at + 2 * stride]).find(is_word).map(|at| at + 31);
     (data.get(r_at + 64) == Some(&PLACEHOLDER_V)).then_some(r_at + 64).or_else(word)
 }
 

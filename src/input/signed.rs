@@ -29,15 +29,19 @@ fn is_named_signature(parameter: &Parameter) -> bool {
     parameter.name.to_lowercase().contains("sig")
 }
 
-/// The positions of `r` and `v` in `(v, r, s)`, `(r, s, v)` or `(r, vs)`.
+/// The positions of `r` and `v` in `(v, r, s)`, `(r, s, v)` or `(r, vs)`. Each may be an array.
 fn split_at(parameters: &[Parameter]) -> Option<(usize, Option<usize>)> {
-    let is = |at: usize, ty: Type| parameters.get(at).is_some_and(|it| it.ty == ty);
-    (0..parameters.len()).rev().filter(|r| is(*r, Type::FixedBytes(32)) && is(r + 1, Type::FixedBytes(32))).find_map(
-        |r| {
-            let v = [r.wrapping_sub(1), r + 2].into_iter().find(|at| is(*at, Type::Uint(8)));
-            (v.is_some() || parameters[r + 1].name.trim_matches('_') == "vs").then_some((r, v))
-        },
-    )
+    (0..parameters.len()).rev().find_map(|r| {
+        let like_r = |leaf: Type| match parameters[r].ty {
+            Type::Array(_) => Type::Array(leaf.into()),
+            Type::FixedArray(_, length) if length <= SIGNERS.len() => Type::FixedArray(leaf.into(), length),
+            _ => leaf,
+        };
+        let is = |at: usize, leaf: Type| parameters.get(at).is_some_and(|it| it.ty == like_r(leaf));
+        let v = [r.wrapping_sub(1), r + 2].into_iter().find(|at| is(*at, Type::Uint(8)));
+        let is_pair = is(r, Type::FixedBytes(32)) && is(r + 1, Type::FixedBytes(32));
+        (is_pair && (v.is_some() || parameters[r + 1].name.trim_matches('_') == "vs")).then_some((r, v))
+    })
 }
 
 /// Signs a call in all places that may hold a signature, and usually names the signer in one address.
@@ -51,9 +55,16 @@ pub(super) fn sign<R: Rng + ?Sized>(rng: &mut R, parameters: &[Parameter], value
 
 fn fill<R: Rng + ?Sized>(rng: &mut R, parameters: &[Parameter], values: &mut [Value], signer: u8) -> bool {
     if let Some((r, v)) = split_at(parameters) {
-        values[r] = Value::FixedBytes(placeholder_r(signer, 0), 32);
-        values[r + 1] = Value::FixedBytes(PLACEHOLDER_S, 32);
-        v.into_iter().for_each(|v| values[v] = Value::Uint(U256::from(PLACEHOLDER_V), 8));
+        let count =
+            if matches!(parameters[r].ty, Type::Array(_)) { rng.random_range(1..=SIGNERS.len() as u8) } else { 1 };
+        let part = |item: &dyn Fn(u8) -> Value| match parameters[r].ty {
+            Type::Array(_) => Value::Array((0..count).map(item).collect()),
+            Type::FixedArray(_, length) => Value::FixedArray((0..length as u8).map(item).collect()),
+            _ => item(signer),
+        };
+        values[r] = part(&|signer| Value::FixedBytes(placeholder_r(signer, 0), 32));
+        values[r + 1] = part(&|_| Value::FixedBytes(PLACEHOLDER_S, 32));
+        v.into_iter().for_each(|v| values[v] = part(&|_| Value::Uint(U256::from(PLACEHOLDER_V), 8)));
         return true;
     }
     let (is_known, mut signed) = (takes_signature(parameters), false);

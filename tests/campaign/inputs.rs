@@ -26,6 +26,20 @@ fn a_sorted_multisig_is_signed_again_while_its_call_shrinks() {
 }
 
 #[test]
+fn signatures_in_parallel_arrays_are_signed() {
+    for (v, word) in [("uint8[]", "bytes32[]"), ("uint8[2]", "bytes32[2]")] {
+        let calls = found(&format!(
+            "mapping(address => bool) member; constructor(address[3] memory owners) {{ for (uint i; i < 3; i++) member[owners[i]] = true; }}
+            function run({v} calldata v, {word} calldata r, {word} calldata s, uint n) external view {{ address last;
+                for (uint i; i < 2; i++) {{ address who = ecrecover(keccak256(abi.encode(n)), v[i], r[i], s[i]);
+                    require(who > last && member[who]); last = who; }}
+                assert(n < 1234); }}"
+        ));
+        assert!(calls.contains("1234)"), "{calls}");
+    }
+}
+
+#[test]
 fn a_root_is_set_to_fit_a_merkle_proof() {
     let calls = found(
         "bytes32 root; function set(bytes32 next) external { root = next; }

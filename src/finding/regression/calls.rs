@@ -261,12 +261,11 @@ impl<'a> Writer<'a> {
 }
 
 /// The calldata with one more placeholder signed.
-fn signed(data: Data, Signature { signer, digest, r_at, v_at, .. }: &Signature) -> Data {
+fn signed(data: Data, Signature { signer, digest, r_at, s_at, v_at, .. }: &Signature) -> Data {
     let key = format!("{:#x}", signer.secret);
-    Data::Encoded(
-        "_sign",
-        vec![data.expression(), key, digest.to_string(), r_at.to_string(), v_at.unwrap_or(0).to_string()],
-    )
+    let mut arguments = vec![data.expression(), key, digest.to_string()];
+    arguments.extend([*r_at, *s_at, v_at.unwrap_or(0)].map(|at| at.to_string()));
+    Data::Encoded("_signAt", arguments)
 }
 
 /// The variable that holds the address of an instance.

@@ -432,7 +432,7 @@ impl Support {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Create => "_create",
-            Self::Sign => "_sign",
+            Self::Sign => "_signAt",
             Self::Deploy => "_deploy",
             Self::AddressFrom => "_addressFrom",
             Self::Refuses => "_refuses",
