@@ -4,7 +4,7 @@ use super::{
     ledger::{Amount, Asset, Ledger},
     run::Run,
 };
-use crate::evm::{CallKind, TraceStep};
+use crate::evm::{CallKind, FailureKind, Moment, TraceStep};
 use alloy_primitives::{Address, Bytes, Log, U256};
 use std::collections::BTreeSet;
 
@@ -24,6 +24,8 @@ pub(crate) enum Observable {
     EventKinds,
     /// The targets, values and calldata of the inner calls.
     Calls,
+    /// How many of the inner calls to this account fail.
+    FailedCalls(Address),
     /// The blocks executed and the data returned by the frames up to this depth.
     Frames(u32),
 }
@@ -46,6 +48,16 @@ pub(crate) enum Divergence {
     },
     Events([Vec<Log>; 2]),
     Calls,
+    /// More calls to this account fail in the actual run.
+    FailedCalls(Address),
+    /// An account is paid in only one run; the other one runs in this block.
+    Recipient {
+        account: Address,
+        token: Option<Address>,
+        block: Moment,
+    },
+    /// A privileged operation, with its target.
+    Operation([FailureKind; 2]),
     Frames,
 }
 
@@ -71,6 +83,11 @@ impl Observable {
                 unequal(logs().map(kinds)).map(|_| Divergence::Events(logs()))
             }
             Self::Calls => unequal(runs.map(inner_calls)).map(|_| Divergence::Calls),
+            Self::FailedCalls(callee) => {
+                let [actual, other] =
+                    runs.map(|run| run.calls.iter().filter(|it| it.target == *callee && !it.success).count());
+                (actual > other).then_some(Divergence::FailedCalls(*callee))
+            }
             Self::Frames(depth) => unequal(runs.map(|run| frames(run, *depth))).map(|_| Divergence::Frames),
         };
         divergence.into_iter().collect()

@@ -2,30 +2,40 @@
 
 use super::{slots::Slots, story::name};
 use crate::{
-    evm::Preimage,
+    evm::{FailureKind, Preimage},
     experiment::{Amount, Asset, Divergence, magnitude},
     harness::Harness,
-    input::InstanceId,
+    input::{InstanceId, brief::short},
     oracle::Proof,
 };
 use alloy_primitives::{Address, U256};
 
-/// Describes the first balance or variable that violates the relation.
+/// Describes the first observable that violates the relation and has a value to show.
 pub(super) fn describe(harness: &Harness, proof: &Proof) -> Option<String> {
+    let account = |address: Address| name(harness, address).unwrap_or_else(|| short(&address.to_string()));
     let (actual, other) = proof.divergences.iter().find_map(|divergence| match *divergence {
         Divergence::Balance { asset, ref accounts, changes } => {
-            let names: Vec<String> =
-                accounts.iter().map(|it| name(harness, *it).unwrap_or_else(|| it.to_string())).collect();
+            let names: Vec<String> = accounts.iter().copied().map(account).collect();
             let [actual, other] = changes.map(|it| change(harness, asset, it));
-            Some((format!("The net gain of {} is {actual}", names.join(" and ")), other))
+            Some((format!("The net gain of {} is {actual}", names.join(" and ")), format!("it is {other}")))
         }
         Divergence::Slot { account, slot, words } => {
             let (variable, actual, other) = variable(harness, &proof.preimages, account, slot, words);
-            Some((format!("`{variable}` ends at {actual}"), other))
+            Some((format!("`{variable}` ends at {actual}"), format!("it is {other}")))
+        }
+        Divergence::FailedCalls(callee) => Some((
+            format!("The call to {} reverts", name(harness, callee).unwrap_or_else(|| "the callee".to_owned())),
+            "the transaction takes the same path and has the same result".to_owned(),
+        )),
+        Divergence::Operation(operations) => {
+            let [actual, other] = operations.map(|it| it.decisive().map(account));
+            let subject = if matches!(operations[0], FailureKind::Destroy { .. }) { "recipient" } else { "target" };
+            let other = if other == actual { "it is the same".to_owned() } else { format!("it is {}", other?) };
+            Some((format!("The {subject} is {}", actual?), other))
         }
         _ => None,
     })?;
-    Some(format!("{actual}; {}, it is {other}.", proof.counterfactual))
+    Some(format!("{actual}; {}, {other}.", proof.counterfactual))
 }
 
 /// The variable that differs between two words of a slot, and its two values.

@@ -66,7 +66,7 @@ impl Oracle for ArbitraryJump {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let Strangers { power, attack } = attacker::unprivileged(trial, violation);
+        let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
         if power == StrangerPower::None {
             return None;
         }
@@ -82,9 +82,7 @@ impl Oracle for ArbitraryJump {
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let jump = replay.failures.iter().find(|failure| matches!(failure.kind, FailureKind::WildJump { .. }));
-        let jump = jump.ok_or("the call does not jump there any more")?;
-        if jump.depth == 0 { Ok(Evidence::Burns) } else { Err("a contract around it may hide that it fails") }
+        replay.operation(|kind| matches!(kind, FailureKind::WildJump { .. }))
     }
 }
 

@@ -17,7 +17,7 @@ use super::{
 use crate::{
     code::ProgramId,
     compile::{Ast, Node, NodeKind},
-    evm::{CallKind, FailureKind, Instruments, Observation, SlotWrite, WriteWatch},
+    evm::{CallKind, FailureKind, Instruments, Observation, WriteWatch},
     project::Level,
 };
 use alloy_primitives::U256;
@@ -106,15 +106,11 @@ impl Oracle for ArbitraryWrite {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "The caller's input controls the slot, and here it writes one that no code uses. Any unprivileged account can do this.";
         // An owner who may write anything is meant to.
-        (attacker::unprivileged(trial, violation).power != StrangerPower::None).then(|| Weight::always(because))
+        (attacker::unprivileged_operation(trial, violation).power != StrangerPower::None)
+            .then(|| Weight::always(because))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let main = replay.harness.calls.main().address;
-        let own = |write: &&SlotWrite| write.address == main && write.slot == sentinel_near(write.slot);
-        let write = replay.writes.iter().filter(own).find(|write| !write.value.is_zero());
-        write
-            .map(|write| Evidence::Writes(write.slot))
-            .ok_or("it is not the storage of the contract itself that is written")
+        replay.operation(|kind| kind == FailureKind::Write(META.id))
     }
 }

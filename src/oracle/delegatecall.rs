@@ -52,7 +52,7 @@ impl Oracle for Delegatecall {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "Any unprivileged account can choose the target of the `delegatecall`. The target's code \
                        can overwrite all storage and take the ether.";
-        let Strangers { power, attack } = attacker::unprivileged(trial, violation);
+        let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
         let scenario = trial.scenario_of(attack.clone()).filter(|_| power == StrangerPower::Choose)?;
         let minimal = trial.minimize(scenario, |trial, shorter| trial.shows(shorter, &[], violation));
         if let Some(call) = caveats::initializer(trial, &minimal, violation) {
@@ -63,10 +63,6 @@ impl Oracle for Delegatecall {
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let delegated = replay.failures.iter().find_map(|failure| match failure.kind {
-            FailureKind::Delegate { code, .. } => Some(code),
-            _ => None,
-        });
-        delegated.map(Evidence::Delegates).ok_or("the call does not delegate any more")
+        replay.operation(|kind| matches!(kind, FailureKind::Delegate { .. }))
     }
 }

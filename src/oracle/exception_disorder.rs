@@ -52,8 +52,7 @@ impl Oracle for ExceptionDisorder {
         // Whoever writes `try` says what happens if it fails.
         let text = &trial.harness().build.source(violation.place.source).text;
         let is_tried = text.get(..violation.place.span.start as usize)?.trim_end().ends_with("try");
-        let because = "The callee reverts. With a callee that succeeds and returns the same data, the transaction \
-                       takes the same path and has the same result. Check the call's return value.";
+        let because = "Check the call's return value.";
         (!is_tried && callee::ignores_contract(trial, violation))
             .then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
     }

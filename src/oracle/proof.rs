@@ -1,11 +1,12 @@
 //! A [`Proof`] is the result of the experiment that decided a finding. The explanation prints its observable in both
 //! runs, and the regression test asserts its relation. Neither knows which oracle ran the experiment.
 
+use super::arbitrary_write::sentinel_near;
 use super::evidence::{Evidence, Getter, Replay, StoredWord};
 use super::violation::Place;
 use crate::{
     compile::SourceRange,
-    evm::Preimage,
+    evm::{FailureKind, Preimage},
     experiment::{Asset, Compared, Divergence, Law, Relation},
     input::InstanceId,
     project::Level,
@@ -54,6 +55,11 @@ impl Proof {
         Self { counterfactual, relation, divergences, preimages: actual.preimages }
     }
 
+    /// The one observable that decided among many runs, in the actual run and in one other.
+    pub(super) fn of(counterfactual: &'static str, divergence: Divergence) -> Self {
+        Self { counterfactual, relation: Relation::Equal, divergences: vec![divergence], preimages: Vec::new() }
+    }
+
     /// The assertion on the first divergence that a test can observe. The fuzzed contract's storage is preferred to
     /// that of its dependencies.
     pub(crate) fn evidence(&self, replay: &Replay<'_>) -> Option<Evidence> {
@@ -94,7 +100,37 @@ impl Proof {
             Divergence::Events([ref actual, ref other]) => {
                 words(actual).find(|word| words(other).all(|known| known != *word)).map(Evidence::Says)
             }
+            Divergence::FailedCalls(callee) => {
+                replay.calls.iter().any(|it| it.target == callee && !it.success).then_some(Evidence::Unnoticed(callee))
+            }
+            Divergence::Recipient { account, token, block } => {
+                let tokens = match token {
+                    Some(token) => Some(Getter::balance(calls.at(token)?, account)),
+                    None => None,
+                };
+                Some(Evidence::Moved { moment: block, who: account, tokens })
+            }
+            Divergence::Operation([actual, _]) => replay.operation(|kind| kind == actual).ok(),
             Divergence::Outcome(_) | Divergence::ReturnData(_) | Divergence::Calls | Divergence::Frames => None,
+        }
+    }
+}
+
+impl Replay<'_> {
+    /// The assertion that the call does not perform the first privileged operation that `is_sought` accepts.
+    pub(super) fn operation(&self, is_sought: impl Fn(FailureKind) -> bool) -> Result<Evidence, &'static str> {
+        let failure = self.failures.iter().find(|it| is_sought(it.kind)).ok_or("the call no longer does it")?;
+        match failure.kind {
+            FailureKind::Delegate { code, .. } => Ok(Evidence::Delegates(code)),
+            FailureKind::Destroy { .. } => Ok(Evidence::Destroys),
+            FailureKind::WildJump { .. } if failure.depth == 0 => Ok(Evidence::Burns),
+            FailureKind::Write(_) => {
+                let main = self.harness.calls.main().address;
+                let mut own = self.writes.iter().filter(|it| it.address == main && !it.value.is_zero());
+                let write = own.find(|it| it.slot == sentinel_near(it.slot));
+                write.map(|it| Evidence::Writes(it.slot)).ok_or("it writes the storage of another contract")
+            }
+            _ => Err("a contract around it may hide that it fails"),
         }
     }
 }

@@ -44,7 +44,7 @@ impl Oracle for SelfDestruct {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let Strangers { power, attack } = attacker::unprivileged(trial, violation);
+        let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
         let weight = match power {
             StrangerPower::None => return None,
             StrangerPower::Reach => {
@@ -59,7 +59,6 @@ impl Oracle for SelfDestruct {
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let destroys = replay.failures.iter().any(|failure| matches!(failure.kind, FailureKind::Destroy { .. }));
-        if destroys { Ok(Evidence::Destroys) } else { Err("the call does not destroy anything any more") }
+        replay.operation(|kind| matches!(kind, FailureKind::Destroy { .. }))
     }
 }

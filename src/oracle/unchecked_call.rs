@@ -65,7 +65,7 @@ impl Oracle for UncheckedCall {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let attack = callee::ignores_recipient(trial, violation)?;
-        let because = "If the recipient reverts, the transaction takes the same path and has the same result. Check the call's return value.";
+        let because = "Check the call's return value.";
         Some(Weight::at_most(Level::Warning, Grounds::Always(because)).shown_by(attack))
     }
 

@@ -58,7 +58,7 @@ fn assembly_runs_code_and_pays() {
         )],
         expect![[r#"
             error[delegatecall] 9: delegatecall can run anyone's code: run(owner, 0x)
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+              The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -70,7 +70,7 @@ fn code_that_the_caller_passes_is_delegated_to() {
             function run(address code, bytes calldata data) external { (bool ok,) = code.delegatecall(data); require(ok); } }",
         expect![[r#"
             error[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+              The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -93,7 +93,7 @@ fn code_that_anyone_can_set_is_delegated_to() {
             function run(bytes calldata data) external { (bool ok,) = module.delegatecall(data); require(ok); } }",
         expect![[r#"
             error[delegatecall] 4: delegatecall can run anyone's code: use(alice), run(0x)
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+              The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -109,7 +109,7 @@ fn code_that_was_checked_to_be_there_is_delegated_to() {
                 require(ok); } }",
         expect![[r#"
             error[delegatecall] 6: delegatecall can run anyone's code: run(alice, 0x) (alice, when called, accepts), install(alice), run(alice, 0x)
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+              The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -128,7 +128,7 @@ fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
         error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
           Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
         error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice, when called, accepts), fallback(0x)
-          Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+          The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
     "#]].assert_eq(&told::findings_of_recording(&mut sandbox, "proxy-takeover"));
 }
 
@@ -163,7 +163,7 @@ fn code_is_delegated_to_in_assembly() {
                     if iszero(ok) { revert(0, 0) } } } }",
         expect![[r#"
             error[delegatecall] 4: delegatecall can run anyone's code: run(owner)
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+              The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }
@@ -263,7 +263,7 @@ fn anyone_destroys_the_contract_and_is_paid() {
             function close() external { selfdestruct(payable(msg.sender)); } }",
         expect![[r#"
             error[self-destruct] 3: contract can be destroyed by anyone: close()
-              Any unprivileged account can do this and choose the recipient of the ether.
+              The recipient is alice; with another sender, it is bob. Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
 }
@@ -276,7 +276,7 @@ fn anyone_becomes_the_owner_and_destroys_the_contract() {
             function close(address payable to) external { require(msg.sender == owner); selfdestruct(to); } }",
         expect![[r#"
             error[self-destruct] 4: contract can be destroyed by anyone: claim(), close(owner)
-              Any unprivileged account can do this and choose the recipient of the ether.
+              The recipient is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
 }
@@ -299,11 +299,11 @@ fn what_somebody_else_had_created_is_destroyed_by_anyone() {
     check(
         &desk(""),
         expect![[r#"
-        error[self-destruct] 4: contract can be destroyed by anyone: write{value: 100 wei}(), retire(0, alice)
-          Any unprivileged account can do this and choose the recipient of the ether.
-        information[compiler-check] 8: index can be out of bounds: retire(0, owner)
-          The same call also fails right after setup, so no earlier call caused the failure.
-    "#]],
+            error[self-destruct] 4: contract can be destroyed by anyone: write{value: 100 wei}(), retire(0, alice)
+              The recipient is alice; with another sender, it is bob. Any unprivileged account can do this and choose the recipient of the ether.
+            information[compiler-check] 8: index can be out of bounds: retire(0, owner)
+              The same call also fails right after setup, so no earlier call caused the failure.
+        "#]],
     );
     check(
         &desk("require(done.writer() == msg.sender);"),
@@ -331,7 +331,7 @@ fn a_member_has_the_contract_destroy_itself() {
             function dissolve(address payable heir) external onlyAssembly { selfdestruct(heir); } }",
         expect![[r#"
             warning[self-destruct] 12: contract can be destroyed by anyone: join(), callOutside(a, 0xefe9…0000)
-              Any unprivileged account can do this, but cannot choose the recipient of the ether.
+              The recipient is address(0); with another sender, it is the same. Any unprivileged account can do this, but cannot choose the recipient of the ether.
         "#]],
     );
 }
@@ -343,7 +343,7 @@ fn anyone_destroys_the_contract_for_its_owner() {
             function close() external { selfdestruct(owner); } }",
         expect![[r#"
             warning[self-destruct] 3: contract can be destroyed by anyone: close()
-              Any unprivileged account can do this, but cannot choose the recipient of the ether.
+              The recipient is owner; with another sender, it is the same. Any unprivileged account can do this, but cannot choose the recipient of the ether.
         "#]],
     );
 }
@@ -388,9 +388,9 @@ fn old_compilers_have_other_names_for_it() {
         )],
         expect![[r#"
             error[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+              The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
             error[self-destruct] 4: contract can be destroyed by anyone: close()
-              Any unprivileged account can do this and choose the recipient of the ether.
+              The recipient is alice; with another sender, it is bob. Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
 }

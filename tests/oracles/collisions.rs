@@ -182,7 +182,7 @@ fn a_library_that_is_kept_by_address() {
             error[layout-collision] 3: `zone` of Clock is written as `time` of Zone: set(0)
               Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
             error[delegatecall] 6: delegatecall can run anyone's code: set(512), set(0)
-              Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
+              The target is address(0x200); with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
 }

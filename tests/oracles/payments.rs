@@ -25,7 +25,7 @@ fn a_payment_that_fails_goes_unnoticed() {
                 payable(msg.sender).send(amount); } }",
         expect![[r#"
             warning[unchecked-call] 7: failure of this call goes unnoticed: deposit{value: 1 wei}(), withdraw() (owner, when called, refuses)
-              If the recipient reverts, the transaction takes the same path and has the same result. Check the call's return value.
+              The call to owner reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }
@@ -83,7 +83,7 @@ fn a_failure_that_is_only_logged_goes_unnoticed() {
                 emit Paid(to, success); } }",
         expect![[r#"
             warning[unchecked-call] 8: failure of this call goes unnoticed: owe{value: 1 wei}(owner), pay(owner) (owner, when called, refuses)
-              If the recipient reverts, the transaction takes the same path and has the same result. Check the call's return value.
+              The call to owner reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }

@@ -1,11 +1,12 @@
 //! Changes the senders of a sequence, to see whether every unprivileged account can trigger the violation.
 
 use crate::{
-    evm::Snapshot,
-    experiment::{Intervention, Run, Scenario, Select, map_accounts},
+    evm::{FailureKind, Snapshot},
+    experiment::{Divergence, Intervention, Run, Scenario, Select, map_accounts},
     harness::Harness,
     input::{CallTable, Origin, Transaction},
     oracle::{
+        proof::Proof,
         trial::{Trial, Witness},
         violation::Violation,
     },
@@ -57,6 +58,15 @@ pub(in crate::oracle) fn unprivileged(trial: &mut Trial<'_>, violation: &Violati
     in_roles(trial, &trial.sequence.transactions, &ROLES[..4], violation)
 }
 
+/// The same for a privileged operation. The runs that decide become the proof.
+pub(in crate::oracle) fn unprivileged_operation(trial: &mut Trial<'_>, violation: &Violation) -> Strangers {
+    let Some((strangers, proof)) = strongest(trial, &trial.sequence.transactions, &ROLES[..4], violation) else {
+        return Strangers::default();
+    };
+    trial.prove(proof);
+    strangers
+}
+
 /// The same where the attack may need another user's calls.
 pub(in crate::oracle) fn unprivileged_with_victims(trial: &mut Trial<'_>, violation: &Violation) -> Strangers {
     in_roles(trial, &trial.sequence.transactions, &ROLES, violation)
@@ -69,17 +79,24 @@ pub(super) fn in_roles(
     roles: &[Role],
     violation: &Violation,
 ) -> Strangers {
-    let mut best = Strangers::default();
+    strongest(trial, calls, roles, violation).map(|(strangers, _)| strangers).unwrap_or_default()
+}
+
+/// An attack that works for every user, and how its operation changes with the sender or an argument.
+type Attack = (Strangers, Proof);
+
+fn strongest(trial: &mut Trial<'_>, calls: &[Transaction], roles: &[Role], violation: &Violation) -> Option<Attack> {
+    let mut first = None;
     for start in trial.starts() {
         let scenario = Scenario::new(start, calls.to_vec());
         for role in roles {
-            best = in_role(trial, &scenario, *role, violation).filter(|it| it.power > best.power).unwrap_or(best);
-            if best.power == StrangerPower::Choose {
-                return best;
+            match in_role(trial, &scenario, *role, violation) {
+                Some(attack) if attack.0.power == StrangerPower::Choose => return Some(attack),
+                attack => first = first.or(attack),
             }
         }
     }
-    best
+    first
 }
 
 /// Whether another sender passes the attacker's address, which may be a gift or an approval.
@@ -127,40 +144,53 @@ pub(super) fn recast(table: &CallTable, scenario: &Scenario, role: Role, user: A
     recast
 }
 
-fn in_role(trial: &mut Trial<'_>, scenario: &Scenario, role: Role, violation: &Violation) -> Option<Strangers> {
+fn in_role(trial: &mut Trial<'_>, scenario: &Scenario, role: Role, violation: &Violation) -> Option<Attack> {
     let table = &trial.harness.calls;
     let mut attacks = Vec::new();
     for user in users() {
         let attack = recast(table, scenario, role, user);
-        attacks.push((user, target(trial, &attack, violation)?, attack));
+        attacks.push((user, operation(trial, &attack, violation)?, attack));
     }
     // An attacker that passes its own address does not choose it if another account allowed that address.
-    let is_attacker = attacks.iter().all(|(user, target, attack)| {
+    let is_attacker = attacks.iter().all(|(user, operation, attack)| {
         let passes_itself = attack.calls.iter().any(|call| call.sender == *user && call.names(*user, table));
-        *target == Some(*user) && !(passes_itself && is_named(table, attack, *user))
+        operation.decisive() == Some(*user) && !(passes_itself && is_named(table, attack, *user))
     });
-    let chooses = is_attacker
-        || attacks
-            .iter()
-            .all(|(user, target, attack)| target.is_some_and(|it| is_chosen(trial, attack, *user, it, violation)));
-    let (.., attack) = attacks.into_iter().min_by_key(|(user, _, attack)| is_named(table, attack, *user))?;
-    Some(Strangers { power: if chooses { StrangerPower::Choose } else { StrangerPower::Reach }, attack: attack.calls })
+    attacks.sort_by_key(|(user, _, attack)| is_named(table, attack, *user));
+    let redirect = |(user, operation, attack): &(Address, FailureKind, Scenario)| {
+        redirected(trial, attack, *user, operation.decisive()?, violation)
+    };
+    let redirected: Option<Vec<_>> = if is_attacker { None } else { attacks.iter().map(redirect).collect() };
+    let [(_, own, attack), (_, other, _)] = attacks.first_chunk()?;
+    let power = if is_attacker || redirected.is_some() { StrangerPower::Choose } else { StrangerPower::Reach };
+    let (counterfactual, other) =
+        redirected.map_or(("with another sender", *other), |it| ("with another argument", it[0]));
+    let proof = Proof::of(counterfactual, Divergence::Operation([*own, other]));
+    Some((Strangers { power, attack: attack.calls.clone() }, proof))
 }
 
-/// Whether the target follows the attacker's arguments to an address that no other sender listed.
-fn is_chosen(trial: &mut Trial<'_>, attack: &Scenario, user: Address, current: Address, violation: &Violation) -> bool {
+/// The operation after the attacker's arguments moved its target to an address that no other sender listed.
+fn redirected(
+    trial: &mut Trial<'_>,
+    attack: &Scenario,
+    user: Address,
+    current: Address,
+    violation: &Violation,
+) -> Option<FailureKind> {
     let table = &trial.harness.calls;
     let is_listed = |other| attack.calls.iter().any(|call| call.sender != user && call.names(other, table));
     let others = [NOBODY, STRANGERS_CONTRACT].into_iter().chain(table.instances().iter().map(|it| it.address));
-    others.filter(|other| *other != current && !is_listed(*other)).take(MAX_TARGETS).any(|other| {
+    others.filter(|other| *other != current && !is_listed(*other)).take(MAX_TARGETS).find_map(|other| {
         let mut changed = trial.vary(attack, &[Intervention::Impersonate(Select::SentBy(user), current, other)]);
         changed.calls.iter_mut().zip(&attack.calls).for_each(|(call, original)| call.sender = original.sender);
-        changed.calls != attack.calls && target(trial, &changed, violation) == Some(Some(other))
+        (changed.calls != attack.calls)
+            .then(|| operation(trial, &changed, violation))?
+            .filter(|it| it.decisive() == Some(other))
     })
 }
 
-/// The recipient or callee, if there is one. `None` unless the violation is shown and others have something at stake.
-fn target(trial: &mut Trial<'_>, attack: &Scenario, violation: &Violation) -> Option<Option<Address>> {
+/// The operation that the attack triggers. `None` unless the violation is shown and others have something at stake.
+fn operation(trial: &mut Trial<'_>, attack: &Scenario, violation: &Violation) -> Option<FailureKind> {
     let Witness { run, failure } = trial.witness(attack, violation)?;
     let (attacker, target) = (run.last().transaction.sender, failure.kind.decisive());
     let is_at_stake = failure.kind.affected().is_none_or(|contract| {
@@ -174,7 +204,7 @@ fn target(trial: &mut Trial<'_>, attack: &Scenario, violation: &Violation) -> Op
             && creator(run).is_some_and(|creator| creator != attacker)
             && trial.runner.run(&by_others).and_then(creator).is_some()
     });
-    is_at_stake.then_some(target)
+    is_at_stake.then_some(failure.kind)
 }
 
 /// Whether the contract is a planned proxy that stores nothing but its implementation.

@@ -5,9 +5,10 @@ use crate::{
     code::{BlockId, Program},
     compile::SourceRange,
     evm::{Call, Executor, FailureKind, Moment, Preimage, Status, block_hash},
-    experiment::{Asset, Intervention, Override, Record, Runner, magnitude},
+    experiment::{Asset, Divergence, Intervention, Override, Record, Runner, magnitude},
     input::Transaction,
     oracle::{
+        proof::Proof,
         trial::{Trial, Witness},
         violation::Violation,
     },
@@ -172,7 +173,11 @@ fn sweep(trial: &mut Trial<'_>, mover: Mover, token: Option<Address>, records: &
     let (_, here) = paid.get(&0).filter(|_| ACTORS.iter().any(|actor| changes(&actor.address) >= needed))?;
     let (by, (moment, there)) =
         paid.iter().filter(|(_, it)| it.1 != *here).min_by_key(|(by, _)| (by.abs(), **by < 0))?;
-    let who = *here.symmetric_difference(there).next()?;
+    let who = *here.difference(there).chain(there.difference(here)).next()?;
+    // A test can move only its last call to another block.
+    if !is_draw {
+        trial.prove(Proof::of("in another block", Divergence::Recipient { account: who, token, block: *moment }));
+    }
     trial.notes.related = sources;
     Some(Moved { moment: *moment, by: *by, who, is_paid: here.contains(&who), token })
 }

@@ -3,18 +3,20 @@
 use crate::{
     evm::FailureKind,
     experiment::{
-        Asset, Experiment,
+        Asset, Divergence, Experiment,
         Intervention::{self, React},
         Observable, Override, Relation, Run, Scenario,
     },
     input::{Deed, Reaction, Transaction},
     oracle::{
+        proof::Proof,
         trial::{Trial, Witness},
         violation::Violation,
     },
     project::Level,
     world::INITIAL_BALANCE,
 };
+use alloy_primitives::Address;
 
 /// The transactions in which the called account reverts, if the caller does not notice.
 pub(in crate::oracle) fn ignores_recipient(trial: &mut Trial<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
@@ -38,7 +40,7 @@ pub(in crate::oracle) fn ignores_recipient(trial: &mut Trial<'_>, violation: &Vi
     // Logging that a payment failed does not give it back.
     let events = if pays { Observable::EventKinds } else { Observable::Events };
     let failing = trial.witness(&refused, violation)?;
-    is_unnoticed(trial, &refused, failing, React(0, None), events).then_some(())?;
+    is_unnoticed(trial, &refused, (failing, to), React(0, None), events).then_some(())?;
     lower_without_loss(trial, &run, pays && !is_unpaid);
     let whole = trial.scenario()?;
     Some(trial.vary(&whole, &[React(whole.last(), reverts)]).calls)
@@ -56,7 +58,7 @@ pub(in crate::oracle) fn ignores_contract(trial: &mut Trial<'_>, violation: &Vio
     };
     lower_without_loss(trial, &failing.run, pays);
     let succeeds = Override::Callee { callee, input: call.input.clone(), output: call.output.clone() };
-    is_unnoticed(trial, &scenario, failing, Intervention::Override(0, succeeds), Observable::Events)
+    is_unnoticed(trial, &scenario, (failing, callee), Intervention::Override(0, succeeds), Observable::Events)
 }
 
 fn lower_without_loss(trial: &mut Trial<'_>, run: &Run, pays: bool) {
@@ -65,14 +67,16 @@ fn lower_without_loss(trial: &mut Trial<'_>, run: &Run, pays: bool) {
     }
 }
 
+/// Whether the callee's failure is the only difference that `succeeds` makes. That difference becomes the proof.
 fn is_unnoticed(
     trial: &mut Trial<'_>,
     scenario: &Scenario,
-    failing: Witness,
+    (failing, callee): (Witness, Address),
     succeeds: Intervention,
     events: Observable,
 ) -> bool {
     let observables = &[
+        Observable::FailedCalls(callee),
         Observable::Outcome,
         Observable::ReturnData,
         Observable::Frames(failing.failure.depth),
@@ -80,5 +84,7 @@ fn is_unnoticed(
         events,
     ];
     let experiment = Experiment { scenario, interventions: &[succeeds], observables, relation: Relation::Equal };
-    experiment.against(&mut trial.runner, failing.run).is_some_and(|it| it.divergences.is_empty())
+    let compared = experiment.against(&mut trial.runner, failing.run);
+    let unnoticed = compared.filter(|it| it.divergences == [Divergence::FailedCalls(callee)]);
+    unnoticed.map(|it| trial.prove(Proof::new("if it succeeds", it))).is_some()
 }
