@@ -1,6 +1,6 @@
 //! Inverts one opcode: the value of one operand that gives a wanted result while the other stays.
 
-use alloy_primitives::U256;
+use alloy_primitives::{I256, U256};
 use rand::{Rng, RngExt};
 use revm::bytecode::opcode as op;
 
@@ -73,7 +73,16 @@ pub(super) fn invert(
         (op::SHL, _) => exactly(U256::from(result.bit_len().saturating_sub(other.bit_len()))),
         (op::SHR, _) => exactly(U256::from(other.bit_len().saturating_sub(result.bit_len()))),
         (op::EXP, 0) if shift > 0 => exactly(result.root(shift)),
-        (op::SIGNEXTEND, 1) | (op::SMOD, 0) => exactly(value),
+        (op::SMOD, 0) => {
+            let rounds = I256::from_raw(own).checked_div(I256::from_raw(other)).unwrap_or_default();
+            let step = I256::from_raw(up_to(rng, mask(6)));
+            let rounds = rounds.wrapping_add(if rng.random() { step } else { -step });
+            let (multiple, remainder) = (rounds.wrapping_mul(I256::from_raw(other)), I256::from_raw(value));
+            // A remainder has the sign of its dividend.
+            let is_opposed = !remainder.is_zero() && multiple.is_negative() != remainder.is_negative();
+            exactly(if is_opposed { multiple.wrapping_neg() } else { multiple }.wrapping_add(remainder).into_raw())
+        }
+        (op::SIGNEXTEND, 1) => exactly(value),
         (op::EQ, _) if !result.is_zero() => exactly(other),
         (op::EQ, _) => exactly(other ^ up_to(rng, mask(width)).max(U256::ONE)),
         (op::LT..=op::SGT, _) => {
