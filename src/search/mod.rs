@@ -24,6 +24,7 @@ mod approach;
 mod attempt;
 mod constraint;
 mod eliminate;
+mod entries;
 mod follow;
 mod hashes;
 mod knowledge;

@@ -21,11 +21,11 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         start: &Arc<State>,
         (address, slot): (Address, U256),
         word: U256,
+        writers: Vec<Writer>,
     ) -> Option<Arc<State>> {
         if start.snapshot.slot(address, slot) == word {
             return Some(start.clone());
         }
-        let writers = self.search().writers.of(&(address, slot)).to_vec();
         let mut closest: Option<(Arc<State>, Transaction)> = None;
         let distance = |state: &State| state.snapshot.slot(address, slot).abs_diff(word);
         for Writer { state: own, transaction } in writers {

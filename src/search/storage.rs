@@ -75,9 +75,11 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let mut here = self.state.clone();
         for (address, slot) in slots {
             let word = wanted.snapshot.slot(*address, *slot);
-            if let Some(granted) = self.reach_storage_value(&here, (*address, *slot), word) {
-                here = granted;
-            }
+            let slot = (*address, *slot);
+            let known = self.search().writers.of(&slot).to_vec();
+            let mut writers = self.writers_of_entry(&wanted.transaction, slot);
+            writers.retain(|writer| known.iter().all(|it| it.transaction.call != writer.transaction.call));
+            here = self.reach_storage_value(&here, slot, word, [writers, known].concat()).unwrap_or(here);
         }
         if Arc::ptr_eq(&here, &self.state) {
             return Ok(());

@@ -3,15 +3,21 @@
 use crate::{
     corpus::{MemoryAccount, State, memory},
     evm::{SlotWrite, Snapshot},
-    input::Transaction,
+    input::{CallId, Transaction},
     tuning::Tuning,
 };
 use alloy_primitives::{Address, U256, map::HashMap};
 use rand::{Rng, RngExt};
-use std::sync::{Arc, Weak};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Weak},
+};
 
 /// Slots whose writers are kept; chosen by hand. A mapping has one slot for each key.
 const MAX_SLOTS: usize = 16_384;
+
+/// Slots of one account that are kept as examples of what a function writes. Heuristic.
+const EXAMPLES: usize = 4;
 
 /// A transaction that changed a slot, and the state it started from, for as long as something else keeps that state.
 #[derive(Debug, Clone)]
@@ -35,13 +41,15 @@ impl Writer {
 #[derive(Debug)]
 pub(crate) struct Writers {
     by_slot: HashMap<(Address, U256), Vec<Writer>>,
+    /// The first slots that each function changed, by account.
+    examples: BTreeMap<Address, BTreeMap<CallId, Vec<U256>>>,
     tuning: Arc<Tuning>,
     memory: Arc<MemoryAccount>,
 }
 
 impl Writers {
     pub(super) fn new(tuning: Arc<Tuning>, memory: Arc<MemoryAccount>) -> Self {
-        Self { by_slot: HashMap::default(), tuning, memory }
+        Self { by_slot: HashMap::default(), examples: BTreeMap::new(), tuning, memory }
     }
 
     /// The transactions that changed a slot.
@@ -49,11 +57,21 @@ impl Writers {
         self.by_slot.get(slot).map_or(&[], Vec::as_slice)
     }
 
+    /// A few writers of each function that changes an account's storage, each with its slot.
+    pub(super) fn examples(&self, account: Address) -> impl Iterator<Item = (U256, &Writer)> {
+        let functions = self.examples.get(&account).into_iter().flatten();
+        functions.flat_map(move |(call, slots)| {
+            let writer = move |slot: U256| self.of(&(account, slot)).iter().find(|it| it.transaction.call == *call);
+            slots.iter().filter_map(move |slot| Some((*slot, writer(*slot)?)))
+        })
+    }
+
     /// Forgets all of them.
     pub(super) fn clear(&mut self) {
         let transactions = self.by_slot.values().flatten().map(Writer::transaction);
         self.memory.refund_fixed(transactions.map(Writer::bytes).sum());
         self.by_slot = HashMap::default();
+        self.examples.clear();
     }
 
     /// Records the slots that a transaction changed.
@@ -84,7 +102,11 @@ impl Writers {
                         let old = std::mem::replace(&mut writers[known], writer);
                         self.memory.refund_fixed(Writer::bytes(&old.transaction));
                     }
-                    None => writers.push(writer),
+                    None => {
+                        writers.push(writer);
+                        let slots = self.examples.entry(key.0).or_default().entry(transaction.call).or_default();
+                        slots.extend((slots.len() < EXAMPLES).then_some(key.1));
+                    }
                 }
             }
         }

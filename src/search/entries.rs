@@ -1,0 +1,46 @@
+//! Writers of a mapping entry: a call that wrote another entry of the same mapping is given the wanted key.
+
+use super::{
+    objective_search::ObjectiveSearch,
+    runner::{Lent, Runner},
+    writers::Writer,
+};
+use crate::input::Transaction;
+use alloy_primitives::{Address, U256, keccak256};
+
+/// The most slots of a struct in a mapping. Heuristic.
+const MAX_MEMBERS: u64 = 16;
+/// Functions that are tried for one entry. Heuristic.
+const MAX_WRITERS: usize = 2;
+
+impl<R: Runner> ObjectiveSearch<'_, R> {
+    /// Calls that should write a slot that `reader` reads from a mapping.
+    pub(super) fn writers_of_entry(&mut self, reader: &Transaction, (account, slot): (Address, U256)) -> Vec<Writer> {
+        if slot.bit_len() <= 64 || !self.has_budget() {
+            return Vec::new();
+        }
+        self.search().budget.spend_transaction();
+        let is_in = |entry: U256, slot: U256| slot.wrapping_sub(entry) < U256::from(MAX_MEMBERS);
+        let preimages = self.runner.peek_preimages(&self.state.snapshot, reader);
+        let Some(entry) = preimages.iter().find(|it| it.bytes.len() == 64 && is_in(it.hash.into(), slot)) else {
+            return Vec::new();
+        };
+        let (key, mapping) = (U256::from_be_slice(&entry.bytes[..32]), &entry.bytes[32..]);
+        let entry_of = |key: U256| keccak256([&key.to_be_bytes::<32>()[..], mapping].concat()).into();
+
+        let (calls, mut writers) = (self.calls(), Vec::<Writer>::new());
+        let Lent { search, generator, .. } = self.runner.lend();
+        for (written, writer) in search.writers.examples(account) {
+            if writers.len() == MAX_WRITERS || writers.iter().any(|it| it.transaction.call == writer.transaction.call) {
+                continue;
+            }
+            let mut changed = writer.clone();
+            let words = writer.transaction.words(&calls);
+            let mut keys = words.iter().filter(|(_, word)| is_in(entry_of(*word), written));
+            if keys.any(|(field, _)| generator.set_word(&mut changed.transaction, field, key)) {
+                writers.push(changed);
+            }
+        }
+        writers
+    }
+}
