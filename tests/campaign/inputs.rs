@@ -51,6 +51,43 @@ fn a_root_is_set_to_fit_a_merkle_proof() {
 }
 
 #[test]
+fn signed_remainders_are_inverted() {
+    let calls = found(
+        "function run(int24 lower, int24 upper) external pure {
+            require(lower < upper && upper < -1000);
+            require(lower % 887 == 0);
+            require(upper % 887 == -13);
+            assert(false); }",
+    );
+    assert!(calls.starts_with("run(-"), "{calls}");
+}
+
+#[test]
+fn a_setter_gets_the_key_that_another_call_looks_up() {
+    let calls = found(
+        "mapping(uint => uint) entries; function set(uint key, uint word) external { entries[key] = word; }
+        function run() external view { assert(entries[uint160(address(this)) / 1234567] != 99); }",
+    );
+    assert!(calls.starts_with("set(") && calls.contains(", 99)"), "{calls}");
+}
+
+#[test]
+fn a_callback_pays_each_token_what_it_is_told() {
+    let source = "//- src/A.sol\npragma solidity ^0.8.0;
+        interface IERC20 { function balanceOf(address) external view returns (uint); function transfer(address, uint) external returns (bool); }
+        interface Payer { function pay(uint first, uint second) external; }
+        contract A { IERC20[2] tokens; uint minted; constructor(IERC20 first, IERC20 second) { tokens = [first, second]; }
+            function mint() external { uint[2] memory had = [held(0), held(1)];
+                Payer(msg.sender).pay(123456, 654321);
+                require(held(0) >= had[0] + 123456 && held(1) >= had[1] + 654321 && tokens[0] != tokens[1]); minted++; }
+            function held(uint at) internal view returns (uint) { return tokens[at].balanceOf(address(this)); }
+            function check() external view { assert(minted == 0); } }";
+    let ended = fuzz_contracts(&Sandbox::new(source).build(), &Config::default(), 1, 4_000, &["A"]);
+    let finding = ended.findings.iter().find(|it| it.violation.oracle == "assertion").expect("`mint` succeeds");
+    assert_eq!(finding.message.matches(".transfer(").count(), 2, "{}", finding.message);
+}
+
+#[test]
 fn shifts_masks_and_remainders_are_inverted_across_a_call() {
     let calls = found(
         "function mix(uint x) external pure returns (uint) { return (x >> 13) % 1000003 * 7 / 3; }

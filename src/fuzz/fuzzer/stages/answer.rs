@@ -118,10 +118,13 @@ impl Fuzzer {
                 repaid = Some(attempt).filter(|_| is_loan);
             }
         }
+        if !goes_on && is_loan {
+            repaid = self.repay(executor, &state, &call_back(Deed::Answer), budget);
+        }
         // Uses the loan before repaying it.
         let Some(repaid) = repaid else { return };
         for call in calls {
-            let both = Vec::from_iter(std::iter::once(call).chain(repaid.call_back().cloned()));
+            let both = Vec::from_iter(std::iter::once(call).chain(repaid.callback_calls().cloned()));
             self.call_back(executor, &state, repaid.with_callback_calls(both.into_iter()), budget);
         }
     }

@@ -13,6 +13,7 @@ mod mutate_last;
 mod mutate_sequence;
 mod pay_in;
 mod rehearsed;
+mod repay;
 mod replay;
 mod search;
 mod seed;
