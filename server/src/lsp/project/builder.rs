@@ -16,7 +16,7 @@ use bellwether::{
     compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, programs_in},
     corpus::{exchange::Exchange, store::CorpusStore},
     finding::ignore_mistakes,
-    fuzz::{Campaign, Options, Pool},
+    fuzz::{Campaign, Options, Pool, Techniques},
     project::{CONFIG_FILE, Config, FileRole, Project, ProjectWarning, Run},
     world::{unknown_contracts, unknown_harness_names},
 };
@@ -335,6 +335,7 @@ impl BuildLoop {
             workers,
             seed: seed.unwrap_or_else(any_seed),
             until_quiet: true,
+            techniques: techniques(),
             // A quarter of the default: an editor shares the machine, and the next save resumes.
             quiet_after: Options::default().quiet_after / 4,
             archive: archive(&cache, &project.root),
@@ -393,4 +394,15 @@ fn guarded<T>(run: impl FnOnce() -> T) -> Result<T, String> {
 
 fn half_of_the_cores() -> usize {
     std::thread::available_parallelism().map_or(1, |cores| cores.get() / 2).max(1)
+}
+
+/// All techniques but the one that `BELLWETHER_WITHOUT` names, for ablations in the editor.
+fn techniques() -> Techniques {
+    let mut techniques = Techniques::default();
+    if let Ok(name) = std::env::var("BELLWETHER_WITHOUT")
+        && !techniques.switch_off(&name)
+    {
+        tracing::warn!("BELLWETHER_WITHOUT={name}: no such technique; give one of {}", Techniques::NAMES.join(", "));
+    }
+    techniques
 }
