@@ -1,0 +1,78 @@
+//! Runs a project's own harnesses under Bellwether and under forge or Recon's fuzzer, for the same time and seeds:
+//! `cargo bench --bench harnesses -- FOLDER CONTRACT...`. `BENCHMARKS.md` has the method.
+
+#![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
+
+#[path = "../../tests/client/mod.rs"]
+mod client;
+#[allow(dead_code, reason = "shared with another benchmark")]
+#[path = "../edit_loop/copy.rs"]
+mod copy;
+#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
+#[path = "../../../tests/support/forge.rs"]
+mod forge;
+mod tools;
+
+use clap::Parser;
+use copy::ProjectCopy;
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+use tools::{Attempt, Run};
+
+/// Smaller seeds were used for tuning.
+const FIRST_SEED: u64 = 101;
+
+#[derive(Parser)]
+struct Arguments {
+    /// A trusted Foundry project with its dependencies in place, and without tests that fork.
+    folder: PathBuf,
+    /// A Foundry test contract, or `CONTRACT=FILE.yaml` for an Echidna harness, which Recon runs.
+    #[arg(required = true)]
+    harnesses: Vec<String>,
+    /// The time of each tool, for each harness and seed.
+    #[arg(long, default_value_t = 5)]
+    seconds: u64,
+    /// The number of seeds.
+    #[arg(long, default_value_t = 8)]
+    seeds: u64,
+    /// The executable of Recon's fuzzer.
+    #[arg(long, default_value = "recon")]
+    recon: PathBuf,
+    /// Passed by cargo.
+    #[arg(long, hide = true)]
+    bench: bool,
+}
+
+fn main() {
+    let Arguments { folder, harnesses, seconds, seeds, recon, .. } = Arguments::parse();
+    let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("harnesses").join(folder.file_name().unwrap());
+    let copy = ProjectCopy::new(&folder, work.join("project"));
+    println!("| harness | tests | other tool | broken: ours | theirs | only theirs | calls a second: ours | theirs |");
+    println!("|---|---:|---|---:|---:|---|---:|---:|");
+    for harness in &harnesses {
+        let (contract, config) = harness.split_once('=').map_or((&harness[..], None), |it| (it.0, Some(it.1)));
+        // The first run includes compilation.
+        let (_, tests) = Attempt { copy: &copy, contract, config, seed: 0, seconds: 1 }.bellwether();
+        let (ours, theirs): (Vec<Run>, Vec<Run>) = (FIRST_SEED..FIRST_SEED + seeds)
+            .map(|seed| {
+                let attempt = Attempt { copy: &copy, contract, config, seed, seconds };
+                (attempt.bellwether().0, if config.is_some() { attempt.recon(&recon) } else { attempt.forge(tests) })
+            })
+            .unzip();
+        let mut missed: BTreeMap<&str, u64> = BTreeMap::new();
+        for name in ours.iter().zip(&theirs).flat_map(|(ours, theirs)| theirs.broken.difference(&ours.broken)) {
+            *missed.entry(name).or_default() += 1;
+        }
+        let missed = Vec::from_iter(missed.iter().map(|(name, count)| format!("{name} ({count})"))).join(", ");
+        let broken = [&ours, &theirs].map(|runs| runs.iter().map(|run| run.broken.len()).sum::<usize>().to_string());
+        let rates = [&ours, &theirs].map(|runs| {
+            let (calls, seconds) = runs.iter().fold((0, 0.0), |sum, run| (sum.0 + run.calls, sum.1 + run.seconds));
+            if calls == 0 { String::new() } else { format!("{:.0}", calls as f64 / seconds) }
+        });
+        let tool = if config.is_some() { "Recon" } else { "forge" };
+        println!("| {contract} | {tests} | {tool} | {} | {missed} | {} |", broken.join(" | "), rates.join(" | "));
+    }
+}

@@ -1,0 +1,107 @@
+//! Runs one harness under each tool, with one thread.
+
+use crate::{copy::ProjectCopy, forge::forge};
+use serde_json::Value;
+use std::{collections::BTreeSet, env, fs, path::Path, process::Command};
+
+/// One harness with one seed.
+pub(crate) struct Attempt<'a> {
+    pub(crate) copy: &'a ProjectCopy,
+    pub(crate) contract: &'a str,
+    /// Echidna's configuration file.
+    pub(crate) config: Option<&'a str>,
+    pub(crate) seed: u64,
+    pub(crate) seconds: u64,
+}
+
+#[derive(Default)]
+pub(crate) struct Run {
+    /// The names of the tests that fail.
+    pub(crate) broken: BTreeSet<String>,
+    /// Calls of targets in `seconds`, without those of invariants.
+    pub(crate) calls: u64,
+    pub(crate) seconds: f64,
+}
+
+impl Attempt<'_> {
+    /// Also returns the number of tests.
+    pub(crate) fn bellwether(&self) -> (Run, u64) {
+        let mut fuzz = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json"]);
+        fuzz.args([
+            "--contract",
+            self.contract,
+            &format!("--seed={}", self.seed),
+            &format!("--seconds={}", self.seconds),
+        ]);
+        let output = fuzz.args(self.config.map(|file| format!("--harness-config={file}"))).output().unwrap();
+        let report: Value = serde_json::from_slice(&output.stdout)
+            .unwrap_or_else(|_| panic!("bellwether wrote no report: {}", String::from_utf8_lossy(&output.stderr)));
+        let contracts = report["contracts"].as_array().into_iter().flatten();
+        let tests = Vec::from_iter(contracts.filter_map(|it| it["tests"].as_array()).flatten());
+        assert!(!tests.is_empty(), "{} has no tests: {}", self.contract, report["errors"]);
+        let failed = tests.iter().filter(|test| test["status"] == "failed");
+        let broken = failed.filter_map(|test| test["name"].as_str().map(str::to_owned)).collect();
+        let invariants = tests.iter().filter(|test| test["signature"].as_str().is_some_and(|it| it.ends_with("()")));
+        let checks: u64 = invariants.filter_map(|test| test["runs"].as_u64()).sum();
+        let calls = report["executions"].as_u64().unwrap().saturating_sub(checks);
+        (Run { broken, calls, seconds: report["elapsed_ms"].as_f64().unwrap() / 1000.0 }, tests.len() as u64)
+    }
+
+    /// forge runs one campaign for each test, so the tests share the time. Only invariants that hold count for its speed.
+    pub(crate) fn forge(&self, tests: u64) -> Run {
+        for remains in ["cache/invariant", "cache/fuzz"] {
+            let _ = fs::remove_dir_all(self.copy.root.join(remains));
+        }
+        let (mut forge, seconds) = (self.copy.forge(), self.seconds.div_ceil(tests));
+        forge.args(["--match-contract", &format!("^{}$", self.contract), "--fuzz-seed", &self.seed.to_string()]);
+        for kind in ["INVARIANT", "FUZZ"] {
+            forge.env(format!("FOUNDRY_{kind}_RUNS"), u32::MAX.to_string());
+            forge.env(format!("FOUNDRY_{kind}_TIMEOUT"), seconds.to_string());
+        }
+        let output = forge.env("FOUNDRY_INVARIANT_SHRINK_RUN_LIMIT", "0").output().unwrap();
+        let text = String::from_utf8_lossy(&output.stdout);
+        let results = text.lines().find(|line| line.contains("\"test_results\""));
+        let results =
+            results.unwrap_or_else(|| panic!("forge ran no test: {}", String::from_utf8_lossy(&output.stderr)));
+        let (suites, mut run): (Value, _) = (serde_json::from_str(results).unwrap(), Run::default());
+        let suites = suites.as_object().into_iter().flatten();
+        for (name, test) in suites.filter_map(|(_, suite)| suite["test_results"].as_object()).flatten() {
+            if test["status"] == "Failure" {
+                run.broken.extend(name.split('(').next().map(str::to_owned));
+            } else if let Some(calls) = test["kind"]["Invariant"]["calls"].as_u64() {
+                (run.calls, run.seconds) = (run.calls + calls, run.seconds + seconds as f64);
+            }
+        }
+        run
+    }
+
+    pub(crate) fn recon(&self, executable: &Path) -> Run {
+        let (corpus, with_forge) = (tempfile::tempdir().unwrap(), self.copy.forge());
+        let (forge, path) = (forge(), env::var_os("PATH").unwrap_or_default());
+        let path = env::join_paths(forge.parent().map(Path::to_owned).into_iter().chain(env::split_paths(&path)));
+        let mut recon = Command::new(executable);
+        recon.envs(with_forge.get_envs().filter_map(|(name, value)| Some((name, value?)))).env("PATH", path.unwrap());
+        recon.current_dir(&self.copy.root).args([
+            "fuzz",
+            ".",
+            "--workers=1",
+            "--shrink-limit=0",
+            "--test-limit=1000000000",
+        ]);
+        recon.args([
+            "--contract",
+            self.contract,
+            &format!("--seed={}", self.seed),
+            &format!("--timeout={}", self.seconds),
+        ]);
+        recon.args(self.config.map(|file| format!("--config={file}"))).arg("--corpus-dir").arg(corpus.path());
+        let output = recon.output().unwrap_or_else(|error| panic!("{}: {error}; give --recon", executable.display()));
+        let text = String::from_utf8_lossy(&output.stdout);
+        let failed = text.lines().filter(|line| line.contains("): failed!")).filter_map(|line| line.split('(').next());
+        let broken: BTreeSet<String> = failed.map(str::to_owned).collect();
+        let has_run = !broken.is_empty() || text.contains("): passing");
+        assert!(has_run, "Recon ran no test: {text}{}", String::from_utf8_lossy(&output.stderr));
+        Run { broken, ..Run::default() }
+    }
+}
