@@ -7,9 +7,8 @@ use crate::code::{Program, StackEffect, Test, WordOrigin};
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
-/// Blocks and tests that are looked at for one branch. A word that is no comparison uses up all of them, so this bounds
-/// the cost of a branch. Inversion still sees comparisons that lie further back. Heuristic.
-const MAX_LOOKUPS: u32 = 32;
+/// Blocks and tests that are looked at for one branch; chosen by hand.
+const MAX_LOOKUPS: u32 = 192;
 
 /// The operands that an instruction saw last, and when.
 #[derive(Debug, Clone, Copy, Default)]
