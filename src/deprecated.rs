@@ -55,7 +55,7 @@ pub mod evm {
 
     #[deprecated(note = "use `oracle::SENTINEL_SLOT`")]
     pub fn probe_near(slot: U256) -> U256 {
-        crate::oracle::arbitrary_write::sentinel_near(slot)
+        crate::oracle::sentinel::sentinel_near(slot)
     }
 }
 

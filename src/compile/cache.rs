@@ -42,7 +42,7 @@ pub(super) struct Cache {
 impl Cache {
     pub(super) fn new(project: &Path) -> Self {
         let folder = project.join("build").join(FORMAT_VERSION);
-        super::toolchain::sweep(&folder);
+        super::cache_files::sweep(&folder);
         Self {
             project: project.to_owned(),
             folder,
@@ -88,7 +88,7 @@ impl Cache {
 
     pub(super) fn insert(&mut self, key: String, file: CompiledFile) -> Arc<CompiledFile> {
         if let Ok(text) = serde_json::to_string(&file)
-            && let Err(error) = super::toolchain::write_atomically(&self.path(&key), &seal(&text))
+            && let Err(error) = super::cache_files::write_atomically(&self.path(&key), &seal(&text))
             && !std::mem::replace(&mut self.complained, true)
         {
             tracing::warn!(folder = %self.folder.display(), %error, "the cache cannot be written; compiled files are kept in memory only");

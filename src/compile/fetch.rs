@@ -3,6 +3,7 @@
 //! needed is decided elsewhere.
 
 use super::{
+    cache_files::STAGED,
     process::{Processes, RunError},
     published,
     search_path::SearchPath,
@@ -16,9 +17,6 @@ use std::{
     sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, mpsc},
     time::{Duration, Instant},
 };
-
-/// The prefix of the folder that an interrupted install leaves behind.
-pub(super) const STAGED: &str = "install-";
 
 /// npm's retries of a request, and its timeout for one in milliseconds; chosen by hand. With its defaults it would try for over
 /// five minutes.

@@ -5,6 +5,7 @@ mod assemble;
 mod batch;
 mod build;
 mod cache;
+mod cache_files;
 mod closures;
 mod compilation;
 mod compiled;
@@ -54,6 +55,7 @@ pub use build::{
 };
 pub use cache::project_folder;
 pub(crate) use cache::{hash, tagged};
+pub(crate) use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;
 pub(crate) use forgotten::{StoredFile, folders, surplus};
 pub use incremental::{CompilerEvent, IncrementalCompiler};
@@ -64,7 +66,6 @@ pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
 pub use standard_json::read_source_map;
 pub(crate) use stub::Stub;
 pub use toolchain::{NoCompiler, Toolchain};
-pub(crate) use toolchain::{sweep, write_atomically};
 pub(crate) use wrappers::wrapped_file;
 
 use crate::project::{Project, SolcChoice};

@@ -1,6 +1,6 @@
 //! The published releases of solc. The list is downloaded at most once a day and kept beside the compilers.
 
-use super::toolchain::write_atomically;
+use super::cache_files::write_atomically;
 use semver::Version;
 use std::{
     collections::BTreeMap,

@@ -132,7 +132,7 @@ pub(super) fn gas_price(at: At<'_>) -> InstructionExecResult {
         .chain
         .cheats
         .as_deref()
-        .filter(|cheats| cheats.are_allowed(at.host.tx.kind, &at.host.journaled_state.database))
+        .filter(|cheats| cheats.are_allowed(at.host.tx.kind, at.host.journaled_state.database.test_address()))
     {
         Some(cheats) => cheats.state().gas_price.unwrap_or(configured),
         None => configured.max(at.host.block.basefee),

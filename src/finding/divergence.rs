@@ -24,7 +24,7 @@ pub(super) fn describe(harness: &Harness, proof: &Proof) -> Option<String> {
             Some((format!("`{variable}` ends at {actual}"), format!("it is {other}")))
         }
         Divergence::FailedCalls(callee) => Some((
-            format!("The call to {} reverts", name(harness, callee).unwrap_or_else(|| "the callee".to_owned())),
+            name(harness, callee).map_or("The call reverts".to_owned(), |it| format!("The call to {it} reverts")),
             "the transaction takes the same path and has the same result".to_owned(),
         )),
         Divergence::Operation(operations) => {

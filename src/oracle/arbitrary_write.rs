@@ -1,5 +1,5 @@
 //! `arbitrary-write`: a caller can write to a storage slot of their choice (SWC-124). It is proven by a write to
-//! [`SENTINEL_SLOT`], which no code writes to by itself: a caller who can reach that slot can reach the owner's too. The oracle
+//! [`SENTINEL_SLOT`](super::SENTINEL_SLOT), which no code writes to by itself: a caller who can reach that slot can reach the owner's too. The oracle
 //! gives the search the distance of each write from that slot; how the search gets closer is not known here.
 
 use super::{
@@ -8,6 +8,7 @@ use super::{
     interface::{Needs, Oracle, WriteGoal},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
+    sentinel::{distance_from_sentinel, sentinel_near},
     triage::attacker::{self, StrangerPower},
     trial::Trial,
     violation::{Cause, Violation},
@@ -29,24 +30,6 @@ const META: OracleMeta = oracle_meta! {
     level: Level::Error,
     description: "A caller can write to any storage slot",
 };
-
-/// A slot that no contract uses by itself, since no text is known that hashes to it: a caller who makes a contract write there
-/// can make it write anywhere (HARVEY §IV-C, memory accesses). It is the same in every session, so that a sequence proves the
-/// same in every replay.
-pub const SENTINEL_SLOT: U256 =
-    U256::from_limbs([0x3a0c_9d4e_71b5_f268, 0x86e1_2b7f_c05d_934a, 0xd17a_40f3_9b6c_e825, 0x5c92_e6a8_1f37_0bd4]);
-
-/// The slot in the sentinel's aligned group of eight that has the lowest three bits of `slot`. Structures and packed arrays
-/// advance by powers of two, so that they may never come to the sentinel itself.
-pub(crate) fn sentinel_near(slot: U256) -> U256 {
-    let low = U256::from(7);
-    (SENTINEL_SLOT & !low) | (slot & low)
-}
-
-/// The distance of a slot from the closest one that counts as the sentinel.
-pub(crate) fn distance_from_sentinel(slot: U256) -> U256 {
-    slot.abs_diff(sentinel_near(slot))
-}
 
 /// The SSTOREs that wrote another word than zero to the sentinel.
 pub(crate) fn proven(observation: &Observation) -> impl Iterator<Item = (ProgramId, u32)> {

@@ -36,6 +36,7 @@ mod property;
 mod reentrancy;
 mod requirement;
 mod self_destruct;
+pub(crate) mod sentinel;
 mod set;
 mod settings;
 mod signature_replay;
@@ -53,11 +54,11 @@ mod weight;
 pub use crate::deprecated::oracle::*;
 
 pub use self::{
-    arbitrary_write::SENTINEL_SLOT,
     evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},
     execution::Execution,
     interface::{Needs, Oracle, WriteGoal},
     meta::OracleMeta,
+    sentinel::SENTINEL_SLOT,
     set::OracleSet,
     settings::SETTINGS,
     triage::{

@@ -1,8 +1,8 @@
 //! A [`Proof`] is the result of the experiment that decided a finding. The explanation prints its observable in both
 //! runs, and the regression test asserts its relation. Neither knows which oracle ran the experiment.
 
-use super::arbitrary_write::sentinel_near;
 use super::evidence::{Evidence, Getter, Replay, StoredWord};
+use super::sentinel::sentinel_near;
 use super::violation::Place;
 use crate::{
     compile::SourceRange,

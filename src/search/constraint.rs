@@ -5,7 +5,10 @@ use crate::{
     code::ProgramId,
     corpus::Objective,
     evm::{Branch, Edge, Observation, Operator, SlotWrite},
-    oracle::arbitrary_write::{distance_from_sentinel, proven, sentinel_near},
+    oracle::{
+        arbitrary_write::proven,
+        sentinel::{distance_from_sentinel, sentinel_near},
+    },
     solve::{Difference, Integer, Relation},
     tuning::Tuning,
 };

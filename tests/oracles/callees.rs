@@ -31,7 +31,7 @@ fn a_contract_that_fails_goes_unnoticed_however_it_is_compiled() {
     );
     let expected = expect![[r#"
         warning[exception-disorder] 6: failure of the called contract goes unnoticed: add(11)
-          The call to the callee reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
+          The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
     "#]];
     for settings in ["optimizer = false", "optimizer = true", "via_ir = true", "optimizer = true\nvia_ir = true"] {
         if !settings.contains("via_ir") || slow::is_asked() {
@@ -51,7 +51,7 @@ fn a_contract_that_fails_without_a_word_goes_unnoticed() {
                 count++; } }",
         expect![[r#"
             warning[exception-disorder] 6: failure of the called contract goes unnoticed: add(11)
-              The call to the callee reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
+              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }
@@ -74,7 +74,7 @@ fn a_contract_is_asked_for_something_before_it_fails() {
                 fetched[msg.sender] += amount; } }",
         expect![[r#"
             warning[exception-disorder] 8: failure of the called contract goes unnoticed: register.prescribe(owner, 0), fetch(1, 1)
-              The call to the callee reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
+              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }
@@ -109,7 +109,7 @@ fn a_failure_that_is_looked_at_is_no_warning() {
         ),
         expect![[r#"
             information[exception-disorder] 22: failure of the called contract goes unnoticed: compare(11)
-              The call to the callee reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
+              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
         "#]],
     );
 }
@@ -123,7 +123,7 @@ fn an_ignored_failure_without_a_loss_is_information() {
         ),
         expect![[r#"
             information[exception-disorder] 5: failure of the called contract goes unnoticed: add(11)
-              The call to the callee reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
+              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
         "#]],
     );
 }

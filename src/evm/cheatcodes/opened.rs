@@ -139,7 +139,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         CallInput::SharedBuffer(range) => memory.get(range.clone()).unwrap_or_default(),
     };
     if call.target_address == CHEATCODE_ADDRESS
-        && cheats.are_allowed(machine.tx.kind, &machine.journaled_state.database)
+        && cheats.are_allowed(machine.tx.kind, machine.journaled_state.database.test_address())
     {
         return answer(machine, cheats, call, input, depth);
     }

@@ -35,7 +35,8 @@ pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
     }
     cheats.origin = chain.origin.filter(|_| is_test);
     let inline = selector.filter(|_| is_test).and_then(|selector| chain.isolate_overrides.get(selector));
-    cheats.isolates = inline.copied().unwrap_or(chain.isolate) && cheats.are_allowed(machine.tx.kind, before);
+    cheats.isolates =
+        inline.copied().unwrap_or(chain.isolate) && cheats.are_allowed(machine.tx.kind, chain.test_address);
     let state = cheats.state();
     machine.block.gas_limit = chain.block_gas_limit;
     machine.cfg.chain_id = state.chain_id.unwrap_or(chain.chain_id);

@@ -12,7 +12,6 @@ use super::{
     state::CheatState,
     state_diff::StateDiff,
 };
-use crate::evm::Snapshot;
 use alloy_primitives::{Address, Log, TxKind, U256};
 use std::{
     collections::BTreeMap,
@@ -141,8 +140,8 @@ impl Cheats {
     }
 
     /// Whether a transaction may use cheatcodes. If not, their account behaves like any other.
-    pub(in crate::evm) fn are_allowed(&self, transaction: TxKind, state: &Snapshot) -> bool {
-        !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != state.test_address())
+    pub(in crate::evm) fn are_allowed(&self, transaction: TxKind, test_contract: Address) -> bool {
+        !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != test_contract)
     }
 
     /// What outlives the transaction.
