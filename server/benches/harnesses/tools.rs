@@ -40,12 +40,16 @@ impl Attempt<'_> {
         let contracts = report["contracts"].as_array().into_iter().flatten();
         let tests = Vec::from_iter(contracts.filter_map(|it| it["tests"].as_array()).flatten());
         assert!(!tests.is_empty(), "{} has no tests: {}", self.contract, report["errors"]);
+        // forge does not run the Echidna properties that a test contract inherits.
+        let is_shared =
+            |name: &&str| self.config.is_some() || name.starts_with("invariant") || name.starts_with("test");
         let failed = tests.iter().filter(|test| test["status"] == "failed");
-        let broken = failed.filter_map(|test| test["name"].as_str().map(str::to_owned)).collect();
+        let broken = failed.filter_map(|test| test["name"].as_str()).filter(is_shared).map(str::to_owned).collect();
+        let count = tests.iter().filter_map(|test| test["name"].as_str()).filter(is_shared).count();
         let invariants = tests.iter().filter(|test| test["signature"].as_str().is_some_and(|it| it.ends_with("()")));
         let checks: u64 = invariants.filter_map(|test| test["runs"].as_u64()).sum();
         let calls = report["executions"].as_u64().unwrap().saturating_sub(checks);
-        (Run { broken, calls, seconds: report["elapsed_ms"].as_f64().unwrap() / 1000.0 }, tests.len() as u64)
+        (Run { broken, calls, seconds: report["elapsed_ms"].as_f64().unwrap() / 1000.0 }, count.max(1) as u64)
     }
 
     /// forge runs one campaign for each test, so the tests share the time. Only invariants that hold count for its speed.
