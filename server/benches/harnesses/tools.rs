@@ -2,7 +2,15 @@
 
 use crate::{copy::ProjectCopy, forge::forge};
 use serde_json::Value;
-use std::{collections::BTreeSet, env, fs, path::Path, process::Command};
+use std::{
+    collections::BTreeSet,
+    env, fs,
+    io::{BufRead, BufReader},
+    path::Path,
+    process::{Command, Stdio},
+    thread,
+    time::Duration,
+};
 
 /// One harness with one seed.
 pub(crate) struct Attempt<'a> {
@@ -93,19 +101,19 @@ impl Attempt<'_> {
             "--shrink-limit=0",
             "--test-limit=1000000000",
         ]);
-        recon.args([
-            "--contract",
-            self.contract,
-            &format!("--seed={}", self.seed),
-            &format!("--timeout={}", self.seconds),
-        ]);
+        recon.args(["--contract", self.contract, &format!("--seed={}", self.seed)]);
         recon.args(self.config.map(|file| format!("--config={file}"))).arg("--corpus-dir").arg(corpus.path());
-        let output = recon.output().unwrap_or_else(|error| panic!("{}: {error}; give --recon", executable.display()));
-        let text = String::from_utf8_lossy(&output.stdout);
-        let failed = text.lines().filter(|line| line.contains("): failed!")).filter_map(|line| line.split('(').next());
-        let broken: BTreeSet<String> = failed.map(str::to_owned).collect();
-        let has_run = !broken.is_empty() || text.contains("): passing");
-        assert!(has_run, "Recon ran no test: {text}{}", String::from_utf8_lossy(&output.stderr));
-        Run { broken, ..Run::default() }
+        let spawned = recon.stdout(Stdio::piped()).spawn();
+        let mut child = spawned.unwrap_or_else(|error| panic!("{}: {error}; give --recon", executable.display()));
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
+        assert!(lines.any(|line| line.contains("Starting fuzzing campaign")), "Recon did not run {}", self.contract);
+        let failed = |line: String| {
+            Some(line.strip_suffix(" falsified!")?.rsplit_once("Test ")?.1.split('(').next()?.to_owned())
+        };
+        let reader = thread::spawn(move || lines.filter_map(failed).collect());
+        // Its own `--timeout` does not end a campaign in which a property still holds.
+        thread::sleep(Duration::from_secs(self.seconds));
+        child.kill().and_then(|()| child.wait()).unwrap();
+        Run { broken: reader.join().unwrap(), ..Run::default() }
     }
 }
