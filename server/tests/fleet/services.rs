@@ -148,10 +148,16 @@ fn minimise(place: Place<'_>) {
 #[track_caller]
 fn run_together(machines: usize, place: Place<'_>) {
     let project = several(4);
-    let budget = ["--seed", "1", "--executions", "30000"];
-    let alone = fuzz(project.path(), &budget);
+    let alone = fuzz(project.path(), &["--seed", "1", "--executions", "30000"]);
     assert_eq!(ids(&alone).len(), 4, "{alone:#}");
-    let running: Vec<Running> = (0..machines).map(|_| place.start(project.path(), &budget)).collect();
+    // A machine that ends frees its number, so none ends before the last has joined.
+    let endless = ["--seed", "1", "--seconds", "0"];
+    let running: Vec<Running> = (0..machines).map(|_| place.start(project.path(), &endless)).collect();
+    poll_until("all machines and findings", || {
+        let status = place.status(project.path());
+        numbers(&status).len() == machines && status["findings"].as_array().is_some_and(|all| all.len() == 4)
+    });
+    running.iter().for_each(|machine| machine.signal("-INT"));
     let reports: Vec<Value> = running.into_iter().map(Running::report).collect();
     let seeds: BTreeSet<u64> = reports.iter().map(|report| number(&report["seed"])).collect();
     assert_eq!(seeds.len(), machines, "each has a number of its own: {seeds:?}");
