@@ -149,38 +149,39 @@ pub(super) struct SvmFailure {
     pub(super) words: String,
 }
 
-/// Fetches a native compiler. svm panics on odd answers and has a time limit of ten minutes: on a thread of its own neither hurts.
+/// Fetches a native compiler.
 pub(super) fn by_svm(version: &Version, limit: Duration) -> Result<(), SvmFailure> {
-    let (send, receive) = mpsc::channel();
     let wanted = version.clone();
-    let install = move || {
-        choose_tls_provider();
-        let installed = svm::blocking_install(&wanted).map_err(|error| SvmFailure {
-            is_unreachable: matches!(error, svm::SvmError::ReqwestError(_) | svm::SvmError::UnsuccessfulResponse(..)),
-            words: error.to_string().lines().next().unwrap_or("failed").to_owned(),
-        });
-        send.send(installed.map(drop))
-    };
-    let failure = |is_unreachable, words| Err(SvmFailure { is_unreachable, words });
-    if let Err(error) = std::thread::Builder::new().name("svm".to_owned()).spawn(install) {
-        return failure(false, error.to_string());
-    }
-    match receive.recv_timeout(limit) {
-        Ok(installed) => installed,
-        Err(mpsc::RecvTimeoutError::Timeout) => failure(true, format!("no answer within {} s", limit.as_secs_f32())),
-        Err(mpsc::RecvTimeoutError::Disconnected) => failure(false, "svm panicked".to_owned()),
-    }
+    ask_svm(limit, move || svm::blocking_install(&wanted).map(drop))
 }
 
 /// The releases that svm's server lists for this platform.
 pub(super) fn releases_by_svm() -> Option<Vec<Version>> {
+    ask_svm(LIST_LIMIT, svm::blocking_all_versions).ok()
+}
+
+/// svm panics on odd answers and has a time limit of ten minutes: on a thread of its own neither hurts.
+fn ask_svm<T: Send + 'static>(
+    limit: Duration,
+    ask: impl FnOnce() -> Result<T, svm::SvmError> + Send + 'static,
+) -> Result<T, SvmFailure> {
     let (send, receive) = mpsc::channel();
-    let list = move || {
+    let run = move || {
         choose_tls_provider();
-        send.send(svm::blocking_all_versions().ok())
+        send.send(ask().map_err(|error| SvmFailure {
+            is_unreachable: matches!(error, svm::SvmError::ReqwestError(_) | svm::SvmError::UnsuccessfulResponse(..)),
+            words: error.to_string().lines().next().unwrap_or("failed").to_owned(),
+        }))
     };
-    std::thread::Builder::new().name("svm".to_owned()).spawn(list).ok()?;
-    receive.recv_timeout(LIST_LIMIT).ok()?
+    let failure = |is_unreachable, words| Err(SvmFailure { is_unreachable, words });
+    if let Err(error) = std::thread::Builder::new().name("svm".to_owned()).spawn(run) {
+        return failure(false, error.to_string());
+    }
+    match receive.recv_timeout(limit) {
+        Ok(answer) => answer,
+        Err(mpsc::RecvTimeoutError::Timeout) => failure(true, format!("no answer within {} s", limit.as_secs_f32())),
+        Err(mpsc::RecvTimeoutError::Disconnected) => failure(false, "svm panicked".to_owned()),
+    }
 }
 
 fn choose_tls_provider() {

@@ -1,18 +1,21 @@
 //! The observable of an experiment in both of its runs, as a sentence.
 
-use super::{slots::Slots, story::name};
+use super::{
+    slots::Slots,
+    story::{name, sender},
+};
 use crate::{
     evm::{FailureKind, Preimage},
     experiment::{Amount, Asset, Divergence, magnitude},
     harness::Harness,
-    input::{InstanceId, brief::short},
+    input::InstanceId,
     oracle::Proof,
 };
 use alloy_primitives::{Address, U256};
 
 /// Describes the first observable that violates the relation and has a value to show.
 pub(super) fn describe(harness: &Harness, proof: &Proof) -> Option<String> {
-    let account = |address: Address| name(harness, address).unwrap_or_else(|| short(&address.to_string()));
+    let account = |address: Address| sender(&|it| name(harness, it), address);
     let (actual, other) = proof.divergences.iter().find_map(|divergence| match *divergence {
         Divergence::Balance { asset, ref accounts, changes } => {
             let names: Vec<String> = accounts.iter().copied().map(account).collect();
