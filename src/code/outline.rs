@@ -58,7 +58,7 @@ fn functions(build: &Build, program: &Program) -> Vec<FunctionOutline> {
             let Some(function) = program.range(instruction.pc).and_then(&mut function_at) else { continue };
             let (blocks, branches) = found.entry(function).or_default();
             blocks.insert(block);
-            if program.conditions.branches.contains_key(&instruction.pc) && program.is_in_source(instruction.pc) {
+            if program.conditions.branches.contains_key(&instruction.pc) && program.is_written_jump(instruction.pc) {
                 branches.push(instruction.pc);
             }
         }

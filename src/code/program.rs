@@ -170,10 +170,15 @@ impl Program {
 
     /// Whether it reverts with `Panic(1)` of its own making, as a failing `assert` does.
     pub fn is_failing_assertion(&self, block: &Block) -> bool {
+        self.panics_with(block, 0x01)
+    }
+
+    /// Whether it reverts with a `Panic` of its own making that has this code.
+    pub(super) fn panics_with(&self, block: &Block, code: u8) -> bool {
         let pushed = |instruction: &Instruction| instruction.pushed(&self.code);
         let is_code = |three: &[Instruction]| {
-            let [code, at, store] = three else { return false };
-            (pushed(code), pushed(at), store.opcode) == (Some(U256::ONE), Some(U256::from(4)), opcode::MSTORE)
+            let [word, at, store] = three else { return false };
+            (pushed(word), pushed(at), store.opcode) == (Some(U256::from(code)), Some(U256::from(4)), opcode::MSTORE)
         };
         self.is_panic(block) && self.instructions_of(block).windows(3).any(is_code)
     }

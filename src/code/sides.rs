@@ -4,11 +4,26 @@
 use super::program::Program;
 use crate::compile::{Ast, Decision, SourceId, SourceRange};
 
+/// Codes of `Panic(uint256)`.
+const OVERFLOW: u8 = 0x11;
+const ALLOCATION: u8 = 0x41;
+
 impl Program {
     /// The branches that the user wrote: the byte offsets of their JUMPIs, with their places in the source, in the order of the code.
     pub fn written_branches(&self) -> impl Iterator<Item = (u32, SourceRange)> {
-        let written = self.conditions.branches.keys().copied().filter(|pc| self.is_in_source(*pc));
-        written.filter_map(|pc| Some((pc, self.range(pc)?)))
+        self.written_jumps().filter_map(|pc| Some((pc, self.range(pc)?)))
+    }
+
+    /// The byte offsets of the JUMPIs that count for branch coverage, in order.
+    pub(crate) fn written_jumps(&self) -> impl Iterator<Item = u32> {
+        self.conditions.branches.keys().copied().filter(|pc| self.is_written_jump(*pc))
+    }
+
+    /// Whether a JUMPI counts for branch coverage. Via-IR inlines the compiler's overflow and allocation checks, and gives them
+    /// the range of any code nearby, even of a string constant.
+    pub(super) fn is_written_jump(&self, pc: u32) -> bool {
+        let is_check = |to| [OVERFLOW, ALLOCATION].iter().any(|code| self.panics_with(self.block(to), *code));
+        self.is_in_source(pc) && !self.block_of(pc).and_then(|id| self.jumps_to(self.block(id))).is_some_and(is_check)
     }
 
     /// Which result of a condition makes the JUMPI at `pc` go this way. None where that is not certain.

@@ -249,8 +249,7 @@ impl<'a> ReachedBy<'a> {
     /// Edges of the branches that the user wrote, in the runtime code of a contract.
     pub fn branches(&self, contract: ContractId) -> Share {
         let (id, program) = self.0[0].runtime(contract);
-        let written = program.conditions.branches.keys().copied().filter(|pc| program.is_in_source(*pc));
-        self.edges(contract, id, written)
+        self.edges(contract, id, program.written_jumps())
     }
 
     /// Edges of these branches of a program, the byte offsets of JUMPIs, in sessions of a contract.

@@ -167,3 +167,15 @@ fn nothing_is_told_before_anything_was_run() {
     assert_eq!(campaign.survey().why_not_reached(&sandbox.root().join("A.sol"), 4), None);
     campaign.stop();
 }
+
+#[test]
+fn an_overflow_check_that_via_ir_inlines_is_no_branch() {
+    let mut sandbox = Sandbox::new(
+        "//- foundry.toml\n[profile.default]\nvia_ir = true\noptimizer = true\n//- src/A.sol
+        pragma solidity ^0.8.0;
+        contract A { string constant LOW = 'low'; uint256 total;
+            function add(uint128 n) external { require(n > 9, LOW); total += n; } }",
+    );
+    let branches = campaign(&mut sandbox, 2_000).progress()[0].branches;
+    assert_eq!((branches.covered, branches.known), (2, 2));
+}

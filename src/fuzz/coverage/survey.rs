@@ -292,8 +292,7 @@ impl Worlds<'_> {
         }
         let [_, runtime] = own_programs(harness);
         let program = harness.programs.get(runtime);
-        let written: Vec<u32> =
-            program.conditions.branches.keys().copied().filter(|pc| program.is_in_source(*pc)).collect();
+        let written: Vec<u32> = program.written_jumps().collect();
         ContractSurvey {
             harness: harness.clone(),
             executions: self.executions(),
