@@ -116,12 +116,38 @@ impl<'a> ConditionTracer<'a> {
     }
 
     /// The comparison behind a word of the running block. Falls back to the comparison of the word itself with 0.
+    #[inline(always)]
     pub(super) fn decide(&mut self, origin: WordOrigin, word: U256) -> DecidingComparison {
+        let truth = !word.is_zero();
+        self.plain(origin)
+            .filter(|comparison| comparison.is_true() == truth)
+            .unwrap_or_else(|| self.trace(origin, word))
+    }
+
+    /// The usual case, which needs no history: one comparison of numbers in the running block, or its opposite.
+    #[inline(always)]
+    fn plain(&self, origin: WordOrigin) -> Option<DecidingComparison> {
+        let test = |origin| {
+            if let WordOrigin::Test(index) = origin { Some((index, &self.table.tests[index as usize])) } else { None }
+        };
+        let ((index, test), negated) = match test(origin)? {
+            (_, Test::Not(of)) => (test(*of)?, true),
+            other => (other, false),
+        };
+        let Test::Compare { opcode, of: WordOrigin::Unknown, .. } = *test else { return None };
+        let SeenOperands { left, right, .. } = self.seen(index)?;
+        Some(DecidingComparison { operator: operator(opcode), left, right, negated, boolean: false })
+    }
+
+    fn trace(&mut self, origin: WordOrigin, word: U256) -> DecidingComparison {
         let truth = !word.is_zero();
         if let WordOrigin::Test(index) = origin
             && let Test::Addend(addend) = self.table.tests[index as usize]
         {
             return DecidingComparison::of_sum(word, addend);
+        }
+        if matches!(origin, WordOrigin::Entry(_)) && word > U256::ONE {
+            return DecidingComparison::of_sum(word, U256::ZERO);
         }
         let now = TracePoint { position: None, left: u64::MAX };
         let found = self.look(origin, now, Some(truth)).filter(|comparison| comparison.is_true() == truth);
@@ -143,7 +169,12 @@ impl<'a> ConditionTracer<'a> {
             Test::Compare { opcode, of, flip, strict, .. } => {
                 let truth = if strict { None } else { truth.map(|truth| truth != flip) };
                 let is_number = matches!(opcode, opcode::SUB | opcode::XOR);
-                match self.look(of, point, truth) {
+                let inner = match of {
+                    WordOrigin::Unknown => None,
+                    WordOrigin::Entry(_) if self.is_of_number(index, point) => None,
+                    _ => self.look(of, point, truth),
+                };
+                match inner {
                     Some(inner) if !strict || inner.boolean => {
                         let inner = if flip { inner.flipped() } else { inner };
                         Some(inner.boolean(!is_number))
@@ -176,6 +207,11 @@ impl<'a> ConditionTracer<'a> {
             }
             Test::Addend(_) => None,
         }
+    }
+
+    /// Whether a test compared a word above 1, which no comparison in an earlier block can have left.
+    fn is_of_number(&self, test: u32, point: TracePoint) -> bool {
+        self.seen(test).is_some_and(|seen| seen.clock <= point.left && (seen.left | seen.right) > U256::ONE)
     }
 
     /// The operands that the instruction of a test saw last.
