@@ -4,7 +4,7 @@
 use crate::{
     code::Programs,
     compile::Build,
-    evm::{Call, CallTree, Executor, Observation, Outcome, Snapshot},
+    evm::{CHEATCODE_ADDRESS, Call, CallTree, Executor, FAILED_SLOT, Observation, Outcome, Snapshot},
     harness::Harness,
     world::attacker,
 };
@@ -69,6 +69,11 @@ impl<'a> Execution<'a> {
     /// Whether the account of a person is an attacker's, whose call succeeded in it.
     pub fn called_back(&self, account: Address) -> bool {
         attacker::tells_success(self.slot_after(account, attacker::SUCCESS_SLOT)) && self.before().has_code(account)
+    }
+
+    /// Whether a test has noted that it failed, after the call.
+    pub(super) fn has_failed(&self) -> bool {
+        !self.slot_after(CHEATCODE_ADDRESS, FAILED_SLOT).is_zero()
     }
 
     /// Whether it used `ecrecover`.

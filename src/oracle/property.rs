@@ -120,7 +120,7 @@ fn breaks_all(harness: &Harness, execution: &Execution<'_>) -> Option<(CallId, &
 /// Whether a call fails an assertion of forge-std or ds-test, whatever its message.
 fn fails_library_assertion(execution: &Execution<'_>) -> bool {
     match execution.outcome.status {
-        Status::Success => execution.after().has_failed() && !execution.before().has_failed(),
+        Status::Success => execution.has_failed() && !execution.before().has_failed(),
         Status::Revert => {
             let output = &execution.outcome.output;
             execution.observation().calls.failed_assertion.as_ref() == Some(output)
@@ -155,11 +155,11 @@ pub(super) fn fails(execution: &Execution<'_>, kind: PropertyKind) -> bool {
     match (status, kind) {
         (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
         (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
-        (Status::Success, kind) if kind.is_of_failure() => !execution.after().has_failed(),
+        (Status::Success, kind) if kind.is_of_failure() => !execution.has_failed(),
         (Status::Revert | Status::Halt(_), _) => !says_nothing,
         (Status::Success, PropertyKind::IsTrue) => output.iter().all(|byte| *byte == 0),
         // Before reverts said it, a failure was noted here.
-        (Status::Success, _) => execution.after().has_failed(),
+        (Status::Success, _) => execution.has_failed(),
     }
 }
 

@@ -214,7 +214,7 @@ impl Fuzzer {
         self.note_unpaid(unpaid, state, &transaction, new_path);
         if outcome.status == Status::Success {
             let sender = transaction.sender;
-            let balances = || [state.snapshot.balance(sender), executor.after().balance(sender)];
+            let balances = || [state.snapshot.balance(sender), executor.balance_after(sender)];
             self.withdrawals.note(&transaction, executor.observation(), new_path, &harness.calls, balances);
         }
         let mut keys = Keys::default();
