@@ -18,12 +18,15 @@ use crate::{
     input::{Field, Transaction},
     solve::{Relation, WorkBudget},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, U256, map::HashSet};
 use rand::{
     RngExt,
     seq::{IndexedRandom, SliceRandom},
 };
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
+
+/// The kept states among which a late attempt chooses its start. Heuristic.
+const SAMPLED_STATES: usize = 48;
 
 /// Makes one attempt at an objective, and raises its rank in the queue if the attempt failed.
 pub(crate) fn attempt(runner: &mut impl Runner, candidate: Candidate) -> Reached {
@@ -199,9 +202,16 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     /// run gets to the objective is taken.
     fn move_elsewhere(&mut self, transaction: &Transaction) -> Result<(), Reached> {
         self.run(&Assignment::new(transaction, &self.state))?;
-        let choices = self.choices(&slots_read(self.runner.observation(), self.tuning.looked_slots));
-        for _ in 0..self.tuning.elsewhere_states {
-            let Some(words) = choices.choose(self.runner.lend().rng) else { break };
+        let mut slots = slots_read(self.runner.observation(), self.tuning.looked_slots);
+        slots.shuffle(self.runner.lend().rng);
+        // A look into every state for every slot would cost more than the attempt. Only the extremes need all of them.
+        let count = self.runner.states().len();
+        let end = self.runner.lend().rng.random_range(count.min(SAMPLED_STATES)..=count);
+        let states = if self.attempt <= 4 { 0..count } else { end.saturating_sub(SAMPLED_STATES)..end };
+        let choices =
+            slots.into_iter().map(|slot| self.other_words(slot, states.clone())).filter(|words| !words.is_empty());
+        let choices: Vec<_> = choices.take(self.tuning.elsewhere_states).collect();
+        for words in choices.iter().cycle().take(self.tuning.elsewhere_states) {
             let choice = match self.attempt {
                 ..=2 => words.iter().max_by_key(|(word, _)| *word),
                 3..=4 => words.iter().min_by_key(|(word, _)| *word),
@@ -217,22 +227,12 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(())
     }
 
-    /// For each slot that holds another word in some kept state: these words, each with the latest such state, which is the
-    /// deepest one.
-    fn choices(&self, slots: &[(Address, U256)]) -> Vec<Vec<(U256, Arc<State>)>> {
-        let states = || self.runner.states().iter().rev().filter(|state| state.depth < self.runner.max_depth());
-        let choices = slots.iter().map(|(address, slot)| {
-            let mut words = vec![(self.state.snapshot.slot(*address, *slot), self.state.clone())];
-            for state in states() {
-                let word = state.snapshot.slot(*address, *slot);
-                if words.iter().all(|(known, _)| *known != word) {
-                    words.push((word, state.clone()));
-                }
-            }
-            words.swap_remove(0);
-            words
-        });
-        choices.filter(|words| !words.is_empty()).collect()
+    /// The other words that a slot holds in these kept states, each with the latest such state, which is the deepest one.
+    fn other_words(&self, (address, slot): (Address, U256), states: Range<usize>) -> Vec<(U256, Arc<State>)> {
+        let mut seen = HashSet::<U256>::from_iter([self.state.snapshot.slot(address, slot)]);
+        let states = self.runner.states()[states].iter().rev().filter(|state| state.depth < self.runner.max_depth());
+        let words = states.map(|state| (state.snapshot.slot(address, slot), state));
+        words.filter(|(word, _)| seen.insert(*word)).map(|(word, state)| (word, state.clone())).collect()
     }
 }
 
