@@ -1,4 +1,4 @@
-//! Ablation of search stages on any project: `cargo bench --bench search -- TRANSACTIONS SEEDS FOLDER:CONTRACT...`.
+//! Ablation of search stages on any project: `cargo bench --bench search -- TRANSACTIONS SEEDS FOLDER:CONTRACT... [STAGE...]`.
 //! Prints the branches covered and the errors and warnings found, summed over seeds that were not used for tuning.
 
 mod support;
@@ -11,22 +11,28 @@ use support::{
 };
 
 const FIRST_SEED: u64 = 101;
-const WITHOUT: [&str; 4] = ["nothing", "inversion", "crossover", "live-values"];
+/// The stages that are left out in turn, unless some are named.
+const STAGES: [&str; 5] = ["inversion", "crossover", "live-values", "mapping-writers", "repayment"];
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).filter(|word| word != "--bench").collect();
     let number = |at: usize| arguments.get(at)?.parse::<u64>().ok();
-    let subjects: Option<Vec<_>> = arguments.iter().skip(2).map(|it| it.rsplit_once(':')).collect();
+    let (named, subjects): (Vec<_>, Vec<_>) =
+        arguments.iter().skip(2).map(String::as_str).partition(|it| STAGES.contains(it));
+    let subjects: Option<Vec<_>> = subjects.iter().map(|it| it.rsplit_once(':')).collect();
     let (Some(transactions), Some(seeds), Some(subjects)) = (number(0), number(1), subjects) else {
-        say("usage: cargo bench --bench search -- TRANSACTIONS SEEDS FOLDER:CONTRACT...");
+        say("usage: cargo bench --bench search -- TRANSACTIONS SEEDS FOLDER:CONTRACT... [STAGE...]");
         return ExitCode::FAILURE;
     };
-    line(&format!("| branches, findings | without {} |\n|---|---:|---:|---:|---:|", WITHOUT.join(" | ")));
-    let (mut totals, cell) =
-        (WITHOUT.map(|_| (0, 0)), |(branches, findings): (u32, usize)| format!("{branches}, {findings}"));
+    let without = [&["nothing"][..], if named.is_empty() { &STAGES[..] } else { &named }].concat();
+    line(&format!("| branches, findings | without {} |\n|---|{}", without.join(" | "), "---:|".repeat(without.len())));
+    let cells = |sums: &[(u32, usize)]| {
+        Vec::from_iter(sums.iter().map(|(branches, findings)| format!("{branches}, {findings}"))).join(" | ")
+    };
+    let mut totals = vec![(0, 0); without.len()];
     for (folder, contract) in subjects {
-        let (harness, mut sums) = (support::harness_at(Path::new(folder), contract), WITHOUT.map(|_| (0, 0)));
-        for (at, stage) in WITHOUT.into_iter().enumerate() {
+        let (harness, mut sums) = (support::harness_at(Path::new(folder), contract), vec![(0, 0); without.len()]);
+        for (at, stage) in without.iter().enumerate() {
             for seed in FIRST_SEED..FIRST_SEED + seeds {
                 let mut fuzzer = support::fuzzer(&harness, Mode::Stateful, seed).without(stage);
                 fuzzer.run(&mut harness.executor(), transactions, transactions, &|| false);
@@ -36,8 +42,8 @@ fn main() -> ExitCode {
                 }
             }
         }
-        line(&format!("| {contract} | {} |", sums.map(cell).join(" | ")));
+        line(&format!("| {contract} | {} |", cells(&sums)));
     }
-    line(&format!("| all | {} |", totals.map(cell).join(" | ")));
+    line(&format!("| all | {} |", cells(&totals)));
     ExitCode::SUCCESS
 }

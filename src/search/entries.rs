@@ -5,7 +5,7 @@ use super::{
     runner::{Lent, Runner},
     writers::Writer,
 };
-use crate::input::Transaction;
+use crate::{evm::Preimage, input::Transaction};
 use alloy_primitives::{Address, U256, keccak256};
 
 /// The most slots of a struct in a mapping. Heuristic.
@@ -14,14 +14,23 @@ const MAX_MEMBERS: u64 = 16;
 const MAX_WRITERS: usize = 2;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
-    /// Calls that should write a slot that `reader` reads from a mapping.
-    pub(super) fn writers_of_entry(&mut self, reader: &Transaction, (account, slot): (Address, U256)) -> Vec<Writer> {
-        if slot.bit_len() <= 64 || !self.has_budget() {
+    /// Calls of other functions than those of `known` that should write a slot that `reader` reads from a mapping. `preimages`
+    /// keeps the reader's hashes for the next slot.
+    pub(super) fn writers_of_entry(
+        &mut self,
+        reader: &Transaction,
+        (account, slot): (Address, U256),
+        known: &[Writer],
+        preimages: &mut Option<Vec<Preimage>>,
+    ) -> Vec<Writer> {
+        if slot.bit_len() <= 64 || !self.has_budget() || !self.runner.uses("mapping-writers") {
             return Vec::new();
         }
-        self.search().budget.spend_transaction();
+        let preimages = preimages.get_or_insert_with(|| {
+            self.search().budget.spend_transaction();
+            self.runner.peek_preimages(&self.state.snapshot, reader)
+        });
         let is_in = |entry: U256, slot: U256| slot.wrapping_sub(entry) < U256::from(MAX_MEMBERS);
-        let preimages = self.runner.peek_preimages(&self.state.snapshot, reader);
         let Some(entry) = preimages.iter().find(|it| it.bytes.len() == 64 && is_in(it.hash.into(), slot)) else {
             return Vec::new();
         };
@@ -31,7 +40,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let (calls, mut writers) = (self.calls(), Vec::<Writer>::new());
         let Lent { search, generator, .. } = self.runner.lend();
         for (written, writer) in search.writers.examples(account) {
-            if writers.len() == MAX_WRITERS || writers.iter().any(|it| it.transaction.call == writer.transaction.call) {
+            let is_known = writers.iter().chain(known).any(|it| it.transaction.call == writer.transaction.call);
+            if writers.len() == MAX_WRITERS || is_known {
                 continue;
             }
             let mut changed = writer.clone();

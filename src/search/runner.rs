@@ -29,6 +29,9 @@ pub(crate) trait Runner {
     /// The observation of the last run.
     fn observation(&self) -> &Observation;
 
+    /// Whether no ablation switched this technique off.
+    fn uses(&self, technique: &str) -> bool;
+
     /// Whether the transaction budget allows another run.
     fn may_run(&self) -> bool;
 

@@ -72,13 +72,15 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         if search.requested.len() < MAX_REQUESTED {
             search.requested.extend(slots);
         }
-        let mut here = self.state.clone();
+        let (mut here, mut preimages) = (self.state.clone(), None);
         for (address, slot) in slots {
             let word = wanted.snapshot.slot(*address, *slot);
             let slot = (*address, *slot);
+            if here.snapshot.slot(slot.0, slot.1) == word {
+                continue;
+            }
             let known = self.search().writers.of(&slot).to_vec();
-            let mut writers = self.writers_of_entry(&wanted.transaction, slot);
-            writers.retain(|writer| known.iter().all(|it| it.transaction.call != writer.transaction.call));
+            let writers = self.writers_of_entry(&wanted.transaction, slot, &known, &mut preimages);
             here = self.reach_storage_value(&here, slot, word, [writers, known].concat()).unwrap_or(here);
         }
         if Arc::ptr_eq(&here, &self.state) {

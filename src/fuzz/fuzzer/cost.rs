@@ -1,10 +1,10 @@
 //! [`Cost`] counts a fuzzer's work in gas, and caps the gas of functions that would otherwise take most of its time.
 
 use crate::{
-    evm::{Observation, Outcome},
+    evm::{Observation, Outcome, Status},
     input::CallId,
 };
-use alloy_primitives::map::HashSet;
+use alloy_primitives::map::{HashMap, HashSet};
 
 /// The gas above which a call is heavy. Heuristic.
 const CAP: u64 = 1_000_000;
@@ -12,6 +12,8 @@ const CAP: u64 = 1_000_000;
 const FREE: u64 = 100_000_000;
 /// Heavy calls get one part in this many of all gas. Heuristic.
 const HEAVY_SHARE: u64 = 5;
+/// The gas that a probe may use beyond twice the most that its function has needed. Heuristic.
+const PROBE_SLACK: u64 = 500_000;
 /// The most gas that counts for each branch, since `INVALID` burns all gas in no time. Heuristic.
 const BRANCH_GAS: u64 = 5_000;
 
@@ -24,6 +26,8 @@ pub(super) struct Cost {
     heavy: u64,
     /// The functions that had a heavy call.
     heavy_functions: HashSet<CallId>,
+    /// The most gas with which a call of each function returned or reverted.
+    largest: HashMap<CallId, u64>,
 }
 
 impl Cost {
@@ -32,9 +36,18 @@ impl Cost {
         (self.heavy > FREE + self.total / HEAVY_SHARE && self.heavy_functions.contains(&call)).then_some(CAP)
     }
 
+    /// The gas for a call on a made-up state. There an array may have any length, and a test's limit lets a loop run for seconds.
+    pub(super) fn probe_cap(&self, call: CallId) -> u64 {
+        2 * self.largest.get(&call).copied().unwrap_or_default() + PROBE_SLACK
+    }
+
     pub(super) fn count(&mut self, call: CallId, outcome: &Outcome, observation: &Observation) {
         let gas = gas_of(outcome, observation);
         self.total += gas;
+        if matches!(outcome.status, Status::Success | Status::Revert) {
+            let largest = self.largest.entry(call).or_default();
+            *largest = outcome.gas.max(*largest);
+        }
         if gas > CAP {
             self.heavy_functions.insert(call);
             self.heavy += gas;
@@ -45,4 +58,22 @@ impl Cost {
 /// The gas of a run that took time.
 pub(super) fn gas_of(outcome: &Outcome, observation: &Observation) -> u64 {
     outcome.gas.min(BRANCH_GAS * (observation.length + 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::input::CallTable;
+    use revm::context::result::HaltReason;
+
+    #[test]
+    fn a_probe_gets_gas_by_what_its_function_needed_and_not_by_what_it_burnt() {
+        let (mut cost, call) = (Cost::default(), CallTable::sample(&["function f()"]).calls()[0]);
+        let burnt = Status::Halt(HaltReason::InvalidFEOpcode);
+        for (status, gas) in [(Status::Success, 3_000_000), (Status::Revert, 40_000), (burnt, 1 << 30)] {
+            let outcome = Outcome { status, gas, output: Default::default(), created: None, logs: Vec::new() };
+            cost.count(call, &outcome, &Observation::default());
+        }
+        assert_eq!(cost.probe_cap(call), 6_000_000 + PROBE_SLACK);
+    }
 }

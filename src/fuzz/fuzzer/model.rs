@@ -214,7 +214,7 @@ impl Fuzzer {
         self.session = session;
     }
 
-    /// Switches off `inversion`, `crossover` or `live-values`, for an ablation.
+    /// Switches off `inversion`, `crossover`, `live-values`, `mapping-writers` or `repayment`, for an ablation.
     #[doc(hidden)]
     #[must_use]
     pub fn without(mut self, stage: &str) -> Self {

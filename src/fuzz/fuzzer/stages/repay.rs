@@ -2,16 +2,14 @@
 
 use crate::{
     corpus::State,
-    evm::{CallNode, Executor},
+    evm::{CallNode, Executor, selectors::BALANCE_OF},
     fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
     input::{CallId, Transaction, Value},
     search::KeepState,
 };
-use alloy_primitives::{Address, U256, hex};
+use alloy_primitives::{Address, U256};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// `balanceOf(address)`.
-const BALANCE_OF: [u8; 4] = hex!("70a08231");
 /// Tokens that one callback pays at most. Heuristic.
 const MAX_TOKENS: usize = 3;
 /// Wider words are taken for addresses, hashes or negative numbers.
@@ -26,12 +24,8 @@ impl Fuzzer {
         unpaid: &Transaction,
         budget: &mut TransactionBudget<'_>,
     ) -> Option<Transaction> {
-        let payer = unpaid.reaction.as_ref().filter(|_| !budget.is_spent())?.account;
-        budget.spend();
-        self.session.count();
-        executor.set_detailed(true);
-        let outcome = self.run_capped(executor, &state.snapshot, unpaid);
-        executor.set_detailed(false);
+        let payer = unpaid.reaction.as_ref().filter(|_| !budget.is_spent() && self.uses("repayment"))?.account;
+        let outcome = self.peek_in_detail(executor, &state.snapshot, unpaid, budget);
         let (table, nodes) = (self.generator.calls.clone(), outcome.map(|_| executor.observation().calls.nodes())?);
         let callback = nodes.iter().find(|it| it.depth > 0 && it.target == payer)?;
         let creditor = callback.caller;

@@ -2,8 +2,9 @@
 
 use crate::{
     corpus::{Objective, State, exchange::GoalPart},
-    evm::{Executor, Observation, Preimage, Snapshot},
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    evm::{Executor, Observation, Outcome, Preimage, Snapshot},
+    fuzz::fuzzer::{budget::TransactionBudget, cost::gas_of, model::Fuzzer},
+    harness::Action,
     input::{Setup, Transaction},
     search::{self, KeepState, Lent, Reached, Runner},
 };
@@ -52,6 +53,22 @@ impl Fuzzer {
             self.search.queue.record_cost(objective, cost);
         }
     }
+
+    /// Runs a call in detail, which counts but leaves no trace except the observation.
+    pub(super) fn peek_in_detail(
+        &mut self,
+        executor: &mut Executor,
+        snapshot: &Snapshot,
+        transaction: &Transaction,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Option<Outcome> {
+        budget.spend();
+        self.session.count();
+        executor.set_detailed(true);
+        let outcome = self.run_capped(executor, snapshot, transaction);
+        executor.set_detailed(false);
+        outcome
+    }
 }
 
 /// Runs the transactions of the search on a fuzzer.
@@ -71,6 +88,10 @@ impl Runner for Running<'_, '_> {
         self.executor.observation()
     }
 
+    fn uses(&self, technique: &str) -> bool {
+        self.fuzzer.uses(technique)
+    }
+
     fn may_run(&self) -> bool {
         !self.budget.is_spent()
     }
@@ -82,13 +103,14 @@ impl Runner for Running<'_, '_> {
     fn peek(&mut self, snapshot: &Snapshot, transaction: &Transaction) {
         self.budget.spend();
         self.fuzzer.session.count();
-        self.fuzzer.run_capped(self.executor, snapshot, transaction);
+        let Fuzzer { session, cost, .. } = &mut *self.fuzzer;
+        let call = session.harness.call(Action::Call(transaction), snapshot.moment());
+        let outcome = self.executor.run_with_gas(snapshot, &call, cost.probe_cap(transaction.call));
+        cost.total += gas_of(&outcome, self.executor.observation());
     }
 
     fn peek_preimages(&mut self, snapshot: &Snapshot, transaction: &Transaction) -> Vec<Preimage> {
-        self.executor.set_detailed(true);
-        self.peek(snapshot, transaction);
-        self.executor.set_detailed(false);
+        self.fuzzer.peek_in_detail(self.executor, snapshot, transaction, self.budget);
         self.executor.observation().preimages.clone()
     }
 
