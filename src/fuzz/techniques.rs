@@ -59,6 +59,11 @@ impl Techniques {
         Switches { prediction, aggressive, demand_driven, input_to_state }
     }
 
+    /// Whether objectives are ordered by their distance to a target.
+    pub(super) fn orders_objectives(self) -> bool {
+        self.just_missed && matches!(self.lookahead, Configuration::B | Configuration::D)
+    }
+
     /// Switches a technique off; `false` if there is none of this name.
     pub fn switch_off(&mut self, name: &str) -> bool {
         let switch = match name {

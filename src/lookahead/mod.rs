@@ -134,6 +134,8 @@ pub struct Lookahead {
     points: HashMap<u64, KnownReach>,
     /// Whether a target counts as ahead of everything.
     is_blind: bool,
+    /// Whether ways to a target through reentrancy are left out.
+    is_direct: bool,
     /// Blocks visited for the current path.
     visits: u64,
     work: WorkCounts,
@@ -152,6 +154,7 @@ impl Lookahead {
             graphs: nothing(count),
             points: HashMap::default(),
             is_blind: false,
+            is_direct: false,
             visits: 0,
             work: WorkCounts::default(),
             programs,
@@ -162,6 +165,12 @@ impl Lookahead {
     #[must_use]
     pub fn blind(self) -> Self {
         Self { is_blind: true, ..self }
+    }
+
+    /// The same for steering: in a program that holds targets, a call leads to none, and only there are distances known. Any call may
+    /// reenter, so otherwise a target is just ahead of every token transfer. Answers about targets are then no proofs.
+    pub(crate) fn direct(self) -> Self {
+        Self { is_direct: true, ..self }
     }
 
     /// Replaces the targets. Facts about paths are kept.
@@ -353,9 +362,13 @@ impl Lookahead {
         self.graph(program);
         self.code(program);
         if self.distances[program.0 as usize].is_none() {
-            let calls_to_target = self.calls_to_target();
-            let goal = self.targets.goal(&self.programs, program, calls_to_target);
-            let distance = self.graph(program).distances(&goal);
+            let holds_targets = self.targets.programs().any(|(holder, _)| holder == program);
+            let calls = if self.is_direct && holds_targets { CallsToTarget::default() } else { self.calls_to_target() };
+            let goal = self.targets.goal(&self.programs, program, calls);
+            let mut distance = self.graph(program).distances(&goal);
+            if self.is_direct && !holds_targets {
+                distance.fill(control_flow::FAR);
+            }
             self.distances[program.0 as usize] = Some(TargetDistances { goal, distance });
         }
     }
@@ -383,7 +396,7 @@ impl Lookahead {
         }
         let holders: Vec<(ProgramId, Reach)> =
             self.targets.programs().map(|(program, blocks)| (program, blocks.clone())).collect();
-        let mut calls_to_target = CallsToTarget { anybody: false, transfer: false };
+        let mut calls_to_target = CallsToTarget::default();
         for (program, blocks) in holders {
             let is_hit = |reach: &Reach| reach.meets(&blocks) || reach.goes_beyond(Beyond::Anything);
             if is_hit(&self.graph(program).entry) {

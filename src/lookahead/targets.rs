@@ -45,7 +45,7 @@ impl TargetBlocks {
 }
 
 /// The calls that may lead to a target.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(super) struct CallsToTarget {
     /// A call of any code.
     pub(super) anybody: bool,

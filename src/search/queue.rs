@@ -10,7 +10,7 @@ use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
 };
-use rand::{Rng, RngExt};
+use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 
 /// The distance from an objective to the nearest target after it.
@@ -213,12 +213,20 @@ impl ObjectiveQueue {
         open.attempts += 1;
         open.rank += 1;
         open.wait.tried(now, &self.tuning);
-        let entries: Vec<_> = open.closest.iter().map(|(_, entry)| entry).chain(&open.latest).collect();
+        let entries = open.entries();
         // The closest first, the others in turn.
         let entry = entries[attempt as usize % entries.len()].clone();
         let pick = Candidate { objective: open.objective, entry, attempt, state: open.reactivated_in.take() };
         self.is_near_target = self.open.iter().any(|open| open.is_near_target(&self.tuning));
         Some(pick)
+    }
+
+    /// An entry that missed an open edge from which a target is known to be reachable; of a near edge more often.
+    pub(crate) fn entry_on_way<R: Rng + ?Sized>(&self, coverage: &Coverage, rng: &mut R) -> Option<Arc<Entry>> {
+        let on_way = self.open.iter().filter(|open| open.is_on_way() && open.objective.is_open(coverage));
+        let draw = |open: &&Queued| u32::from(rng.random::<u16>()) * ((open.distance.blocks() + 1).ilog2() + 1);
+        let open = on_way.min_by_key(draw)?;
+        open.entries().choose(rng).map(|entry| Arc::clone(entry))
     }
 
     /// Drops all entries but these, by their addresses. An objective without entries waits until it is missed again.
@@ -293,6 +301,17 @@ impl Queued {
         (self.rank + self.distance.rank(), self.distance.blocks())
     }
 
+    /// The entries that missed it, the closest first.
+    fn entries(&self) -> Vec<&Arc<Entry>> {
+        self.closest.iter().map(|(_, entry)| entry).chain(&self.latest).collect()
+    }
+
+    fn is_on_way(&self) -> bool {
+        matches!(self.objective, Objective::Edge(_))
+            && self.distance != TargetDistance::Unguided
+            && self.distance.blocks() < u32::MAX
+    }
+
     /// Whether it is near a target, was never tried, and was not marked as having little hope.
     fn is_near_target(&self, tuning: &Tuning) -> bool {
         let is_near = match self.distance {
@@ -334,9 +353,10 @@ impl Queued {
 mod tests {
     use super::*;
     use crate::{
-        code::Programs,
+        code::{ProgramId, Programs},
         compile::Build,
         corpus::{MemoryAccount, sample},
+        evm::Edge,
     };
     use rand::SeedableRng;
     use rand_chacha::ChaCha8Rng;
@@ -393,6 +413,25 @@ mod tests {
             assert!(missed.pick(&coverage, 0, |_| true, &mut ChaCha8Rng::seed_from_u64(1)).is_some());
             assert!(!missed.is_near_target(), "{distance:?}");
         }
+    }
+
+    #[test]
+    fn only_edges_on_the_way_to_a_target_are_aimed_at_and_near_ones_more_often() {
+        use TargetDistance::{Blocks, Unguided, Unreachable, Zero};
+        let (mut missed, coverage, meter) = (ObjectiveQueue::new(Arc::default()), coverage(), MemoryAccount::new());
+        let distances = [Zero, Blocks(7), Blocks(u32::MAX), Unreachable, Unguided];
+        let entries = Vec::from_iter((0..).zip(distances).map(|(pc, distance)| {
+            let edge = Objective::Edge(Edge { program: ProgramId(0), pc, taken: true });
+            let entry = sample::entry(&sample::root(&meter), false, vec![(edge, U256::ONE)], &meter);
+            missed.add(&entry, &coverage, |_| true, |_| distance);
+            entry
+        }));
+        let (mut rng, mut picks) = (ChaCha8Rng::seed_from_u64(1), [0; 5]);
+        for _ in 0..200 {
+            let picked = missed.entry_on_way(&coverage, &mut rng).unwrap();
+            picks[entries.iter().position(|entry| Arc::ptr_eq(entry, &picked)).unwrap()] += 1;
+        }
+        assert!(picks[0] > 3 * picks[1] && picks[1] > 0 && picks[2..] == [0; 3], "{picks:?}");
     }
 
     #[test]

@@ -119,20 +119,20 @@ fn charge(session: &Session, ahead: &Ahead) -> MemoryCharge {
 
 /// The distance from an objective to the closest open target.
 pub(super) fn distance_to_target(session: &Session, objective: Objective) -> TargetDistance {
-    let looks = matches!(session.techniques.lookahead, Configuration::B | Configuration::D);
-    if !looks || !session.targets.guide() {
+    if !session.techniques.orders_objectives() || !session.targets.guide() {
         return TargetDistance::Unguided;
     }
     let Some((program, block)) = behind(session, objective) else { return TargetDistance::Blocks(u32::MAX) };
     if session.targets.is_open_at((program, block)) {
         return TargetDistance::Zero;
     }
-    // The return points of other code than the contract's own are not known here.
-    if session.harness.programs.get(program).contract != session.harness.contract {
-        return TargetDistance::Blocks(u32::MAX);
+    let is_own = session.harness.programs.get(program).contract == session.harness.contract;
+    match session.look_ahead(|lookahead| lookahead.blocks_to_target(program, block)) {
+        Some(blocks) => TargetDistance::Blocks(blocks),
+        None if is_own => TargetDistance::Unreachable,
+        // Its caller may still reach a target.
+        None => TargetDistance::Blocks(u32::MAX),
     }
-    let blocks = session.look_ahead(|lookahead| lookahead.blocks_to_target(program, block));
-    blocks.map_or(TargetDistance::Unreachable, TargetDistance::Blocks)
 }
 
 /// The block that an edge enters.

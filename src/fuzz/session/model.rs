@@ -289,7 +289,7 @@ impl Session {
         let mut kept = self.lookahead.lock().unwrap_or_else(PoisonError::into_inner);
         let version = self.targets.version();
         let (of, lookahead) = kept.get_or_insert_with(|| {
-            let lookahead = Lookahead::new(self.harness.programs.clone(), self.targets.open_blocks());
+            let lookahead = Lookahead::new(self.harness.programs.clone(), self.targets.open_blocks()).direct();
             (version, if self.techniques.lookahead == Configuration::C { lookahead.blind() } else { lookahead })
         });
         if *of != version {

@@ -333,6 +333,22 @@ fn a_call_of_anybody_may_come_back() {
 }
 
 #[test]
+fn for_steering_a_call_leads_to_no_target_of_its_own_program() {
+    let deployed = Deployed::assembled(
+        "0 calldataload @other jumpi
+        pays: 0 0 0 0 0 32 calldataload gas call stop
+        other: 32 calldataload @target jumpi stop
+        target: stop",
+    );
+    let distances = |mut lookahead: Lookahead| {
+        ["pays", "other"].map(|label| lookahead.blocks_to_target(deployed.runtime, deployed.block(label).1))
+    };
+    let lookahead = || Lookahead::new(deployed.programs.clone(), [deployed.block("target")]);
+    assert_eq!(distances(lookahead()), [Some(0), Some(1)]);
+    assert_eq!(distances(lookahead().direct()), [None, Some(1)]);
+}
+
+#[test]
 fn a_static_call_changes_nothing() {
     let text = "
         1 7 sstore

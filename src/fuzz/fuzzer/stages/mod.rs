@@ -1,6 +1,7 @@
-//! The stages of the loop; a fuzzer runs one in each step. Replaying, deploying, answering, paying in, withdrawing and searching come first
+//! The stages of the loop; a fuzzer runs one in each step. Replaying, deploying, answering, paying in, withdrawing, aiming and searching come first
 //! where they are due; otherwise one of [`STAGES`] is drawn.
 
+mod aim;
 mod answer;
 mod call_from_state;
 mod crossover;
@@ -143,6 +144,9 @@ impl Fuzzer {
             return;
         }
         self.turn_to_targets();
+        if self.is_aim_due() {
+            return self.aim(executor, budget);
+        }
         if self.is_search_due() {
             return self.search(executor, budget);
         }
