@@ -12,6 +12,7 @@ mod forge;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../latency/log.rs"]
 mod log;
+mod lookahead;
 mod mutants;
 mod plants;
 #[allow(dead_code, reason = "shared with another benchmark")]
@@ -45,6 +46,9 @@ struct Arguments {
     /// Measure the behaviour diff on this many mutants, in place of plants.
     #[arg(long)]
     mutants: Option<usize>,
+    /// Time the plants with lookahead and without, for this many seeds.
+    #[arg(long)]
+    lookahead: Option<u64>,
     /// Measure only the time until the server goes idle, for at most this many seconds.
     #[arg(long)]
     idle: Option<u64>,
@@ -91,6 +95,11 @@ fn main() {
         fs::write(&stored, serde_json::to_string_pretty(&plants).unwrap()).unwrap();
     }
     let all: Vec<Plant> = serde_json::from_slice(&fs::read(stored).unwrap()).unwrap();
+    if let Some(seeds) = arguments.lookahead {
+        let of_kind = |kind| all.iter().filter(move |plant| plant.kind == kind).take(count);
+        let chosen = Vec::from_iter(of_kind(Kind::Line).chain(of_kind(Kind::Value)));
+        return lookahead::run(&copy, compiler, &chosen, seeds);
+    }
     let mut chosen = Vec::new();
     for kind in [Kind::Line].into_iter().chain((!without_tests).then_some(Kind::Value)) {
         let timed = |plant| Some((plant, solc_time(&copy, &mut compiler, &build, plant)?));
