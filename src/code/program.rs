@@ -49,6 +49,7 @@ pub struct Program {
     block_at: Vec<u32>,
     constants: OnceLock<BTreeSet<U256>>,
     hash: OnceLock<u64>,
+    pub(super) written_jumps: OnceLock<Vec<u32>>,
 }
 
 impl Program {
@@ -84,6 +85,7 @@ impl Program {
             block_at,
             constants: OnceLock::new(),
             hash: OnceLock::new(),
+            written_jumps: OnceLock::new(),
         }
     }
 

@@ -16,7 +16,8 @@ impl Program {
 
     /// The byte offsets of the JUMPIs that count for branch coverage, in order.
     pub(crate) fn written_jumps(&self) -> impl Iterator<Item = u32> {
-        self.conditions.branches.keys().copied().filter(|pc| self.is_written_jump(*pc))
+        let find = || self.conditions.branches.keys().copied().filter(|pc| self.is_written_jump(*pc)).collect();
+        self.written_jumps.get_or_init(find).iter().copied()
     }
 
     /// Whether a JUMPI counts for branch coverage. Via-IR inlines the compiler's overflow and allocation checks, and gives them

@@ -19,9 +19,13 @@ const LEAST: u64 = 8;
 const MAX_READS: usize = 16;
 
 impl Fuzzer {
+    /// The first attempt at a branch near a target comes before this stage: most need no other state.
     pub(super) fn is_aim_due(&self) -> bool {
         let share = (self.clock + 3 * self.clock.min(EARLY)) / 8;
-        self.guidance.is_on && self.session.techniques.orders_objectives() && self.guidance.aimed < share
+        self.guidance.is_on
+            && self.session.techniques.orders_objectives()
+            && self.guidance.aimed < share
+            && !self.search.queue.is_near_target()
     }
 
     pub(super) fn aim(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
