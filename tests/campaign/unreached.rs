@@ -74,7 +74,7 @@ fn a_condition_that_never_held_or_always_did_is_told_with_the_call_that_came_clo
             14: total = 7;
                 Not reached yet, in 40 000 transactions. `total < 1000` in line 13 was never false. The closest call known is `deposit(48)`, where `total` was 143.
             18: total = 1;
-                Not reached yet, in 40 000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call known is `key(0x8a88…a78b, 0)`, where `keccak256(abi.encode(preimage))` was 0x2f4b…a6fd and `bytes32(uint256(n))` was 0.
+                Not reached yet, in 40 000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call known is `key(0x69d5…0020, 3218)`, where `keccak256(abi.encode(preimage))` was 0xcff6…0ba4 and `bytes32(uint256(n))` was 3218.
             23: total = 3;
                 Not reached yet, in 40 000 transactions. `i < total && total > 5` in line 22 was never true.
         "#]],
