@@ -410,7 +410,8 @@ impl<'a> Batch<'a> {
         }
         let embeddings = inputs.iter().map(|(id, inputs)| {
             let linked: Vec<_> = inputs.linked.iter().map(|(id, it)| (graph.closures.name(*id), it.as_str())).collect();
-            (*id, link::embeddings(&output, graph.closures.name(*id), &linked))
+            let literals = inputs.inlined.iter().flat_map(|id| &graph.file(*id).header.long_hex);
+            (*id, link::embeddings(&output, graph.closures.name(*id), &linked, literals))
         });
         let mut embeddings: BTreeMap<_, _> = embeddings.collect();
         for (file, contract) in &extra {

@@ -22,7 +22,7 @@ pub(super) struct Header {
     pub(super) deploys: BTreeSet<String>,
     /// Comments with inline configuration, each with whether it is inside a contract.
     pub(super) inline_configs: Vec<(String, bool)>,
-    /// Hexadecimal literals of at least 32 bytes, in lower case.
+    /// Binary literals of at least 32 bytes, as lowercase hex. Adjacent parts are one literal.
     pub(super) long_hex: Vec<String>,
 }
 
@@ -33,6 +33,7 @@ impl Header {
         let (mut header, mut nesting) = (Self::default(), Nesting::default());
         // The last tokens, and the `import` or `pragma solidity` that is open, with its start.
         let (mut last, mut directive, mut path) = ([""; 3], None, None);
+        let mut literal = String::new();
         for (at, raw) in Cursor::new(text).with_position() {
             let end = at + raw.len as usize;
             let Some(token) = text.get(at..end) else { continue };
@@ -44,6 +45,11 @@ impl Header {
             }
             nesting.add(token).map_err(|message| (Span::new(at as u32, end as u32), message))?;
             let string = token.strip_prefix(['"', '\'']).and_then(|rest| rest.strip_suffix(['"', '\'']));
+            match hex_digits(token, string) {
+                Some(digits) => literal.push_str(&digits),
+                None if literal.len() >= 64 => header.long_hex.push(std::mem::take(&mut literal)),
+                None => literal.clear(),
+            }
             match (directive, last, token) {
                 (_, _, "import") => (directive, path) = (Some((token, at)), None),
                 (_, [.., "pragma"], "solidity") => directive = Some((token, end)),
@@ -64,14 +70,21 @@ impl Header {
                 (_, [_, callee, _], _) => {
                     let is_artifact = |text: &&str| text.contains(".sol") || callee.contains("Code");
                     header.deploys.extend(string.filter(is_artifact).and_then(artifact_name));
-                    let hex = token.strip_prefix("0x").or(token.strip_prefix("hex")).filter(|hex| hex.len() >= 64);
-                    header.long_hex.extend(hex.map(|hex| hex.replace(['"', '\'', '_'], "").to_ascii_lowercase()));
                 }
             }
             last = [last[1], last[2], token];
         }
         Ok(header)
     }
+}
+
+/// The digits of a hex number, of a hex string, or of a `string` with `\x` escapes.
+fn hex_digits(token: &str, string: Option<&str>) -> Option<String> {
+    if let Some(string) = string.filter(|string| string.contains("\\x")) {
+        return super::unescape::bytes(string).map(alloy_primitives::hex::encode);
+    }
+    let digits = token.strip_prefix("0x").or(token.strip_prefix("hex").filter(|it| it.starts_with(['"', '\''])))?;
+    Some(digits.replace(['"', '\'', '_'], "").to_ascii_lowercase())
 }
 
 /// `C` of `C`, `C.sol`, `File.sol:C`, `C:0.8.30` or `out/File.sol/C.json`.
@@ -131,6 +144,20 @@ mod tests {
         assert_eq!(header.pragmas, [Pragma::parse(">=0.8.0").unwrap()]);
         assert_eq!(header.contracts, ["T"]);
         assert!(["B", "C", "D"].iter().all(|name| header.deploys.contains(*name)));
+    }
+
+    #[test]
+    fn a_binary_literal_is_read_however_it_is_written() {
+        let (half, escaped) = ("aB".repeat(16), r"\xab".repeat(16));
+        for literal in [
+            format!("0x{half}_{half}"),
+            format!("hex'{half}{half}'"),
+            format!("hex'{half}' // more\n hex\"{half}\""),
+            format!("'{escaped}' '{escaped}'"),
+        ] {
+            let header = Header::read(&format!("f(hex'{half}', {literal}, 0x01);")).unwrap();
+            assert_eq!(header.long_hex, ["ab".repeat(32)], "{literal}");
+        }
     }
 
     #[test]

@@ -13,8 +13,14 @@ use alloy_primitives::{B256, Bytes, keccak256};
 use serde_json::Value;
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
-/// Where the contracts of `file` hold the `linked` ones, by file and name, in the compiler's output.
-pub(super) fn embeddings(output: &Value, file: &str, linked: &[(&str, &str)]) -> Vec<Embedding> {
+/// Where the contracts of `file` hold the `linked` ones, by file and name, in the compiler's output. `literals` are
+/// the long hex literals of the sources: a contract whose bytecode is pasted into one cannot be told from that copy.
+pub(super) fn embeddings<'a>(
+    output: &Value,
+    file: &str,
+    linked: &[(&str, &str)],
+    literals: impl Iterator<Item = &'a String>,
+) -> Vec<Embedding> {
     let code = |contract: &Value, kind: &str| {
         read_code(contract["evm"][kind]["object"].as_str().unwrap_or_default(), &Pinned::default())
     };
@@ -26,12 +32,14 @@ pub(super) fn embeddings(output: &Value, file: &str, linked: &[(&str, &str)]) ->
         return Vec::new();
     };
     let own: Vec<Bytes> = holders.values().map(|holder| code(holder, "bytecode")).collect();
+    let pasted: Vec<Bytes> = literals.map(|literal| read_code(literal, &Pinned::default())).collect();
     let mut found: Vec<Embedding> = Vec::new();
     for ((holder, json), creation) in holders.iter().zip(&own) {
         for (in_runtime, haystack) in [(false, creation), (true, &code(json, "deployedBytecode"))] {
             let first = found.len();
             for (file, name, needle) in &created {
                 let same = created.iter().map(|(.., code)| code).chain(&own).filter(|code| *code == needle).count();
+                let is_pasted = pasted.iter().any(|literal| memchr::memmem::find(literal, needle).is_some());
                 for at in memchr::memmem::find_iter(haystack, needle) {
                     if !found[first..].iter().any(|outer| outer.bytes.contains(&at) && outer.bytes.len() > needle.len())
                     {
@@ -42,7 +50,7 @@ pub(super) fn embeddings(output: &Value, file: &str, linked: &[(&str, &str)]) ->
                             file: (*file).to_owned(),
                             name: (*name).to_owned(),
                             hash: keccak256(needle),
-                            is_ambiguous: same > 1,
+                            is_ambiguous: same > 1 || is_pasted,
                         });
                     }
                 }

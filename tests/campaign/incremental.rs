@@ -123,6 +123,33 @@ fn a_comment_changes_no_byte_of_contracts_or_linked_tests() {
 }
 
 #[test]
+fn linking_leaves_pasted_bytecode_alone() {
+    let mut editor = Editor::open(
+        "//- foundry.toml\n[profile.default]\n//- src/A.sol
+        contract A { function get() external pure returns (uint) { return 1; } }",
+    );
+    let pasted = editor.complete().contracts[0].creation.code.clone();
+    let test = format!(
+        "import '../src/A.sol';
+        contract ATest {{
+            function test_current() public {{ require(new A().get() == 1); }}
+            function test_pasted() public {{
+                bytes memory code = hex'{}';
+                A old;
+                assembly {{ old := create(0, add(code, 32), mload(code)) }}
+                require(old.get() == 1);
+            }}
+        }}",
+        alloy_primitives::hex::encode(pasted)
+    );
+    editor.sandbox.write("test/A.t.sol", &test);
+    editor.complete();
+    editor.save("src/A.sol", "return 1", "return 2");
+    let build = editor.complete();
+    assert_eq!(editor.failing_lines(&build), [3]);
+}
+
+#[test]
 fn only_tests_that_inline_the_edit_are_recompiled() {
     let mut editor = Editor::open(&format!(
         "{PROJECT}//- test/Inherits.t.sol

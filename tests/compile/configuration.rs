@@ -117,6 +117,33 @@ fn code_whose_hash_is_in_the_sources_is_forges_byte_for_byte() {
 }
 
 #[test]
+fn pasted_bytecode_keeps_its_metadata() {
+    // Returns 42, and ends with a metadata trailer.
+    let code = format!("602a60005260206000f3fea2646970667358221220{}64736f6c634300081a0033", "11".repeat(32));
+    let hash = keccak256(hex::decode(&code).unwrap());
+    let long = format!("{}{}", "5b".repeat(200), code.replace("1111", "2222"));
+    let (long_hash, (head, tail)) = (keccak256(hex::decode(&long).unwrap()), long.split_at(long.len() - 60));
+    only_the_canary_fails(&mut Sandbox::new(&format!(
+        "{FOUNDRY}//- src/A.sol\ncontract A {{}}
+        //- test/T.t.sol
+        interface Vm {{ function etch(address, bytes calldata) external; }}
+        contract T {{
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            function test_pushed() public {{
+                vm.etch(address(0xABCD), hex'{code}');
+                require(address(0xABCD).codehash == {hash});
+            }}
+            function test_copied_from_two_parts() public {{
+                bytes memory code = hex'{head}' hex'{tail}';
+                vm.etch(address(0xABCD), code);
+                require(address(0xABCD).codehash == {long_hash});
+            }}
+            function test_fails() public pure {{ revert(); }}
+        }}"
+    )));
+}
+
+#[test]
 fn restrictions_apply_to_a_file_and_its_importers() {
     let build = compiled(&mut Sandbox::new(&format!(
         "{FOUNDRY}evm_version = 'paris'
