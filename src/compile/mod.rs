@@ -33,6 +33,7 @@ mod published;
 mod releases;
 mod search_path;
 mod solc;
+mod solc_input;
 mod standard_json;
 mod stub;
 mod toolchain;
@@ -63,6 +64,8 @@ pub use needed::{NeededCompiler, WantedCompiler};
 pub use progress::{CompileStage, Listener};
 pub use search_path::{command, programs_in};
 pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
+#[doc(hidden)]
+pub use solc_input::{SolcInput, solc_inputs};
 pub use standard_json::read_source_map;
 pub(crate) use stub::Stub;
 pub use toolchain::{NoCompiler, Toolchain};

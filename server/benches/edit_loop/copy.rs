@@ -14,7 +14,7 @@ use std::{
     collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
-    process::Command,
+    process::{Command, Output},
 };
 
 pub(crate) struct ProjectCopy {
@@ -79,7 +79,11 @@ impl ProjectCopy {
 
 /// The result of each test by `FILE:CONTRACT::TEST`, or forge's output if it ran none.
 pub(crate) fn results(mut forge: Command) -> Result<BTreeMap<String, Value>, String> {
-    let output = forge.output().unwrap();
+    results_in(&forge.output().unwrap())
+}
+
+/// The same from a forge that has ended.
+pub(crate) fn results_in(output: &Output) -> Result<BTreeMap<String, Value>, String> {
     let text = || String::from_utf8_lossy(&[&output.stderr[..], &output.stdout].concat()).into_owned();
     let suites: BTreeMap<String, Value> = serde_json::from_slice(&output.stdout).map_err(|_| text())?;
     let tests = suites.iter().flat_map(|(suite, it)| {

@@ -28,7 +28,7 @@ impl Memory {
         Self {
             now: megabytes(process, "VmRSS"),
             most: megabytes(process, "VmHWM"),
-            compilers: children(process).into_iter().map(|child| megabytes(child, "VmRSS")).sum(),
+            compilers: descendants(process).into_iter().map(|child| megabytes(child, "VmRSS")).sum(),
         }
     }
 }
@@ -37,15 +37,24 @@ impl Memory {
 pub(crate) fn processor_time(process: u32) -> Duration {
     let ticks = |process: u32| -> u32 {
         let fields = fields(process);
-        [11, 12].iter().filter_map(|at| fields.get(*at)?.parse::<u32>().ok()).sum()
+        // Its own time, and that of the children that have ended.
+        [11, 12, 13, 14].iter().filter_map(|at| fields.get(*at)?.parse::<u32>().ok()).sum()
     };
-    TICK * (ticks(process) + children(process).into_iter().map(ticks).sum::<u32>())
+    TICK * (ticks(process) + descendants(process).into_iter().map(ticks).sum::<u32>())
 }
 
-fn children(process: u32) -> Vec<u32> {
+/// The processes that it started, directly or not, parents first.
+pub(crate) fn descendants(process: u32) -> Vec<u32> {
     let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let processes = processes.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
-    processes.filter(|child| fields(*child).get(1).is_some_and(|parent| *parent == process.to_string())).collect()
+    let parents: Vec<(u32, u32)> =
+        processes.filter_map(|child| Some((child, fields(child).get(1)?.parse().ok()?))).collect();
+    let (mut found, mut next) = (vec![process], 0);
+    while let Some(&parent) = found.get(next) {
+        found.extend(parents.iter().filter(|(_, of)| *of == parent).map(|(child, _)| child));
+        next += 1;
+    }
+    found.split_off(1)
 }
 
 /// The fields of `/proc/PID/stat` after the name, the only one that may hold spaces: state, parent, …

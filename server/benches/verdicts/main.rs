@@ -5,6 +5,7 @@
 
 #[path = "../../tests/client/mod.rs"]
 mod client;
+mod commands;
 mod compare;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/copy.rs"]
@@ -21,7 +22,7 @@ use std::{
     collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
-    process::{Command, ExitCode},
+    process::ExitCode,
 };
 
 #[derive(Parser)]
@@ -49,7 +50,8 @@ fn main() -> ExitCode {
     let copy = ProjectCopy::new(&folder, work.join("project"));
 
     // Bellwether goes first, because tests may write files under forge.
-    let mut fuzz = bellwether(&copy, "fuzz");
+    let binary = Path::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut fuzz = commands::bellwether(binary, &copy, "fuzz");
     fuzz.args(["--workers=1", "--format=json", &format!("--seed={seed}"), &format!("--executions={executions}")]);
     let output = fuzz.output().unwrap();
     let report: Value = serde_json::from_slice(&output.stdout)
@@ -65,7 +67,8 @@ fn main() -> ExitCode {
     }
 
     let mut counts: BTreeMap<Agreement, usize> = BTreeMap::new();
-    for (test, agreement, reason) in compare::compare(&report, &theirs, |finding| is_red(&copy, finding)) {
+    let is_red = |finding: &Value| commands::is_red(binary, &copy, finding, copy::results);
+    for (test, agreement, reason) in compare::compare(&report, &theirs, is_red) {
         *counts.entry(agreement).or_default() += 1;
         if agreement >= Agreement::Confirmed {
             println!("{}: {test}: {reason}", agreement.title());
@@ -77,42 +80,8 @@ fn main() -> ExitCode {
     ExitCode::from(u8::from(counts.keys().any(|agreement| *agreement > Agreement::Refused)))
 }
 
-fn bellwether(copy: &ProjectCopy, subcommand: &str) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
-    command.current_dir(&copy.root).args([subcommand, "--trust"]).env_remove("FOUNDRY_PROFILE");
-    command
-}
-
 fn run_forge(copy: &ProjectCopy, seed: u64) -> Tests {
-    // forge refuses a whole contract that has a `testFail*` function, unless those are filtered out.
-    let config = forge::forge_command(&copy.root, &[]).args(["config", "--json", "--root", "."]).output().unwrap();
-    let config: Value = serde_json::from_slice(&config.stdout).expect("forge reads the configuration");
-    let excluded: Vec<&str> = config["no_match_test"].as_str().into_iter().chain(["^testFail"]).collect();
-    let mut forge = copy.forge();
-    forge.args(["--fuzz-seed", &seed.to_string(), "--no-match-test", &excluded.join("|")]);
+    let mut forge = commands::forge_tests(copy, seed).unwrap_or_else(|why| panic!("{why}"));
     forge.env("FOUNDRY_FUZZ_RUNS", "256").env("FOUNDRY_INVARIANT_RUNS", "16");
     copy::results(forge).unwrap_or_else(|output| panic!("forge ran no test: {output}"))
-}
-
-/// Whether the regression test of a finding compiles, is set up, and fails under forge.
-fn is_red(copy: &ProjectCopy, finding: &Value) -> bool {
-    copy.write("finding.json", &finding.to_string());
-    let beside = copy.root.join(finding["contract_file"].as_str().unwrap());
-    let file = beside.with_file_name(format!("Finding{}.t.sol", finding["id"].as_str().unwrap()));
-    let output =
-        bellwether(copy, "test").args(["finding.json", "--project", ".", "--out"]).arg(&file).output().unwrap();
-    if !file.is_file() {
-        eprint!("{}", String::from_utf8_lossy(&output.stderr));
-        return false;
-    }
-    let (text, mut forge) = (copy.read(&file), copy.forge());
-    // The generated contract also inherits the project's tests.
-    let own = text.split("function ").filter_map(|rest| rest.split('(').next().filter(|name| name.starts_with("test")));
-    forge
-        .arg("--match-path")
-        .arg(&file)
-        .args(["--match-test", &format!(r"^({})\b", own.collect::<Vec<_>>().join("|"))]);
-    let results = copy::results(forge).inspect_err(|output| eprintln!("{}: {output}", file.display()));
-    fs::rename(&file, file.with_extension("txt")).unwrap();
-    results.iter().flatten().any(|(test, result)| test.contains("::test") && result["status"] == "Failure")
 }

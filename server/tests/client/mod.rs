@@ -88,6 +88,11 @@ impl Client {
     pub(crate) fn start_with(surround: impl FnOnce(&mut Command)) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
         surround(&mut command);
+        Self::start_command(command)
+    }
+
+    /// Starts the server of another executable.
+    pub(crate) fn start_command(mut command: Command) -> Self {
         let mut process = command
             .args(["lsp", "--log", "bellwether=debug"])
             .stdin(Stdio::piped())
@@ -397,6 +402,14 @@ impl Client {
         self.is_leaving = true;
         self.unread.clear();
         self.shut_down()
+    }
+
+    /// `exit` after a `shutdown` that was sent already. Returns the log, and checks no message that is left.
+    pub(crate) fn exit_while_fuzzing(mut self) -> String {
+        self.notify("exit", Value::Null);
+        assert_eq!(self.wait_for_end().code(), Some(0), "exit code");
+        self.unread.clear();
+        self.log.take().unwrap().join().unwrap()
     }
 
     /// Waits until so many complaints have come.
