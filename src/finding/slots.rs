@@ -5,11 +5,12 @@ use crate::{evm::Preimage, input::brief::short, oracle::sentinel::sentinel_near}
 use alloy_primitives::{Address, B256, U256};
 use foundry_compilers::artifacts::{Storage, StorageLayout, StorageType};
 use serde_json::Value;
+use std::collections::HashSet;
 
 /// The largest distance, in slots, of an element from the start of its mapping's or array's value; chosen by hand.
 const MAX_SPREAD: u64 = 1 << 20;
 /// The deepest nesting of mappings, arrays and structs; chosen by hand.
-const MAX_DEPTH: usize = 12;
+const MAX_DEPTH: usize = 32;
 
 /// A layout, and the hashes that a run computed.
 pub(crate) struct Slots<'a> {
@@ -31,7 +32,7 @@ impl Slots<'_> {
     /// The meaning of a change of a slot from one word to another: `(name, before, after)` for each variable that changed.
     pub(crate) fn describe(&self, slot: U256, before: U256, after: U256) -> Vec<(String, String, String)> {
         let mut changes = Vec::new();
-        for variable in self.variables(slot, 0) {
+        for variable in self.variables(slot) {
             let (Some(old), Some(new)) = (self.show(&variable, before), self.show(&variable, after)) else { continue };
             if old != new {
                 changes.push((variable.name, old, new));
@@ -51,7 +52,7 @@ impl Slots<'_> {
             let value = self.show(&variable, word)?;
             Some((variable.name, value))
         };
-        let held: Vec<_> = self.variables(slot, 0).into_iter().filter_map(shown).collect();
+        let held: Vec<_> = self.variables(slot).into_iter().filter_map(shown).collect();
         if held.is_empty() { vec![(format!("slot {slot:#x}"), short(&number(word)))] } else { held }
     }
 
@@ -62,11 +63,18 @@ impl Slots<'_> {
             let value = ((word >> (8 * variable.offset)) & mask, self.show(&variable, word)?);
             Some((variable.name, value))
         };
-        self.variables(slot, 0).into_iter().filter_map(value).collect()
+        self.variables(slot).into_iter().filter_map(value).collect()
     }
 
-    fn variables(&self, slot: U256, depth: usize) -> Vec<Variable> {
-        let Some(layout) = self.layout.filter(|_| depth < MAX_DEPTH) else { return Vec::new() };
+    fn variables(&self, slot: U256) -> Vec<Variable> {
+        self.resolve(slot, 0, &mut HashSet::new())
+    }
+
+    /// `unnamed` holds the slots that lead to no variable, so that none is followed twice.
+    fn resolve(&self, slot: U256, depth: usize, unnamed: &mut HashSet<U256>) -> Vec<Variable> {
+        let Some(layout) = self.layout.filter(|_| depth < MAX_DEPTH && !unnamed.contains(&slot)) else {
+            return Vec::new();
+        };
         let mut found = Vec::new();
         for storage in &layout.storage {
             let Ok(start) = storage.slot.parse::<U256>() else { continue };
@@ -89,7 +97,7 @@ impl Slots<'_> {
                 continue;
             }
             let (key, parent) = preimage.bytes.split_at(preimage.bytes.len() - 32);
-            for parent in self.variables(U256::from_be_slice(parent), depth + 1) {
+            for parent in self.resolve(U256::from_be_slice(parent), depth + 1, unnamed) {
                 let Some(ty) = layout.types.get(&parent.ty) else { continue };
                 match (ty.encoding.as_str(), &ty.value, other(ty, "base")) {
                     ("mapping", Some(value), _) => {
@@ -106,6 +114,7 @@ impl Slots<'_> {
                 return found;
             }
         }
+        unnamed.insert(slot);
         found
     }
 
