@@ -29,6 +29,23 @@ pub(crate) fn roots(given: &[PathBuf]) -> Result<Vec<PathBuf>> {
     Ok(roots)
 }
 
+/// The path by which a project knows the `.sol` file that was given; `None` for a folder.
+///
+/// # Errors
+///
+/// If the file is neither a source nor a test of the project.
+pub(crate) fn given_file(given: &Path, project: &Project) -> Result<Option<PathBuf>> {
+    let Some(real) = given.canonicalize().ok().filter(|real| real.is_file()) else { return Ok(None) };
+    let mut own = project.files_and_tests().into_iter();
+    match own.find(|file| file.canonicalize().is_ok_and(|file| file == real)) {
+        Some(file) => Ok(Some(file)),
+        None => bail!(
+            "{}: not among the sources and tests of its project; check `exclude`, or give the project's folder",
+            given.display()
+        ),
+    }
+}
+
 /// The root of a project as it was given: `fixtures/vault`.
 pub(crate) fn project_name(given: &Path, project: &Project) -> String {
     let folder = if given.is_file() { given.parent().unwrap_or(Path::new(".")) } else { given };

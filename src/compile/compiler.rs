@@ -47,6 +47,8 @@ pub struct Compiler {
     stages: StageReporter,
     /// The files of the last build that left out no tests.
     last: KnownFiles,
+    /// The one file that is compiled with its imports, in place of the whole project.
+    only: Option<PathBuf>,
 }
 
 impl Compiler {
@@ -68,6 +70,7 @@ impl Compiler {
             assembler: Assembler::default(),
             stages: StageReporter::default(),
             last: KnownFiles::default(),
+            only: None,
         }
     }
 
@@ -77,6 +80,13 @@ impl Compiler {
         self.stages = StageReporter::to(listener);
         self.toolchain.stages = self.stages.clone();
         self
+    }
+
+    /// Compiles only this file and what it needs: its imports, and for a test or with `[world]` settings, which can name any contract,
+    /// all production files.
+    #[must_use]
+    pub fn only(self, file: Option<PathBuf>) -> Self {
+        Self { only: file, ..self }
     }
 
     /// Compiles what changed. An error becomes a diagnostic of the build, and the rest is still compiled.
@@ -102,7 +112,10 @@ impl Compiler {
     }
 
     pub(super) fn graph(&self, project: &Project) -> Graph {
-        Graph::read(project, self.trusted)
+        match &self.only {
+            Some(file) => Graph::read_file(project, self.trusted, file),
+            None => Graph::read(project, self.trusted),
+        }
     }
 
     fn build_graph(&mut self, project: &Project, graph: &Graph, later: BTreeSet<String>) -> Build {
@@ -156,8 +169,9 @@ impl Compiler {
     }
 
     pub(super) fn finish(&mut self, compilation: Compilation<'_>) -> Build {
-        let Compilation { project, graph, reasons, mut failed, later, compiled, notes, mut pending, .. } = compilation;
-        pending.values_mut().chain([&mut failed]).for_each(|files| files.retain(|name| !is_wrapper(name)));
+        let Compilation { project, graph, reasons, mut failed, mut later, compiled, notes, mut pending, .. } =
+            compilation;
+        pending.values_mut().chain([&mut failed, &mut later]).for_each(|files| files.retain(|name| !is_wrapper(name)));
         self.failures.retain_used();
         let used = self.cache.take_used();
         self.cache.retain(&used);

@@ -70,6 +70,17 @@ impl Graph {
         Self::follow(project, trusted, files, &BTreeMap::new()).with_wrappers(project)
     }
 
+    /// The same from one of the project's files. Production files are added where contracts may be named without an import.
+    pub(super) fn read_file(project: &Project, trusted: bool, file: &Path) -> Self {
+        let own: BTreeSet<PathBuf> = project.files_and_tests().into_iter().collect();
+        let names_others = project.role(file) == FileRole::Test || !project.config.world.is_empty();
+        let mut files = if names_others { project.files() } else { Vec::new() };
+        files.extend(own.get(file).cloned());
+        let mut graph = Self::follow(project, trusted, files, &BTreeMap::new());
+        graph.files.values_mut().for_each(|file| file.foreign = !own.contains(&file.path));
+        graph.with_wrappers(project)
+    }
+
     /// Adds wrappers for the production files that nothing imports.
     fn with_wrappers(mut self, project: &Project) -> Self {
         let imported: BTreeSet<&String> = self.files.values().flat_map(|file| &file.imports).collect();

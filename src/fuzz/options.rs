@@ -26,7 +26,7 @@ pub struct Options {
     /// A contract is quiet when this many transactions in a row showed nothing new, and when three times as many were run as it
     /// took to see the last new thing. A million by default; a tenth of it is enough where each branch went both ways.
     pub quiet_after: u64,
-    /// The contracts to fuzz, as `NAME` or `path.sol:NAME`. Empty means all.
+    /// The contracts to fuzz, as `NAME`, `path.sol:NAME`, or `path.sol:*` for those of a file. Empty means all.
     pub contracts: Vec<String>,
     /// Lines to be reached. If empty, a contract without an earlier build gets the targets of a first build.
     pub targets: Vec<Lines>,
@@ -91,7 +91,9 @@ impl Options {
 
     fn wants(&self, build: &Build, id: ContractId) -> bool {
         let contract = build.contract(id);
-        let states_something = || !self.contracts.is_empty() || HarnessKind::of(build, id) != HarnessKind::Contract;
+        let states_something = || {
+            self.contracts.iter().any(|it| !it.ends_with(":*")) || HarnessKind::of(build, id) != HarnessKind::Contract
+        };
         let source = build.source(if build.is_wrapper(id) { build.shown_at(id).0 } else { contract.source });
         if !contract.is_deployable()
             || (crate::world::foundry::is_deselected(build, id) && HarnessKind::of(build, id) == HarnessKind::Test)
@@ -101,7 +103,9 @@ impl Options {
         }
         self.contracts.is_empty()
             || self.contracts.iter().any(|wanted| match wanted.rsplit_once(':') {
-                Some((file, name)) => contract.name == name && (source.name == file || source.path.ends_with(file)),
+                Some((file, name)) => {
+                    (name == "*" || contract.name == name) && (source.name == file || source.path.ends_with(file))
+                }
                 None => contract.name == *wanted,
             })
     }

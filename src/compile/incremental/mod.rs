@@ -3,10 +3,12 @@
 //! - A file is recompiled only if it inlines a changed body, or imports a changed interface (`inlining.rs`).
 //! - Tests are linked to the new code of the contracts that they deploy (`link.rs`).
 //! - Tests that do need solc are compiled in the background, and join a later build.
+//! - So are the production files of a large project that were never compiled, except the open file and its imports (`first.rs`).
 //! - A via-IR project first gets a fast build without via-IR, where that compiles. Its own build follows in the background.
 
 mod background;
 mod backlog;
+mod first;
 
 use super::{
     batch::Batch,
@@ -25,6 +27,7 @@ use background::{Background, Job, Running};
 use backlog::Backlog;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
+    path::PathBuf,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -56,6 +59,10 @@ pub struct IncrementalCompiler {
     names: HashMap<String, Arc<Names>>,
     /// The files of the last edit.
     changed: BTreeSet<String>,
+    /// The file that the user has open.
+    open: Option<PathBuf>,
+    /// The production files that a build has waited for or contained.
+    built: BTreeSet<String>,
     /// Files that do not compile without via-IR.
     needs_via_ir: BTreeSet<String>,
     /// Tests that could not be linked. They are recompiled instead.
@@ -89,6 +96,8 @@ impl IncrementalCompiler {
             status: None,
             names: HashMap::new(),
             changed: BTreeSet::new(),
+            open: None,
+            built: BTreeSet::new(),
             needs_via_ir: BTreeSet::new(),
             unlinkable: BTreeSet::new(),
             to_confirm: BTreeSet::new(),
@@ -106,7 +115,13 @@ impl IncrementalCompiler {
         self.to_confirm = files;
     }
 
-    /// Compiles the production contracts, and adds the tests that are up to date. The others are in [`Build::later`].
+    /// Names the open file. From the next build on, it and its imports are compiled before the rest of a large project.
+    pub fn focus(&mut self, open: Option<PathBuf>) {
+        self.open = open;
+    }
+
+    /// Compiles the production contracts, and adds the tests that are up to date. The others are in [`Build::later`], and so
+    /// are the production files of a large project until the background has compiled them once.
     ///
     /// Once `was_saved` holds and a source differs on disk, a long compile is cancelled. The build is incomplete then.
     pub fn build(&mut self, project: &Project, was_saved: &dyn Fn() -> bool) -> Build {
@@ -179,13 +194,19 @@ impl IncrementalCompiler {
             backlog.via_ir = self.choose_fast(&mut compilation, &inlining, &mut units, &tests);
         }
 
-        let (test_units, production) = units.into_iter().partition(|unit| tests.contains(&unit.id));
+        let (mut deferred, mut production): (Vec<_>, Vec<_>) =
+            units.into_iter().partition(|unit| tests.contains(&unit.id));
+        let production_names: Vec<&str> = production.iter().map(|unit| graph.closures.name(unit.id)).collect();
+        let rest = first::deferrable(graph, &production, &self.built, self.open.as_deref());
+        deferred.extend(production.extract_if(.., |unit| rest.contains(&unit.id)));
         let incremental = Incremental { inlining: &inlining, is_cancelled, only_cached: false };
         self.compiler.compile(&mut compilation, production, Some(incremental));
-        self.compiler.compile(&mut compilation, test_units, Some(Incremental { only_cached: true, ..incremental }));
+        self.compiler.compile(&mut compilation, deferred, Some(Incremental { only_cached: true, ..incremental }));
         self.needs_via_ir.append(&mut compilation.too_deep);
-        backlog.tests = std::mem::take(&mut compilation.uncached);
-        self.defer(&mut compilation, &mut backlog, &tests);
+        (backlog.tests, backlog.production) = compilation.uncached.drain(..).partition(|file| tests.contains(&file.id));
+        self.defer(&mut compilation, &mut backlog, &(&tests | &rest));
+        let built = production_names.into_iter().filter(|name| !compilation.later.contains(*name));
+        self.built.extend(built.map(str::to_owned));
 
         let files: Vec<_> = compilation.compiled.iter().map(|(id, output)| (*id, output.file.clone())).collect();
         let fast: BTreeSet<_> = compilation.fast.iter().map(|id| &graph.file(*id).path).collect();
@@ -233,13 +254,13 @@ impl IncrementalCompiler {
         uncached
     }
 
-    /// Takes the tests out of a compilation that have no current code, or import a file without any. Drops what cannot
+    /// Takes the `deferred` files out of a compilation that have no current code, or import a file without any. Drops what cannot
     /// succeed from the backlog.
-    fn defer(&self, compilation: &mut Compilation<'_>, backlog: &mut Backlog, tests: &BTreeSet<FileId>) {
+    fn defer(&self, compilation: &mut Compilation<'_>, backlog: &mut Backlog, deferred: &BTreeSet<FileId>) {
         let graph = compilation.graph;
         let name = |id: FileId| graph.closures.name(id).to_owned();
         backlog.via_ir.retain(|file| compilation.fast.contains(&file.id));
-        for files in [&mut backlog.tests, &mut backlog.via_ir] {
+        for files in [&mut backlog.production, &mut backlog.tests, &mut backlog.via_ir] {
             for file in files.extract_if(.., |file| self.unanswered.contains_key(&file.key)) {
                 compilation.reasons.no_answer(self.unanswered[&file.key].clone());
                 if !compilation.fast.contains(&file.id) {
@@ -248,16 +269,18 @@ impl IncrementalCompiler {
             }
         }
         let broken: Vec<FileId> = compilation.failed.iter().filter_map(|name| graph.closures.id(name)).collect();
-        let is_broken = |test: FileId| broken.iter().any(|file| graph.takes_in(test, *file));
+        let is_broken = |id: FileId| broken.iter().any(|file| graph.takes_in(id, *file));
+        backlog.production.retain(|file| !is_broken(file.id));
         backlog.tests.retain(|file| !is_broken(file.id));
-        for &test in tests {
-            let waits = !is_broken(test) && backlog.tests.iter().any(|file| graph.takes_in(test, file.id));
+        for &id in deferred {
+            let mut lacking = backlog.production.iter().chain(&backlog.tests);
+            let waits = !is_broken(id) && lacking.any(|file| graph.takes_in(id, file.id));
             if waits {
-                compilation.later.insert(name(test));
+                compilation.later.insert(name(id));
             }
-            if waits || is_broken(test) {
-                compilation.failed.insert(name(test));
-                compilation.compiled.remove(&test);
+            if waits || is_broken(id) {
+                compilation.failed.insert(name(id));
+                compilation.compiled.remove(&id);
             }
         }
     }
@@ -265,7 +288,7 @@ impl IncrementalCompiler {
     /// Cancels the job in the background if it is outdated, and starts the next one if none is running.
     fn schedule(&mut self, project: &Project, graph: &Arc<Graph>, inlining: Arc<Inlining>, backlog: &Backlog) {
         self.running.take_if(|(_, files)| !backlog.urgent().iter().any(|file| files.contains_key(&file.key)));
-        let next = backlog.next(graph, &self.changed);
+        let next = backlog.next(graph, &self.changed, self.open.as_deref());
         if let Some(first) = next.first().filter(|_| self.running.is_none()) {
             let job = Job {
                 project: project.clone(),

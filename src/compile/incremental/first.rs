@@ -1,0 +1,29 @@
+//! Chooses the production files that a build waits for. In a large project that was not compiled yet, those are the open file and its
+//! imports; the others go to the background.
+
+use crate::compile::{
+    closures::FileId,
+    compilation::PendingFile,
+    graph::Graph,
+    wrappers::{is_wrapper, wrapped_file},
+};
+use std::{collections::BTreeSet, path::Path};
+
+/// Bytes of new source that are compiled at once all the same: a second solc process would take as long to start. Heuristic.
+const SMALL: usize = 100_000;
+
+/// The `production` files that may be compiled later. They were not `built` before, and neither such a file nor the `open` one imports
+/// them.
+pub(super) fn deferrable(
+    graph: &Graph,
+    production: &[PendingFile],
+    built: &BTreeSet<String>,
+    open: Option<&Path>,
+) -> BTreeSet<FileId> {
+    let is_open = |name: &str| graph.files.get(wrapped_file(name)).is_some_and(|file| Some(&*file.path) == open);
+    let awaited = graph.files.keys().filter(|name| built.contains(*name) || is_open(name));
+    let needed = graph.closures.union(awaited.filter_map(|name| graph.closures.id(name)));
+    let rest: BTreeSet<FileId> = production.iter().map(|unit| unit.id).filter(|id| !needed.contains(*id)).collect();
+    let written = rest.iter().filter(|id| !is_wrapper(graph.closures.name(**id)));
+    if written.map(|id| graph.file(*id).text.len()).sum::<usize>() > SMALL { rest } else { BTreeSet::new() }
+}
