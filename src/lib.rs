@@ -1,6 +1,7 @@
 //! The engine of Bellwether: a fuzzer for Solidity that knows no editor. Its modules form layers, and each imports only
 //! from lower ones (see `ARCHITECTURE.md`). `examples/fuzz_project.rs` compiles and fuzzes a project.
 
+mod budget;
 pub mod code;
 pub mod compile;
 pub mod corpus;

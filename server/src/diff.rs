@@ -2,10 +2,11 @@
 
 use crate::{
     baseline::{self, Baseline, first_error, without_via_ir},
+    deadline::Deadline,
     output,
-    roots::project_name,
+    roots::{given_file, project_name},
     seed::any_seed,
-    trust,
+    trust, user_file,
 };
 use anyhow::{Context, Result, bail};
 use bellwether::{
@@ -18,7 +19,7 @@ use bellwether::{
 };
 use clap::ValueEnum;
 use std::{
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::ExitCode,
     sync::{
         Arc,
@@ -26,7 +27,7 @@ use std::{
         mpsc,
     },
     thread::available_parallelism,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 /// How often a run looks at the clock.
@@ -84,6 +85,9 @@ pub(crate) struct Arguments {
 
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+    if let Some(file) = &arguments.out {
+        user_file::check_output("--out", file)?;
+    }
     let toolchain = Toolchain::waiting(Timeouts::default());
     let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
     let mut project = without_via_ir(&trust::open(&arguments.path, arguments.trust)?);
@@ -98,14 +102,21 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 
     let compiler =
         || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
-    let build = Arc::new(compiler().build(&project));
+    let file = given_file(&arguments.path, &project)?;
+    let mut build = Arc::new(compiler().only(file.clone()).build(&project));
+    if file.as_ref().is_some_and(|file| build.failed.is_empty() && !has_deployable(&build, file)) {
+        // A library or an abstract contract runs only in the contracts that import it.
+        build = Arc::new(compiler().build(&project));
+    }
     let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.seed.unwrap_or_else(any_seed));
     let mut report = match &before {
-        Some(before) => compare(arguments, &project, [before, &build], seed, &interrupted)?,
+        Some(before) => compare(arguments, &project, [before, &build], file.as_deref(), seed, &interrupted)?,
         None if build.failed.is_empty() => DiffReport::default(),
         None => bail!("the project does not compile: {}; fix that first", first_error(&project, &build)),
     };
-    report.not_compared.extend(baseline.other_files(&project, &build));
+    let is_asked =
+        |note: &String| file.as_ref().is_none_or(|file| note.starts_with(&format!("{} ", project.relative(file))));
+    report.not_compared.extend(baseline.other_files(&project, &build).into_iter().filter(is_asked));
     for (of, version) in before.iter().map(|it| (it, " in the baseline")).chain([(&build, "")]) {
         report.not_compared.extend(of.failed.iter().map(|file| format!("{file} does not compile{version}")));
     }
@@ -135,14 +146,29 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }))
 }
 
+/// Whether a file declares a contract that can be deployed.
+fn has_deployable(build: &Build, file: &Path) -> bool {
+    build.source_at(file).is_some_and(|source| build.contracts_in(source).any(|contract| contract.is_deployable()))
+}
+
+/// Whether the contract `FILE:NAME` is compared for a file: it is in that file, or else imports a file without a deployable contract.
+fn is_compared_for(build: &Build, file: &Path, contract: &str) -> bool {
+    let declaring = contract.rsplit_once(':').and_then(|(name, _)| build.sources.iter().position(|it| it.name == name));
+    build.source_at(file).zip(declaring).is_some_and(|(asked, declaring)| {
+        if has_deployable(build, file) { asked.0 as usize == declaring } else { build.dependents_of(asked)[declaring] }
+    })
+}
+
 fn compare(
     arguments: &Arguments,
     project: &Project,
     [before, build]: [&Arc<Build>; 2],
+    file: Option<&Path>,
     seed: u64,
-    interrupted: &AtomicBool,
+    interrupted: &Arc<AtomicBool>,
 ) -> Result<DiffReport> {
-    let (contracts, lines) = focus_on_edits(before, build);
+    let (mut contracts, lines) = focus_on_edits(before, build);
+    contracts.retain(|contract| file.is_none_or(|file| is_compared_for(build, file, contract)));
     let options = Options {
         workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
         seed,
@@ -159,14 +185,16 @@ fn compare(
     let campaign = campaign.context("cannot start the fuzzing threads")?;
     // All tasks start together, so that one seed gives one result.
     campaign.set_paused(true);
-    campaign.rebase(build, &project.config, 1);
+    let is_counted = arguments.executions.is_some() || arguments.until_quiet.is_some();
+    let seconds = arguments.seconds.or((!is_counted).then_some(60)).filter(|seconds| *seconds > 0);
+    let mut deadline = Deadline::new(seconds.map(Duration::from_secs), interrupted);
+    campaign.rebase_until(build, &project.config, 1, deadline.stop());
     campaign.compare(before.clone(), build, || ());
     campaign.set_paused(false);
 
-    let is_counted = arguments.executions.is_some() || arguments.until_quiet.is_some();
-    let seconds = arguments.seconds.or((!is_counted).then_some(60)).filter(|seconds| *seconds > 0);
-    let (started, mut problems) = (Instant::now(), Vec::new());
-    while !interrupted.load(Ordering::SeqCst) {
+    deadline.start_if(true);
+    let mut problems = Vec::new();
+    while !deadline.is_final() {
         match events.recv_timeout(TICK) {
             Ok(Event::Quiet { .. }) => break,
             Ok(Event::Undeployable { harness, why, .. }) => {
@@ -178,15 +206,12 @@ fn compare(
             Ok(Event::Panicked { report, .. }) => bail!("internal error, please report it: {report}"),
             _ => {}
         }
-        if seconds.is_some_and(|seconds| started.elapsed().as_secs() >= seconds)
-            || arguments.fail_fast && !campaign.diff_report().changes.is_empty()
-        {
+        if deadline.has_passed() || arguments.fail_fast && !campaign.diff_report().changes.is_empty() {
             campaign.end();
         }
     }
-    campaign.pause_and_wait();
+    campaign.wind_up(Deadline::WIND_UP);
     let mut report = campaign.diff_report();
     report.not_compared.extend(problems);
-    campaign.stop();
     Ok(report)
 }

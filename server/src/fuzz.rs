@@ -45,7 +45,7 @@ use std::{
 /// How long a contract waits for what other machines know of it before it is fuzzed; chosen by hand.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// A flag that Ctrl-C sets. It also stops the compilers.
+/// A flag that Ctrl-C and SIGTERM set. They also stop the compilers.
 pub(crate) fn on_interrupt(toolchain: &Toolchain) -> Result<Arc<AtomicBool>> {
     let interrupted = Arc::new(AtomicBool::new(false));
     let flag = interrupted.clone();
@@ -160,28 +160,21 @@ fn join(arguments: &Arguments, seed: u64, start: Instant) -> Result<Option<Joine
 
 /// Writes the report, and its findings, to where the command line says.
 fn write(arguments: &Arguments, report: &Report) -> Result<()> {
-    if let Some(folder) = &arguments.findings {
-        write_findings(&report.findings, folder)?;
-    }
-    if let Some(file) = &arguments.lcov {
-        write_file(file, &report.to_lcov())?;
-    }
-    if let Some(file) = &arguments.html {
-        write_file(file, &report.to_html())?;
-    }
     let text = match arguments.format {
         Format::Json => serde_json::to_string_pretty(&report.to_json())?,
         Format::Sarif => serde_json::to_string_pretty(&report.to_sarif())?,
         Format::Junit => report.to_junit().trim_end().to_owned(),
         Format::Text => report.to_text(arguments.color()),
     };
-    match &arguments.out {
-        Some(file) => write_file(file, &(text + "\n")),
-        None => {
-            output::verbatim(text.trim_matches('\n'));
-            Ok(())
-        }
+    let out = arguments.out.as_ref().map(|file| write_file(file, &format!("{text}\n")));
+    if !matches!(out, Some(Ok(()))) {
+        output::verbatim(text.trim_matches('\n'));
     }
+    // A file that cannot be written any more does not cost the others.
+    let findings = arguments.findings.as_ref().map(|folder| write_findings(&report.findings, folder));
+    let lcov = arguments.lcov.as_ref().map(|file| write_file(file, &report.to_lcov()));
+    let html = arguments.html.as_ref().map(|file| write_file(file, &report.to_html()));
+    [out, findings, lcov, html].into_iter().flatten().collect()
 }
 
 fn write_file(file: &Path, text: &str) -> Result<()> {

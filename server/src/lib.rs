@@ -5,6 +5,7 @@ mod baseline;
 mod committed;
 mod completions;
 mod corpus;
+mod deadline;
 mod diff;
 mod doctor;
 mod exchange;

@@ -25,6 +25,22 @@ pub(crate) fn read(path: &Path) -> Result<Option<String>, String> {
     })
 }
 
+/// Checks, without changing anything, that the file which `option` names can be written.
+pub(crate) fn check_output(option: &str, path: &Path) -> anyhow::Result<()> {
+    let opened = match path.metadata() {
+        // Opening a pipe would wait for its reader.
+        Ok(there) if !there.is_file() && !there.is_dir() => return Ok(()),
+        Ok(_) => File::options().write(true).open(path),
+        Err(_) => {
+            tempfile::tempfile_in(path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new(".")))
+        }
+    };
+    let remedy = "give a writable file in an existing folder";
+    opened
+        .map(drop)
+        .map_err(|error| anyhow::anyhow!("{option} {}: cannot be written: {error}; {remedy}", path.display()))
+}
+
 /// Writes a file. One that is there keeps its permissions, and a reader sees the old text or the new one. A symbolic link stays one,
 /// and what it leads to is written.
 ///

@@ -20,6 +20,7 @@ use super::{
     signatures::{ECRECOVER, Signature, Signatures, has_placeholder},
 };
 use crate::{
+    budget,
     code::{ProgramId, Programs},
     compile::ContractId,
 };
@@ -128,7 +129,8 @@ impl Executor {
     fn build(programs: Arc<Programs>, version: EvmVersion, instruments: bool) -> Self {
         let spec = spec(version);
         let machine: Context<BlockEnv, TxEnv, CfgEnv, Snapshot> = Context::new(Snapshot::empty(START), spec);
-        let mut machine: Machine = machine.with_chain(Hooks { recorder: Recorder::new(programs), cheats: None });
+        let mut machine: Machine =
+            machine.with_chain(Hooks { recorder: Recorder::new(programs), cheats: None, credit: 0 });
         machine.cfg.disable_nonce_check = true;
         machine.cfg.disable_base_fee = true;
         machine.cfg.disable_block_gas_limit = true;
@@ -354,6 +356,8 @@ impl Executor {
         let (CallTarget::Account(target, _) | CallTarget::Create(target, _)) = call.target;
         cheatcodes::begin(ctx, target);
         let result = MainnetHandler::<_, Error, _>::default().run(&mut self.evm);
+        // A run that the budget halted has no outcome.
+        budget::check();
         self.succeeded = matches!(result, Ok(ExecutionResult::Success { .. }));
         match result {
             Ok(ExecutionResult::Success { gas, output, logs, .. }) => Outcome {

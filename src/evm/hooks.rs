@@ -15,4 +15,6 @@ pub(super) struct Hooks {
     pub(super) recorder: Recorder,
     /// None for most executors: then no frame asks for them.
     pub(super) cheats: Option<Box<Cheats>>,
+    /// The blocks that may run before the budget is drawn on again. It stays 0 once the budget has run out, so that every frame halts.
+    pub(super) credit: u16,
 }

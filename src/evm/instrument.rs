@@ -40,6 +40,9 @@ pub(super) const TRANSFER_EVENT: U256 =
 /// Gas that comes with ether by itself (EVM: `Gcallstipend`): too little to call anybody.
 const STIPEND: u64 = 2300;
 
+/// Blocks that are drawn from the budget at once. Every loop passes a JUMPDEST, so none runs for long unchecked.
+const CREDIT: u16 = 256;
+
 type At<'a> = InstructionContext<'a, Machine, EthInterpreter>;
 
 /// Bytes of a hashed text up to which it is noted. Chosen by hand: a slot of a mapping is the hash of 64 bytes, and an order or a
@@ -246,6 +249,13 @@ fn jumpi(at: At<'_>) -> InstructionExecResult {
 }
 
 fn jumpdest(at: At<'_>) -> InstructionExecResult {
+    if at.host.chain.credit == 0 {
+        if crate::budget::spend(u64::from(CREDIT)) {
+            return Err(InstructionResult::OutOfGas);
+        }
+        at.host.chain.credit = CREDIT;
+    }
+    at.host.chain.credit -= 1;
     let pc = pc(&at);
     let recorder = &mut at.host.chain.recorder;
     recorder.visit(pc);

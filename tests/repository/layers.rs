@@ -8,8 +8,9 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
-const LAYERS: [&str; 19] = [
+const LAYERS: [&str; 20] = [
     "tuning",
+    "budget",
     "syntax",
     "project",
     "compile",

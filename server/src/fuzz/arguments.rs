@@ -1,15 +1,21 @@
 //! What `bellwether fuzz` can be told.
 
 use super::{cost::CostLimit, wanted::Wanted};
-use crate::{exchange::Address, roots::roots};
-use anyhow::{Result, anyhow, bail};
+use crate::{exchange::Address, roots::roots, user_file};
+use anyhow::{Context, Result, anyhow, bail};
 use bellwether::{
+    corpus::store::CorpusStore,
     fuzz::{Configuration, Options, Techniques},
     oracle::OracleMeta,
     project::{Config, Level, Project, check_glob},
 };
 use clap::{ArgAction, ValueEnum};
-use std::{io::IsTerminal, path::PathBuf, thread::available_parallelism, time::Duration};
+use std::{
+    io::IsTerminal,
+    path::{Path, PathBuf},
+    thread::available_parallelism,
+    time::Duration,
+};
 
 /// How results are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -181,7 +187,7 @@ impl Arguments {
         self.check_files()
     }
 
-    /// Checks that the files of the result have a folder each: after an hour of fuzzing it would be late to say so.
+    /// Checks that the files of the result can be written: after an hour of fuzzing it would be late to say so.
     fn check_files(&self) -> Result<()> {
         let files = [("--out", &self.out), ("--lcov", &self.lcov), ("--html", &self.html)];
         let files: Vec<(&str, &PathBuf)> =
@@ -197,6 +203,15 @@ impl Arguments {
             if let Some((other, _)) = files[..index].iter().find(|(_, before)| before == file) {
                 bail!("{option} {}: {other} writes to the same file; give another file", file.display());
             }
+            user_file::check_output(option, file)?;
+        }
+        if let Some(folder) = &self.findings {
+            CorpusStore::check_folder(folder).with_context(|| {
+                format!(
+                    "--findings {}: cannot be written; give a folder that can be written or created",
+                    folder.display()
+                )
+            })?;
         }
         Ok(())
     }
@@ -204,6 +219,13 @@ impl Arguments {
     /// Whether it is asked for what was reached of each file.
     pub(crate) fn wants_coverage(&self) -> bool {
         self.lcov.is_some() || self.html.is_some()
+    }
+
+    /// The contracts of a file that are asked for, in the form of `--contract`.
+    pub(super) fn contracts_in(&self, file: &Path) -> Vec<String> {
+        let names = self.contract.iter().map(|it| it.rsplit_once(':').map_or(it.as_str(), |(_, name)| name));
+        let names = names.chain(self.contract.is_empty().then_some("*"));
+        names.map(|name| format!("{}:{name}", file.display())).collect()
     }
 
     /// The projects that the paths mean.

@@ -8,6 +8,7 @@ use bellwether::{
 };
 use std::{
     collections::BTreeSet,
+    path::PathBuf,
     sync::{Arc, mpsc},
     time::Duration,
 };
@@ -23,8 +24,8 @@ pub(super) struct Builds {
 }
 
 impl Builds {
-    /// Makes the first build.
-    pub(super) fn start(compiler: Compiler, project: &Project) -> Result<(Self, Arc<Build>)> {
+    /// Makes the first build, which has this `file` in it.
+    pub(super) fn start(compiler: Compiler, project: &Project, file: Option<PathBuf>) -> Result<(Self, Arc<Build>)> {
         let (send, ready) = mpsc::channel();
         let listener = move |event| {
             if event == CompilerEvent::Ready {
@@ -34,6 +35,7 @@ impl Builds {
         };
         let mut compiler =
             IncrementalCompiler::new(compiler, listener).context("cannot start the compiler's thread")?;
+        compiler.focus(file);
         let build = Arc::new(compiler.build(project, &|| false));
         Ok((Self { compiler, ready, to_confirm: BTreeSet::new(), has_more_to_confirm: false }, build))
     }

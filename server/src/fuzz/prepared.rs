@@ -4,9 +4,10 @@ use super::{arguments::Arguments, budget::Budget, builds::Builds, news::News, pr
 use crate::{
     committed::Committed,
     corpus::open_store,
+    deadline::Deadline,
     exchange::Joined,
     output,
-    roots::{folder_in_corpus, project_name},
+    roots::{folder_in_corpus, given_file, project_name},
     trust,
 };
 use anyhow::{Context, Result};
@@ -14,7 +15,7 @@ use bellwether::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
     corpus::store::CorpusStore,
     finding::Finding,
-    fuzz::{Campaign, Event, Lines},
+    fuzz::{Campaign, Event, Lines, Options},
     project::Project,
     report::{Known, Report},
     world::{unknown_contracts, unknown_harness_names},
@@ -56,7 +57,7 @@ pub(super) struct Prepared {
 pub(super) struct Run<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) seed: u64,
-    pub(super) interrupted: &'a AtomicBool,
+    pub(super) interrupted: &'a Arc<AtomicBool>,
     /// Why a finding is known, if it is.
     pub(super) known: &'a dyn Fn(&Finding) -> Option<Known>,
     /// Where what is found is shared, if it is.
@@ -104,9 +105,13 @@ impl Prepared {
         let cache = cache_folder(&project);
         let progress = Progress::new(arguments, &name, alone);
         let compiler = Compiler::sharing(toolchain, &cache, &project.root, &project.root, arguments.trust);
-        let (mut compiler, options) = (compiler.with_listener(progress.compiling()), arguments.options(0, None)?);
+        let file = given_file(given, &project)?;
+        let chosen = file.as_deref().map(|file| arguments.contracts_in(file));
+        let mut compiler = compiler.with_listener(progress.compiling()).only(file.clone());
+        let mut options = arguments.options(0, None)?;
+        options.contracts = chosen.clone().unwrap_or(options.contracts);
         let (builds, build) = if alone && arguments.starts_early()? {
-            let (mut builds, mut build) = Builds::start(compiler, &project)?;
+            let (mut builds, mut build) = Builds::start(compiler, &project, file)?;
             while builds.is_pending() && options.contracts_of(&build).is_empty() {
                 build = builds.next(&project, TICK).unwrap_or(build);
             }
@@ -116,11 +121,18 @@ impl Prepared {
         };
         progress.end();
         let contracts = options.contracts_of(&build).len() as u64;
-        let prepared = Self { name, alone, project, build, builds, contracts, chosen: None, targets: Vec::new() };
+        let prepared = Self { name, alone, project, build, builds, contracts, chosen, targets: Vec::new() };
         if !prepared.is_compiling() {
             prepared.report_build(report);
         }
         Ok(prepared)
+    }
+
+    /// How its campaign is to fuzz.
+    pub(super) fn options(&self, arguments: &Arguments, seed: u64, executions: Option<u64>) -> Result<Options> {
+        let options = arguments.options(seed, executions)?;
+        let contracts = self.chosen.clone().unwrap_or(options.contracts);
+        Ok(Options { contracts, targets: self.targets.clone(), ..options })
     }
 
     fn is_compiling(&self) -> bool {
@@ -135,7 +147,9 @@ impl Prepared {
         report.add_left_out(name, project, build);
         build.notes.iter().for_each(|note| output::note(&format!("note: {name}/{note}")));
         for file in &build.later {
-            output::note(&format!("note: {name}/{file} was not run: the run ended before it was compiled"));
+            output::note(&format!(
+                "note: {name}/{file} was not run: the run ended before it was compiled and deployed"
+            ));
         }
     }
 
@@ -161,11 +175,7 @@ impl Prepared {
             // Nobody listens any more once the run is over.
             let _ = send.send(event);
         });
-        let mut options = arguments.options(seed, share.executions)?;
-        options.targets.clone_from(&self.targets);
-        if let Some(chosen) = &self.chosen {
-            options.contracts.clone_from(chosen);
-        }
+        let mut options = self.options(arguments, seed, share.executions)?;
         options.archive = self.archive(arguments)?;
         options.exchange = run.joined.map(Joined::begin_project);
         let campaign = Campaign::start(options.clone(), listener).context("cannot start the fuzzing threads")?;
@@ -174,12 +184,12 @@ impl Prepared {
         let started = Instant::now();
         let (mut generation, mut is_quiet, mut has_failed) = (1, false, false);
         // The time counts from the first complete build.
-        let mut complete_at = (!self.is_compiling()).then_some(started);
-        let reported = complete_at.map(|_| self.build.left_out.clone());
+        let mut deadline = Deadline::new(share.time, interrupted);
+        let reported = (!self.is_compiling()).then(|| self.build.left_out.clone());
+        deadline.start_if(reported.is_some());
         let mut problems = Vec::new();
-        campaign.rebase(&self.build, &self.project.config, generation);
-        // Who ends waits for the workers to rest, since what was found is still shrunk; who interrupts does not.
-        while !interrupted.load(Ordering::SeqCst) && (!is_quiet || self.is_compiling() && !has_failed) {
+        campaign.rebase_until(&self.build, &self.project.config, generation, deadline.stop());
+        while !deadline.is_final() && (!is_quiet || self.is_compiling() && !has_failed) {
             match events.recv_timeout(TICK) {
                 Ok(Event::Quiet { generation: of }) => is_quiet = of == generation,
                 Err(mpsc::RecvTimeoutError::Disconnected) => break,
@@ -193,22 +203,23 @@ impl Prepared {
                 Err(mpsc::RecvTimeoutError::Timeout) => {}
             }
             if let Some(build) = self.builds.as_mut().and_then(|builds| builds.next(&self.project, Duration::ZERO)) {
-                (self.build, generation, is_quiet) = (build, generation + 1, false);
-                campaign.rebase(&self.build, &self.project.config, generation);
-                complete_at = complete_at.or((!self.is_compiling()).then(Instant::now));
+                deadline.start_if(!self.is_compiling());
+                if campaign.rebase_until(&build, &self.project.config, generation + 1, deadline.stop()) {
+                    (self.build, generation, is_quiet) = (build, generation + 1, false);
+                }
             }
             progress.tick(&campaign, report, started, self.builds.as_ref().and_then(Builds::compiling));
             if let Some(joined) = run.joined {
                 news.tell(joined, &campaign);
             }
-            let is_over = share.time.zip(complete_at).is_some_and(|(time, since)| since.elapsed() >= time);
-            if has_failed || (is_over && !self.is_compiling()) || run.has_spent_all() {
+            // A finding that waits for its via-IR build is still confirmed.
+            deadline.extend_if(self.is_compiling());
+            if has_failed || deadline.has_passed() || run.has_spent_all() {
                 campaign.end();
             }
         }
         let elapsed = started.elapsed();
-        // A finding that is just being confirmed is still waited for.
-        campaign.pause_and_wait();
+        campaign.wind_up(Deadline::WIND_UP);
         if reported.is_none_or(|reported| reported != self.build.left_out) {
             self.report_build(report);
         }
@@ -231,17 +242,12 @@ impl Prepared {
         if let Some(joined) = run.joined {
             news.end(joined, &campaign);
         }
-        campaign.stop();
         Ok((executions, elapsed))
     }
 
     /// Reports that none of its contracts had a turn.
     pub(super) fn skip(&self, arguments: &Arguments, why: &str, report: &mut Report) -> Result<()> {
-        let mut options = arguments.options(0, None)?;
-        if let Some(chosen) = &self.chosen {
-            options.contracts.clone_from(chosen);
-        }
-        let contracts = options.contracts_of(&self.build);
+        let contracts = self.options(arguments, 0, None)?.contracts_of(&self.build);
         if arguments.wants_coverage() {
             report.add_coverage(&self.name, &self.project, &self.build, &contracts, None);
         }

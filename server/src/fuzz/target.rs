@@ -24,7 +24,7 @@ pub(super) fn choose(arguments: &Arguments, mut projects: Vec<Prepared>) -> Resu
     }
     let harnesses: Vec<Vec<Harness>> = projects
         .iter()
-        .map(|project| Ok(harnesses(&arguments.options(0, None)?, &project.build, &project.project.config)))
+        .map(|project| Ok(harnesses(&project.options(arguments, 0, None)?, &project.build, &project.project.config)))
         .collect::<Result<_>>()?;
     for target in wanted {
         match target {

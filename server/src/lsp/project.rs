@@ -72,6 +72,9 @@ pub(super) struct FuzzedProject {
     /// Whether the campaign was last told to halt.
     halted: Option<bool>,
     focus: Option<Focus>,
+    open: Option<PathBuf>,
+    /// The file that was open when the last build was ordered.
+    ordered_open: Option<PathBuf>,
     pace: Option<Pace>,
     targets: TargetLines,
     /// The version of the campaign's targets that these are.
@@ -152,6 +155,8 @@ impl FuzzedProject {
             budget: FuzzingTime::Unlimited,
             halted: None,
             focus: None,
+            open: None,
+            ordered_open: None,
             pace: None,
             targets: TargetLines::default(),
             targets_version: None,
@@ -212,7 +217,9 @@ impl FuzzedProject {
             let to_confirm = self.to_confirm.clone();
             let [forget, accept] = [&mut self.forgets, &mut self.accepts].map(std::mem::take);
             let (settings, trusted) = (settings.clone(), self.trusted);
-            self.builder.order(BuildOrder { generation, settings, trusted, paused, forget, accept, to_confirm });
+            let open = self.open.clone();
+            self.ordered_open.clone_from(&open);
+            self.builder.order(BuildOrder { generation, settings, trusted, paused, forget, accept, open, to_confirm });
         }
     }
 
@@ -465,8 +472,15 @@ impl FuzzedProject {
         }
     }
 
-    /// Hands the campaign the files that the user works on.
-    pub(super) fn focus(&mut self, focus: &Focus) {
+    /// Hands the campaign the files that the user works on. An open file that waits for the background is compiled at once.
+    pub(super) fn focus(&mut self, focus: &Focus, now: Instant) {
+        self.open.clone_from(&focus.looked);
+        let waits = |file: &Path| {
+            self.results.compiled.as_ref().is_some_and(|it| it.build.later.contains(&it.project.relative(file)))
+        };
+        if self.open != self.ordered_open && !self.queue.has_pending() && focus.looked.as_deref().is_some_and(waits) {
+            self.queue.ask(BACKGROUND, now);
+        }
         if let Some(campaign) = self.campaign.as_ref().filter(|_| self.focus.as_ref() != Some(focus)) {
             campaign.focus(focus.clone());
             let name = |path: &Option<PathBuf>| {

@@ -47,6 +47,7 @@ pub(super) struct Projects {
     power: Power,
     /// Whether the machine was on battery when it was last asked about.
     on_battery: bool,
+    focus: Focus,
     /// Messages about compilers without an answer that were shown, until they answer.
     unanswered: BTreeSet<String>,
 }
@@ -64,6 +65,7 @@ impl Projects {
             paused: false,
             power: Power::default(),
             on_battery: false,
+            focus: Focus::default(),
             unanswered: BTreeSet::new(),
         }
     }
@@ -99,6 +101,7 @@ impl Projects {
             Ok(builder) => {
                 tracing::info!("project {}", extent.path().display());
                 let mut project = FuzzedProject::new(id, extent, workspace, trusted, builder);
+                project.focus(&self.focus, Instant::now());
                 project.request("opened", &self.settings, self.paused);
                 self.open.insert(id, project);
             }
@@ -173,6 +176,11 @@ impl Projects {
         self.rebuild("a folder is gone", |_, project| project.builds_below(folder));
     }
 
+    /// Records the files that the user works on, for the first build of a project that is opened next.
+    pub(super) fn focus(&mut self, focus: &Focus) {
+        self.focus.clone_from(focus);
+    }
+
     fn rebuild(&mut self, reason: &'static str, matters: impl Fn(ProjectId, &FuzzedProject) -> bool) {
         for (id, project) in &mut self.open {
             if matters(*id, project) {
@@ -244,7 +252,7 @@ impl Projects {
     }
 
     /// Does everything that is due. Returns whether any project was measured.
-    pub(super) fn settle(&mut self, now: Instant, focus: &Focus) -> bool {
+    pub(super) fn settle(&mut self, now: Instant) -> bool {
         // Asked only where the answer counts.
         let asks = !self.paused && self.iter().any(|project| project.is_active() && project.pauses_on_battery());
         if !asks {
@@ -253,12 +261,12 @@ impl Projects {
         self.on_battery = asks && self.power.is_battery(now);
         let mut measured = false;
         for project in self.open.values_mut() {
+            project.focus(&self.focus, now);
             project.order(&self.settings, self.paused, now);
             if project.spend(now) {
                 tracing::info!(project = %project.path().display(), "the time for this save is over");
             }
             project.set_paused(self.paused || self.on_battery && project.pauses_on_battery());
-            project.focus(focus);
             if project.measured_again_at().is_some_and(|at| now >= at) {
                 project.measure(now);
                 measured = true;

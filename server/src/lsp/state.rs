@@ -127,7 +127,8 @@ impl GlobalState {
 
     /// Carries out the consequences of the events so far, and what is due. Returns whether there is more to see in a view.
     pub(super) fn settle(&mut self, now: Instant) -> bool {
-        let measured = self.projects.settle(now, self.attention.focus());
+        self.projects.focus(self.attention.focus());
+        let measured = self.projects.settle(now);
         let ignored = self.projects.apply_typed_ignores(&self.documents);
         if ignored || (measured && self.projects.iter().any(|project| project.shown_targets().is_some())) {
             self.publisher.touch_all();
@@ -262,6 +263,7 @@ impl GlobalState {
         self.attention.notice(&path);
         let documents = Arc::make_mut(&mut self.documents);
         documents.open(path.clone(), document.uri, document.version, document.text);
+        self.projects.focus(self.attention.focus());
         self.ensure_project(&path);
         self.publisher.touch(path);
     }

@@ -63,3 +63,18 @@ fn what_cannot_run_exits_with_2_and_a_remedy() {
     std::fs::remove_dir_all(repository.path(".git")).unwrap();
     fails(&[], "commit the project");
 }
+
+#[test]
+fn a_file_is_compared_without_the_rest_of_its_project() {
+    let repository = Repository::new();
+    let other = |n: u8| format!("contract Other {{ uint public n; function set() external {{ n = {n}; }} }}");
+    repository.write("p/src/Other.sol", &other(1));
+    repository.commit();
+    repository.write("p/src/Other.sol", &other(2));
+    let code = |file: &str| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        command.args(["diff", file, "--executions=2000", "--workers=1", "--seed=1"]);
+        command.current_dir(repository.path("")).output().unwrap().status.code()
+    };
+    assert_eq!(["p/src/Gate.sol", "p/src/Other.sol"].map(code), [Some(0), Some(1)]);
+}

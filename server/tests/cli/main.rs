@@ -8,6 +8,7 @@ mod client;
 mod support;
 
 mod bad_input;
+mod budget;
 mod changed;
 mod ci;
 mod compatibility;
@@ -17,6 +18,7 @@ mod fuzz;
 mod ignores;
 mod known;
 mod layers;
+mod one_file;
 mod other_fuzzers;
 mod replay;
 mod report_schema;

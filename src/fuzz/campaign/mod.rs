@@ -6,6 +6,7 @@ pub(super) mod branch_survey;
 pub(super) mod idle_ignores;
 mod model;
 mod oversize;
+mod planning;
 mod rebase;
 mod upgrades;
 

@@ -3,6 +3,7 @@
 
 use super::baseline::Baseline;
 use crate::{
+    budget::{self, Budget},
     code::Numbering,
     corpus::memory,
     diff::Diff,
@@ -17,6 +18,7 @@ use crate::{
             Session,
             remarks::Remark,
             sessions::{Sessions, rank_support},
+            shrinks::Shrinks,
             verdicts::{TestVerdict, verdicts},
             worlds::Worlds,
         },
@@ -26,7 +28,10 @@ use crate::{
     project::{Config, Level},
     world::Plans,
 };
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
 
 /// All sessions of a project, and its place in a pool.
 pub struct Campaign {
@@ -199,6 +204,25 @@ impl Campaign {
     pub fn pause_and_wait(&self) {
         self.queue.set_paused(true);
         self.queue.wait_until_idle();
+    }
+
+    /// Pauses, and reports the findings that are not shrunk yet with their shortest sequences so far. Returns within about `limit`,
+    /// even if a task does not stop: drop the campaign afterwards, since [`stop`](Self::stop) would wait for it.
+    #[doc(hidden)]
+    pub fn wind_up(&self, limit: Duration) {
+        let deadline = Instant::now() + limit / 2;
+        self.queue.set_paused(true);
+        if !self.queue.becomes_idle_within(limit) {
+            return;
+        }
+        let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
+        // A finding that is not reached in time keeps its sequence.
+        let _ = Budget::until(Arc::new(move || Instant::now() >= deadline)).run(|| {
+            for session in sessions.into_iter().filter(|session| !session.findings().is_empty()) {
+                Shrinks::new(session).report_best();
+                budget::check();
+            }
+        });
     }
 
     /// The progress of each contract, ordered by key. Contracts with nothing to run are left out.

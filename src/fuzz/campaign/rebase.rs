@@ -5,10 +5,16 @@
 //!
 //! Sessions that the last change ended are kept as retired sessions: if the next change undoes it, they continue.
 //!
-//! The findings of the old build are replayed and reported first; no fuzzer runs before that.
+//! The findings of the old build are replayed and reported first; no fuzzer runs before that. Only a slow replay is left to
+//! the workers.
 
-use super::{model::Campaign, oversize::oversize};
+use super::{
+    model::Campaign,
+    oversize::oversize,
+    planning::{Planned, Planning},
+};
 use crate::{
+    budget::{QUICK_BLOCKS, within},
     code::{CodeChange, ContractLineage, Programs},
     compile::{Build, ContractId, wrapped_file},
     corpus::exchange::Topic,
@@ -26,17 +32,14 @@ use crate::{
     harness::{Harness, HarnessKind, Key},
     input::{Adaptation, Sequence},
     project::Config,
-    world::WorldError,
 };
-use rayon::iter::{IntoParallelRefIterator, ParallelIterator};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     sync::{Arc, PoisonError},
 };
 
-/// Contracts of a first build that are fuzzed at once, while the worlds of others are still planned. Chosen by hand: so many large
-/// worlds take a few tenths of a second.
-const FIRST_CONTRACTS: usize = 8;
+/// Why a contract has no world if planning was interrupted.
+const NOT_PLANNED: &str = "the run ended while its world was being deployed; allow more `--seconds`";
 
 /// Sequences that one rebase runs ahead of the fuzzers, at most. Heuristic: each runs a whole setup.
 const MAX_PROBES: usize = 48;
@@ -70,6 +73,7 @@ struct Rebase<'a> {
     config: &'a Config,
     build: &'a Arc<Build>,
     programs: Arc<Programs>,
+    planning: Planning<'a>,
     generation: u64,
     /// The change from each build that a session was on, usually one, by its programs.
     changes: Vec<(Arc<Programs>, Arc<CodeChange>)>,
@@ -93,17 +97,30 @@ impl Campaign {
     /// fixed have been reported by then. Contracts whose sources failed to compile keep their last session; sessions whose code
     /// did not change continue.
     pub fn rebase(&self, build: &Arc<Build>, config: &Config, generation: u64) {
+        self.rebase_until(build, config, generation, Arc::new(|| false));
+    }
+
+    /// The same, but planning worlds ends once `stop` holds. New contracts that it did not reach have no world. If it did not reach
+    /// one that has a session, the campaign stays on its build, and the result is false.
+    #[doc(hidden)]
+    pub fn rebase_until(
+        &self,
+        build: &Arc<Build>,
+        config: &Config,
+        generation: u64,
+        stop: Arc<dyn Fn() -> bool + Send + Sync>,
+    ) -> bool {
         let _turning = self.begin_turning();
-        self.queue.begin(generation);
-        let layouts = self.layout_findings();
         let numbered = self.numbering.lock().unwrap_or_else(PoisonError::into_inner).programs(build);
         let (options, programs) = (self.options(), Arc::new(numbered));
         let retired = self.retired.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        self.plans.retain(build);
         let mut turn = Rebase {
             campaign: self,
             options,
             config,
             build,
+            planning: Planning { plans: &self.plans, build, programs: programs.clone(), config, stop },
             programs,
             generation,
             changes: Vec::new(),
@@ -115,64 +132,79 @@ impl Campaign {
             suites: Vec::new(),
             probes: if self.queue.is_paused() { 0 } else { MAX_PROBES },
         };
-        let (mut old, mut sessions) = (self.sessions().clone(), Sessions::new());
-
-        let (first, rest) = turn.parts(&old);
-        let count = first.len() + rest.len();
-        let mut contracts = turn.contracts(&first, &mut old);
-        if rest.is_empty() {
-            turn.add_set_up_worlds(&sessions, &mut contracts, &mut old);
+        let ids = turn.options.contracts_of(build);
+        // With a budget of transactions all contracts start at once, so that it is spent in the same way each time.
+        if self.sessions().is_empty() && turn.retired.is_empty() && turn.options.executions.is_none() {
+            turn.first_build(ids);
+            return true;
         }
-        turn.open(contracts, &mut sessions);
-        for (key, session) in old {
-            if turn.is_of_last_good_code(&key, &session) {
-                let harness = session.harness.clone();
-                let lineage = turn.lineage(&key, Some(session), &harness);
-                let session = turn.session(harness, lineage);
-                self.compare_layout(&session, config);
-                sessions.insert(key, session);
-            } else {
-                turn.tell_fixed(session.findings().iter().map(|finding| finding.id.clone()).collect());
-                turn.ended.insert(key, session);
-            }
+        // The fuzzers go on with the old build meanwhile.
+        let planned = turn.planning.all(&ids);
+        let has_session = |id: ContractId| {
+            self.sessions().keys().any(|key| (key.file.as_str(), key.name.as_str()) == build.qualified_name(id))
+        };
+        let is_interrupted = planned.iter().any(|(id, planned)| planned.is_err() && has_session(*id));
+        if !is_interrupted {
+            turn.later_build(planned);
         }
-        if !turn.ended.is_empty() || !turn.back.is_empty() {
-            *self.retired.lock().unwrap_or_else(PoisonError::into_inner) = std::mem::take(&mut turn.ended);
-        }
-        self.queue.expect_more(!rest.is_empty());
-        turn.start(&sessions, &sessions, count);
-        let fixed = &layouts - &self.layout_findings();
-        turn.tell_fixed(fixed.into_iter().collect());
-        if !rest.is_empty() {
-            // The first contracts are being fuzzed by now.
-            let mut later = Sessions::new();
-            let mut contracts = turn.contracts(&rest, &mut Sessions::new());
-            turn.add_set_up_worlds(&sessions, &mut contracts, &mut Sessions::new());
-            turn.open(contracts, &mut later);
-            sessions.extend(later.clone());
-            self.queue.expect_more(false);
-            turn.start(&sessions, &later, count);
-        }
+        !is_interrupted
     }
 }
 
 impl Rebase<'_> {
-    /// The contracts that are fuzzed, in two parts: those that are fuzzed at once, and those whose worlds are planned meanwhile.
-    /// The second is empty unless all are new and there are many. With a budget of transactions all start at once, so that it is
-    /// spent in the same way each time.
-    fn parts(&self, old: &Sessions) -> (Vec<ContractId>, Vec<ContractId>) {
-        let mut all = self.options.contracts_of(self.build);
-        if !old.is_empty() || !self.retired.is_empty() || self.options.executions.is_some() {
-            return (all, Vec::new());
-        }
-        let (looked, products) = (self.campaign.queue.looked(), self.config.products());
-        all.sort_by_key(|id| {
+    /// Opens a session for each contract as soon as its world is planned: those of the open file first, then the products.
+    fn first_build(&mut self, mut ids: Vec<ContractId>) {
+        let (queue, products, count) = (&self.campaign.queue, self.config.products(), ids.len());
+        let looked = queue.looked();
+        ids.sort_by_key(|id| {
             let (file, name) = self.build.qualified_name(*id);
-            let path = &self.build.source(self.build.contract(*id).source).path;
+            let path = &self.build.source(self.build.shown_at(*id).0).path;
             (looked.as_ref() != Some(path), products.support(file, name).is_some())
         });
-        let rest = all.split_off(all.len().min(FIRST_CONTRACTS));
-        (all, rest)
+        queue.begin(self.generation);
+        queue.expect_more(true);
+        let (planning, mut sessions) = (self.planning.clone(), Sessions::new());
+        let mut add = |planned, is_last| {
+            let (mut contracts, mut new) = (self.contracts(planned, &mut Sessions::new()), Sessions::new());
+            if is_last {
+                self.add_set_up_worlds(&sessions, &mut contracts, &mut Sessions::new());
+            }
+            self.open(contracts, &mut new);
+            sessions.extend(new.clone());
+            queue.expect_more(!is_last);
+            self.start(&sessions, &new, count);
+        };
+        let last = planning.in_parts(&ids, |planned| add(planned, false));
+        add(last, true);
+    }
+
+    /// Moves the sessions to the planned worlds.
+    fn later_build(&mut self, planned: Vec<Planned>) {
+        let (campaign, count) = (self.campaign, planned.len());
+        campaign.queue.begin(self.generation);
+        let layouts = campaign.layout_findings();
+        let (mut old, mut sessions) = (campaign.sessions().clone(), Sessions::new());
+        let mut contracts = self.contracts(planned, &mut old);
+        self.add_set_up_worlds(&sessions, &mut contracts, &mut old);
+        self.open(contracts, &mut sessions);
+        for (key, session) in old {
+            if self.is_of_last_good_code(&key, &session) {
+                let harness = session.harness.clone();
+                let lineage = self.lineage(&key, Some(session), &harness);
+                let session = self.session(harness, lineage);
+                campaign.compare_layout(&session, self.config);
+                sessions.insert(key, session);
+            } else {
+                self.tell_fixed(session.findings().iter().map(|finding| finding.id.clone()).collect());
+                self.ended.insert(key, session);
+            }
+        }
+        if !self.ended.is_empty() || !self.back.is_empty() {
+            *campaign.retired.lock().unwrap_or_else(PoisonError::into_inner) = std::mem::take(&mut self.ended);
+        }
+        campaign.queue.expect_more(false);
+        self.start(&sessions, &sessions, count);
+        self.tell_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
     }
 
     /// Whether a session goes on that the build has no contract for: its file does not compile now, or that of the test contract that sets
@@ -229,7 +261,7 @@ impl Rebase<'_> {
         let has_findings = |suite: &Harness| {
             let ((file, name), suite) = (self.build.qualified_name(id), suite.key());
             let key = Key { file: file.to_owned(), name: name.to_owned(), suite: Some((suite.file, suite.name)) };
-            old.get(&key).is_some_and(|session| !session.findings().is_empty())
+            old.get(&key).is_some_and(|session| !session.findings_to_replay().is_empty())
         };
         let best = most_telling(suites, id).map(|suite| suite.contract);
         let chosen = suites.iter().map(Arc::as_ref).filter(|suite| Some(suite.contract) == best || has_findings(suite));
@@ -255,7 +287,7 @@ impl Rebase<'_> {
         let is_known = |id: ContractId| known.iter().any(|suite| suite.contract == id);
         let is_suite = |id: &ContractId| HarnessKind::of(self.build, *id) == HarnessKind::Test && !is_known(*id);
         let suites: Vec<ContractId> = self.build.contract_ids().filter(is_suite).collect();
-        self.planned(&suites).into_iter().filter_map(|(_, planned)| planned.ok().map(Arc::new)).collect()
+        self.planning.all(&suites).into_iter().filter_map(|(_, planned)| planned.ok()?.ok().map(Arc::new)).collect()
     }
 
     /// Opens a session for each of these contracts.
@@ -301,16 +333,17 @@ impl Rebase<'_> {
 
     /// These contracts, each with its lineage. Sessions left in `old` are of contracts that were removed or do not
     /// compile.
-    fn contracts(&mut self, ids: &[ContractId], old: &mut Sessions) -> Vec<Contract> {
+    fn contracts(&mut self, planned: Vec<Planned>, old: &mut Sessions) -> Vec<Contract> {
         let mut found: Vec<(Key, Arc<Harness>, Option<Arc<Session>>)> = Vec::new();
-        for (id, planned) in self.planned(ids) {
+        for (id, planned) in planned {
             match planned {
-                Ok(harness) => {
+                Ok(Ok(harness)) => {
                     let key = harness.key();
                     let session = old.remove(&key);
                     found.push((key, Arc::new(harness), session));
                 }
-                Err(error) => self.worldless.push((id, error.to_string())),
+                Ok(Err(error)) => self.worldless.push((id, error.to_string())),
+                Err(_) => self.worldless.push((id, NOT_PLANNED.to_owned())),
             }
         }
         // What is made by a `setUp()` is looked at when all of those are known.
@@ -342,19 +375,10 @@ impl Rebase<'_> {
             {
                 let mut corpus = seed_source.corpus_for(&contract.harness);
                 corpus.retain(|sequence| !sequence.transactions.is_empty());
-                contract.lineage = Lineage::Seeded(corpus, seed_source.findings());
+                contract.lineage = Lineage::Seeded(corpus, seed_source.findings_to_replay());
             }
         }
         contracts
-    }
-
-    /// The worlds of the contracts that are fuzzed, or why there is none. They are planned on all cores.
-    fn planned(&self, ids: &[ContractId]) -> Vec<(ContractId, Result<Harness, WorldError>)> {
-        let (build, programs, config) = (self.build, &self.programs, self.config);
-        let plans = &self.campaign.plans;
-        let plan = |id| (id, Harness::planned_by(plans, build.clone(), programs.clone(), id, config));
-        plans.retain(build);
-        ids.par_iter().copied().map(plan).collect()
     }
 
     /// The contracts of the new build that descend from removed ones by another name or file, each with the key of its
@@ -415,7 +439,7 @@ impl Rebase<'_> {
         let (session, before, findings) = match lineage {
             Lineage::Same(before) => {
                 let session = before.migrate_to(harness, self.config.clone(), self.generation);
-                let findings = before.take_findings();
+                let findings = [before.shrinks.rechecks(), before.take_findings()].concat();
                 (session, Some(before), findings)
             }
             Lineage::Restored(restored, before) => {
@@ -423,8 +447,8 @@ impl Rebase<'_> {
                 before.iter().for_each(|before| session.take_files_of(before));
                 // They fail again, whether or not they failed meanwhile.
                 self.know_worlds(&session);
-                session.replay(&restored.findings());
-                let findings = before.iter().flat_map(|before| before.findings()).collect::<Vec<_>>();
+                session.replay(&restored.findings_to_replay());
+                let findings = before.iter().flat_map(|before| before.findings_to_replay()).collect::<Vec<_>>();
                 self.tell_fixed(session.replay(&findings));
                 session.tell_undeployable();
                 self.ended.extend(before.map(|before| (before.harness.key(), before)));
@@ -441,7 +465,7 @@ impl Rebase<'_> {
                 let session =
                     self.fresh(harness).with_earlier(&before, &change).with_corpus(corpus).with_part_of(&before);
                 *session.shared.reach() = reach;
-                let findings = before.findings();
+                let findings = before.findings_to_replay();
                 self.ended.insert(before.harness.key(), before);
                 (session.with_targets(targets), None, findings)
             }
@@ -462,7 +486,9 @@ impl Rebase<'_> {
         self.know_worlds(&session);
         self.tell_fixed(session.replay(&findings));
         near_edit.truncate(self.probes);
-        self.probes = if session.probe(&near_edit) { 0 } else { self.probes - near_edit.len() };
+        // The fuzzers replay the same sequences, so slow ones are left to them.
+        let goes_on = within(QUICK_BLOCKS, || session.probe(&near_edit)) == Ok(false);
+        self.probes = if goes_on { self.probes - near_edit.len() } else { 0 };
         if let Some(before) = before {
             let is_new = |suite: &Arc<Harness>| !before.suites.iter().any(|known| known.runs_the_same(suite));
             if self.options.until_quiet && session.is_quiet() && session.suites.iter().any(is_new) {
@@ -488,10 +514,10 @@ impl Rebase<'_> {
         let session = session.with_exchange(self.options.exchange.as_ref());
         let mut kept = session.load_corpus();
         kept.sequences.extend(corpus);
+        kept.sequences.splice(..0, session.replay_kept(&kept.findings));
         if kept.sequences.is_empty() {
             session.prune_unconfirmed(true);
         }
-        session.replay_kept(&kept.findings);
         session.with_corpus(kept.sequences)
     }
 

@@ -2,12 +2,15 @@
 
 use crate::{
     evm::{Observation, Outcome, Status},
+    harness::HarnessKind,
     input::CallId,
 };
 use alloy_primitives::map::{HashMap, HashSet};
 
 /// The gas above which a call is heavy. Heuristic.
 const CAP: u64 = 1_000_000;
+/// The same for a test or a handler, which does the work of many transactions. Heuristic.
+const TEST_CAP: u64 = 30_000_000;
 /// Gas of heavy calls that is free, before their share counts. Heuristic.
 const FREE: u64 = 100_000_000;
 /// Heavy calls get one part in this many of all gas. Heuristic.
@@ -24,6 +27,7 @@ pub(super) struct Cost {
     /// The gas of the most expensive step of the first setup.
     pub(super) largest_step: u64,
     heavy: u64,
+    is_of_tests: bool,
     /// The functions that had a heavy call.
     heavy_functions: HashSet<CallId>,
     /// The most gas with which a call of each function returned or reverted.
@@ -31,9 +35,18 @@ pub(super) struct Cost {
 }
 
 impl Cost {
+    pub(super) fn of(kind: HarnessKind) -> Self {
+        Self { is_of_tests: kind != HarnessKind::Contract, ..Self::default() }
+    }
+
+    fn heavy_above(&self) -> u64 {
+        if self.is_of_tests { TEST_CAP } else { CAP }
+    }
+
     /// The cap for the next call of a function; `None` for the full limit.
     pub(super) fn cap(&self, call: CallId) -> Option<u64> {
-        (self.heavy > FREE + self.total / HEAVY_SHARE && self.heavy_functions.contains(&call)).then_some(CAP)
+        (self.heavy > FREE + self.total / HEAVY_SHARE && self.heavy_functions.contains(&call))
+            .then(|| self.heavy_above())
     }
 
     /// The gas for a call on a made-up state. There an array may have any length, and a test's limit lets a loop run for seconds.
@@ -48,7 +61,7 @@ impl Cost {
             let largest = self.largest.entry(call).or_default();
             *largest = outcome.gas.max(*largest);
         }
-        if gas > CAP {
+        if gas > self.heavy_above() {
             self.heavy_functions.insert(call);
             self.heavy += gas;
         }

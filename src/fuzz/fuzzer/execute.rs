@@ -11,7 +11,7 @@ use crate::{
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status, spread},
     fuzz::session::{Session, seeds::as_forge_calls},
     harness::{Action, Harness, HarnessKind},
-    input::{CallId, CallTable, Field, InstanceId, Parameter, Transaction, Type},
+    input::{CallId, CallTable, Field, InstanceId, Parameter, PropertyKind, Transaction, Type},
     oracle::{SAMPLED, WriteGoal, is_stated},
     search::KeepState,
     world::is_deployer,
@@ -102,7 +102,9 @@ impl Fuzzer {
     ) -> Option<Outcome> {
         let harness = &self.session.harness;
         let call = harness.call(Action::Call(transaction), state.moment());
-        let may_cap = !self.is_replaying && call.scripted.is_none() && harness.kind() == HarnessKind::Contract;
+        // A unit test or an invariant has no other input to be tried with.
+        let has_other_inputs = harness.calls.property(transaction.call).is_none_or(PropertyKind::is_drawn);
+        let may_cap = !self.is_replaying && call.scripted.is_none() && has_other_inputs;
         let cap = self.cost.cap(transaction.call).filter(|_| may_cap);
         let outcome = match cap {
             Some(cap) => executor.run_with_gas(state, &call, cap),
@@ -150,10 +152,12 @@ impl Fuzzer {
             }
             let way = || way(state, transaction, path, &session.harness.calls);
             let before = self.oracles.runs();
-            if session.claim(violation, Some(transaction), way)
-                && session.confirm_call(&mut self.oracles, state, transaction, violation)
-            {
-                session.refresh();
+            if session.claim(violation, Some(transaction), way) {
+                self.confirming = Some(violation);
+                if session.confirm_call(&mut self.oracles, state, transaction, violation) {
+                    session.refresh();
+                }
+                self.confirming = None;
             }
             let runs = self.oracles.runs() - before;
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);

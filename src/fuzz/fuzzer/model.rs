@@ -14,7 +14,7 @@ use crate::{
     fuzz::session::{Session, call_records::CallRecords, seeds::Seeds},
     harness::{Checkpoints, Harness, HarnessKind},
     input::{CallId, Dictionary, Generator, InstanceId, PropertyKind, Sequence, Setup, Transaction},
-    oracle::OracleSet,
+    oracle::{OracleSet, Violation},
     search::{PackedSlots, Search},
     tuning::Tuning,
     world::{INITIAL_BALANCE, STRANGERS_CONTRACT, World},
@@ -81,6 +81,10 @@ pub struct Fuzzer {
     pub(super) wanted_keys: WantedKeys,
     /// The properties and table rows that were not run right after the setup yet, the next one last.
     pub(super) unrun_properties: Vec<(CallId, usize)>,
+    /// Those of them that take long, and wait for the other tests.
+    pub(super) slow_properties: VecDeque<(CallId, usize)>,
+    /// The violation that it has claimed and is confirming.
+    pub(super) confirming: Option<Violation>,
     /// The fuzz tests that have had too few inputs, with the numbers of accepted and rejected ones.
     pub(super) starved_tests: VecDeque<(CallId, u32, u32)>,
     pub(super) cost: Cost,
@@ -147,7 +151,9 @@ impl Fuzzer {
                 .flat_map(|it| (0..harness.calls.rows(it.call).map_or(1, <[_]>::len)).rev().map(|row| (it.call, row)))
                 .collect(),
             starved_tests: fuzz_tests.map(|test| (test.call, 0, 0)).collect(),
-            cost: Cost::default(),
+            slow_properties: VecDeque::new(),
+            confirming: None,
+            cost: Cost::of(harness.kind()),
             sampling: Sampling::default(),
             is_replaying: false,
             tried_uninitialized: index > 0,

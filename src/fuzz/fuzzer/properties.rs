@@ -2,6 +2,7 @@
 
 use super::{budget::TransactionBudget, model::Fuzzer};
 use crate::{
+    budget::{QUICK_BLOCKS, check, within},
     corpus::{Keys, State},
     evm::{Executor, Outcome, SlotWrite},
     harness::Action,
@@ -82,9 +83,21 @@ impl Fuzzer {
         budget: &mut TransactionBudget<'_>,
     ) {
         while !budget.is_spent()
-            && let Some((property, row)) = self.unrun_properties.pop()
+            && let Some(property) = self.unrun_properties.pop()
         {
-            self.call_property(executor, root, (property, row), budget);
+            if within(QUICK_BLOCKS, || self.call_property(executor, root, property, budget)).is_err() {
+                self.slow_properties.push_back(property);
+                self.recover(executor);
+                check();
+            }
+        }
+    }
+
+    /// Calls the next property that was too slow for [`check_all_properties`](Self::check_all_properties).
+    pub(super) fn check_slow_property(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if let Some(&property) = self.slow_properties.front() {
+            self.call_property(executor, &self.roots[0].clone(), property, budget);
+            self.slow_properties.pop_front();
         }
     }
 
@@ -102,7 +115,7 @@ impl Fuzzer {
         if self.session.harness.calls.is_created(property.target) {
             // Each instance has its own slots, so its reads are not remembered.
             for at in self.instances_of(state, property.target) {
-                if !budget.is_spent() {
+                if !budget.is_over() {
                     self.execute(
                         executor,
                         state,

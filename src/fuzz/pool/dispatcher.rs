@@ -13,6 +13,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak},
+    time::Duration,
 };
 
 /// The state that threads and campaigns of a pool share, with a condition variable for its changes.
@@ -90,6 +91,12 @@ impl Dispatcher {
         self.changed.wait(state).unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Waits while `holds`, for `limit` at most. Returns whether it no longer holds.
+    pub(super) fn wait_while(&self, limit: Duration, holds: impl FnMut(&mut State) -> bool) -> bool {
+        let waited = self.changed.wait_timeout_while(self.lock(), limit, holds);
+        !waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
+    }
+
     pub(super) fn notify(&self) {
         self.changed.notify_all();
     }
@@ -111,6 +118,11 @@ impl Dispatcher {
             });
             state = self.wait(state);
         }
+    }
+
+    /// The next slice, if one is waiting.
+    pub(super) fn try_take(&self) -> Option<Slice> {
+        self.lock().pop()
     }
 
     /// Ends a slice and takes its tasks back. `spent` is passed once for a slice: its rank, its maximum number of transactions,

@@ -13,6 +13,7 @@ use crate::fuzz::{event::EventSink, session::Session};
 use std::{
     path::PathBuf,
     sync::{Arc, Weak, atomic::Ordering},
+    time::Duration,
 };
 
 /// The place of a campaign in a pool.
@@ -156,6 +157,11 @@ impl Queue {
         while state.waiting(self.membership.id).is_some_and(|waiting| waiting.running > 0) {
             state = self.dispatcher.wait(state);
         }
+    }
+
+    /// Waits until no task runs, for `limit` at most. Returns whether none does.
+    pub(crate) fn becomes_idle_within(&self, limit: Duration) -> bool {
+        self.dispatcher.wait_while(limit, |state| state.waiting(self.membership.id).is_some_and(|it| it.running > 0))
     }
 
     /// Stops all tasks at their next transaction, for good.

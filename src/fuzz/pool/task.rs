@@ -17,7 +17,7 @@ pub(super) const SLICE: u64 = 64;
 /// Gas in one slice, so that expensive contracts and tests get no more time than others. Heuristic.
 const SLICE_GAS: u64 = 8_000_000;
 /// The most turns that a task waits for an expensive slice. Heuristic.
-const MAX_OVERDRAFT: u64 = 16;
+const MAX_OVERDRAFT: u64 = 128;
 /// Transactions by which a slice may run over to finish the step that has begun. Chosen by hand.
 pub(super) const OVERTIME: u64 = 512;
 

@@ -1,6 +1,9 @@
 //! A [`Worker`] is a thread of a [`Pool`](crate::fuzz::Pool): it takes tasks, runs each for a slice, and gives it back. A fuzzer that
 //! panics is reported and replaced, and the thread continues. A session whose fuzzers panic too often is left alone until the
 //! next build; all other sessions and campaigns continue.
+//!
+//! A slice that takes long yields: the thread runs slices of other tasks on top of it, and then resumes it. The points at which it
+//! yields are counted in basic blocks, so one worker stays deterministic.
 
 use super::{
     dispatcher::{Dispatcher, Slice},
@@ -8,6 +11,7 @@ use super::{
     task::{self, Spent, Task, Work},
 };
 use crate::{
+    budget::{Budget, Stop},
     code::Programs,
     evm::Executor,
     fuzz::{event::Event, fuzzer::Fuzzer, session::shrinks::Shrinks},
@@ -24,6 +28,13 @@ use std::{
 /// one. Chosen by hand.
 const MAX_EXECUTORS: usize = 16;
 
+/// Slices that may be on a thread's stack at once. The topmost no longer yields. Heuristic.
+const MAX_DEPTH: usize = 6;
+/// Slices of other tasks that run each time a long slice yields. Heuristic.
+const SLICES_PER_YIELD: usize = 8;
+/// The stack of a thread, in bytes, with room for [`MAX_DEPTH`] slices.
+const STACK: usize = 16 << 20;
+
 /// A thread that fuzzes.
 pub(crate) struct Worker {
     thread: JoinHandle<()>,
@@ -31,7 +42,7 @@ pub(crate) struct Worker {
 
 impl Worker {
     pub(crate) fn start(index: usize, dispatcher: Arc<Dispatcher>, background: bool) -> std::io::Result<Self> {
-        let thread = std::thread::Builder::new().name(format!("fuzz-{index}")).spawn(move || {
+        let thread = std::thread::Builder::new().name(format!("fuzz-{index}")).stack_size(STACK).spawn(move || {
             if background {
                 yield_to_others();
             }
@@ -101,27 +112,55 @@ fn yield_to_others() {
     }
 }
 
-fn work(dispatcher: &Dispatcher) {
+fn work(dispatcher: &Arc<Dispatcher>) {
     let mut executors = Executors::default();
-    while let Some(Slice { membership, mut task, most, rank }) = dispatcher.take(|keeps| executors.retain(keeps)) {
-        let (session, generation, fuzzes) = (task.session().clone(), task.generation, task.fuzzes());
-        let stop = || membership.halts(generation, fuzzes);
-        let ran = catch_unwind(AssertUnwindSafe(|| {
-            task.run(executors.of(membership.id, generation, &session.harness), most, &stop)
-        }));
-        let (task, spent) = match ran {
-            Ok(spent) => (Some(task).filter(|_| !spent.done), spent),
-            Err(panic) => {
-                executors = Executors::default();
-                (
-                    replace(&membership, task, panic.as_ref()),
-                    Spent { transactions: most, all: most, ..Spent::default() },
-                )
-            }
-        };
-        let back = task.into_iter().chain(task::shrink(&session)).collect();
-        dispatcher.give_back(&membership, back, Some((rank, most, spent)));
+    while let Some(slice) = dispatcher.take(|keeps| executors.retain(keeps)) {
+        run_slice(dispatcher, &mut executors, slice, None);
     }
+}
+
+/// The slices on a thread's stack that have yielded to the current one.
+#[derive(Clone)]
+struct Suspended {
+    depth: usize,
+    /// Whether any of them has to stop, which it can only do once those above it have ended.
+    stop: Stop,
+}
+
+/// Runs a slice and gives its task back.
+fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Slice, below: Option<&Suspended>) {
+    let Slice { membership, mut task, most, rank } = slice;
+    let (session, generation, fuzzes) = (task.session().clone(), task.generation, task.fuzzes());
+    let (member, outer) = (membership.clone(), below.map(|below| below.stop.clone()));
+    let stop: Stop = Arc::new(move || member.halts(generation, fuzzes) || outer.as_ref().is_some_and(|stop| stop()));
+    let suspended = Suspended { depth: below.map_or(1, |below| below.depth + 1), stop: stop.clone() };
+    let mut budget = Budget::until(stop.clone());
+    if suspended.depth < MAX_DEPTH {
+        let (dispatcher, mut executors) = (dispatcher.clone(), Executors::default());
+        budget = budget.yielding_to(move || {
+            let slices = std::iter::from_fn(|| if (suspended.stop)() { None } else { dispatcher.try_take() });
+            for slice in slices.take(SLICES_PER_YIELD) {
+                run_slice(&dispatcher, &mut executors, slice, Some(&suspended));
+            }
+        });
+    }
+    let ran = catch_unwind(AssertUnwindSafe(|| {
+        let executor = executors.of(membership.id, generation, &session.harness);
+        let spent = budget.run(|| task.run(executor, most, &*stop));
+        if spent.is_err() {
+            *executor = session.harness.executor();
+        }
+        spent.unwrap_or_default()
+    }));
+    let (task, spent) = match ran {
+        Ok(spent) => (Some(task).filter(|_| !spent.done), spent),
+        Err(panic) => {
+            *executors = Executors::default();
+            (replace(&membership, task, panic.as_ref()), Spent { transactions: most, all: most, ..Spent::default() })
+        }
+    };
+    let back = task.into_iter().chain(task::shrink(&session)).collect();
+    dispatcher.give_back(&membership, back, Some((rank, most, spent)));
 }
 
 /// Reports a panic with the data that reproduces it, and returns a task to continue with: a new fuzzer with other random

@@ -3,6 +3,7 @@
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
+    budget::{Interrupted, QUICK_BLOCKS, within},
     compile::{Build, ContractId, SourceRange},
     corpus::State,
     finding::{self, Discovery, Finding, MockCalls, Shrinker, Unproven},
@@ -23,28 +24,36 @@ impl Session {
     /// Replays the findings of an earlier build: those that still fail become findings of this one. Returns the ids that are
     /// gone: of findings that no longer fail, and of those whose id changed with the name of their contract or file. Findings
     /// of an oracle that is switched off now are kept for when it is switched on again.
+    ///
+    /// A finding whose replay takes long is left to the session's [shrinking task](super::shrinks), so that it delays no fuzzer.
     pub(crate) fn replay(&self, old: &[Arc<Finding>]) -> Vec<String> {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let mut gone = Vec::new();
         // What is wrong with a layout is seen by comparing it, not by a replay.
         for finding in old.iter().filter(|finding| !oracle::is_layout_change(&finding.violation)) {
-            match self.replay_one(&mut oracles, finding) {
-                Some(kept) => {
-                    if kept.id != finding.id {
-                        self.release_finding(&finding.id);
-                        gone.push(finding.id.clone());
-                    }
-                    // Two old findings may have become the same one.
-                    let known = self.findings.get(&kept.violation).is_some();
-                    if !known {
-                        self.publish(Arc::new(kept));
-                    }
-                }
-                None => {
-                    self.release_finding(&finding.id);
-                    gone.push(finding.id.clone());
-                }
+            match within(QUICK_BLOCKS, || self.replay_one(&mut oracles, finding)) {
+                Ok(now) => gone.extend(self.carry_over(finding, now)),
+                Err(Interrupted) => self.shrinks.push_recheck(finding.clone()),
             }
+        }
+        gone
+    }
+
+    /// Replays a finding that was too slow for [`replay`](Self::replay), and reports the result.
+    pub(super) fn recheck(&self, old: &Finding) {
+        let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
+        if let Some(id) = self.carry_over(old, self.replay_one(&mut oracles, old)) {
+            self.tell(Event::Fixed { generation: self.generation, id });
+        }
+    }
+
+    /// Publishes the result of replaying a finding. Returns the old id, if it is gone.
+    fn carry_over(&self, old: &Finding, now: Option<Finding>) -> Option<String> {
+        let gone = now.as_ref().is_none_or(|now| now.id != old.id).then(|| old.id.clone());
+        gone.iter().for_each(|id| self.release_finding(id));
+        // Two old findings may have become the same one.
+        if let Some(now) = now.filter(|now| self.findings.get(&now.violation).is_none()) {
+            self.publish(Arc::new(now));
         }
         gone
     }
@@ -249,7 +258,7 @@ impl Session {
     /// Reports a finding again, under the same id, with its shrunk sequence. Does nothing if it was taken over by the next
     /// build, where it is shrunk anew.
     pub(super) fn replace_by_shorter(&self, shorter: Finding) {
-        let replaced = self.findings.replace(Finding { shrunk: true, ..shorter }, || self.config());
+        let replaced = self.findings.replace(shorter, || self.config());
         let Some(finding) = replaced else { return };
         self.archive_finding(&finding);
         if finding.level != Level::Off {

@@ -134,6 +134,15 @@ impl Findings {
         }
     }
 
+    /// Gives up a claim whose confirmation was interrupted, so that the violation can be claimed again.
+    pub(crate) fn release(&self, violation: Violation) {
+        if let Entry::Occupied(claim) = self.lock().entry(violation)
+            && claim.get().finding().is_none()
+        {
+            claim.remove();
+        }
+    }
+
     /// Puts a claimed violation off, of which its oracle claims nothing yet after so many `runs`.
     pub(super) fn put_off(&self, violation: Violation, runs: u64) {
         match self.lock().get_mut(&violation) {

@@ -4,12 +4,14 @@
 
 use super::{exchange_handle::ExchangeHandle, model::Session, store_handle::StoreHandle};
 use crate::{
+    budget::{QUICK_BLOCKS, within},
     corpus::{
         Entry,
         exchange::Exchange,
         store::{CorpusStore, Kept, KeptFinding},
     },
     finding::{self, Discovery, Finding},
+    input::Sequence,
     oracle::{self, OracleSet},
 };
 use std::sync::{Arc, atomic::Ordering};
@@ -56,11 +58,16 @@ impl Session {
         self.part.as_ref().map(load).unwrap_or_default()
     }
 
-    /// Replays saved findings: those that still fail are reported, the others are deleted.
-    pub(crate) fn replay_kept(&self, kept: &[KeptFinding]) {
+    /// Replays saved findings: those that still fail are reported, the others are deleted. Returns the sequences of those that
+    /// take long, for a fuzzer to replay.
+    pub(crate) fn replay_kept(&self, kept: &[KeptFinding]) -> Vec<Sequence> {
+        let mut slow = Vec::new();
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         for old in kept {
-            let now = self.replay_one_kept(&mut oracles, old);
+            let Ok(now) = within(QUICK_BLOCKS, || self.replay_one_kept(&mut oracles, old)) else {
+                slow.extend(old.sequence.clone());
+                continue;
+            };
             if now.as_ref().is_none_or(|now| now.id != old.saved.id) {
                 self.release_finding(&old.saved.id);
             }
@@ -68,6 +75,7 @@ impl Session {
                 self.publish(Arc::new(now));
             }
         }
+        slow
     }
 
     fn replay_one_kept(&self, oracles: &mut OracleSet, old: &KeptFinding) -> Option<Finding> {

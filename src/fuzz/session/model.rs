@@ -7,6 +7,7 @@ use super::{
     store_handle::StoreHandle,
 };
 use crate::{
+    budget::catch,
     code::{CodeChange, Stage},
     corpus::{Coverage, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
     evm::Observation,
@@ -186,7 +187,11 @@ impl Session {
             failed.is_some_and(|(length, violation)| {
                 let prefix =
                     Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
-                self.claim(violation, None, || 0) && self.confirm(&mut oracles, &prefix, violation)
+                let confirm = || self.claim(violation, None, || 0) && self.confirm(&mut oracles, &prefix, violation);
+                catch(confirm).unwrap_or_else(|interrupted| {
+                    self.findings.release(violation);
+                    interrupted.resume()
+                })
             })
         })
     }
@@ -475,6 +480,11 @@ impl Session {
     /// Confirmed findings, ordered by violation.
     pub fn findings(&self) -> Vec<Arc<Finding>> {
         self.findings.all()
+    }
+
+    /// The confirmed findings, and those of earlier builds that were not replayed yet.
+    pub(crate) fn findings_to_replay(&self) -> Vec<Arc<Finding>> {
+        [self.findings(), self.shrinks.rechecks()].concat()
     }
 
     /// Moves the confirmed findings out, for the next build to replay. Later findings need another call.

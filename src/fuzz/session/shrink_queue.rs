@@ -1,10 +1,17 @@
-//! The [`ShrinkQueue`] holds the findings of a session that were reported and are still to be shrunk.
+//! The [`ShrinkQueue`] holds the findings of a session that were reported and are still to be shrunk, and those of an earlier build
+//! that were too slow to be replayed during the rebase.
 
-use crate::{finding::Shrinker, oracle::Violation};
+use crate::{
+    finding::{Finding, Shrinker},
+    oracle::Violation,
+};
 use std::{
     collections::VecDeque,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
+
+/// The gas after which a job takes turns with the others. Heuristic.
+const EXPENSIVE: u64 = 200_000_000;
 
 /// Findings to be shrunk, oldest first.
 #[derive(Debug, Default)]
@@ -13,6 +20,7 @@ pub(crate) struct ShrinkQueue(Mutex<Jobs>);
 #[derive(Debug, Default)]
 struct Jobs {
     waiting: VecDeque<Job>,
+    rechecks: VecDeque<Arc<Finding>>,
     /// Whether a task works on them.
     taken: bool,
 }
@@ -48,7 +56,7 @@ impl ShrinkQueue {
     /// Claims the queue for a new task: true if it is not empty and no task works on it.
     pub(crate) fn take_up(&self) -> bool {
         let mut jobs = self.lock();
-        let begins = !jobs.taken && !jobs.waiting.is_empty();
+        let begins = !(jobs.taken || jobs.waiting.is_empty() && jobs.rechecks.is_empty());
         jobs.taken |= begins;
         begins
     }
@@ -57,11 +65,33 @@ impl ShrinkQueue {
     pub(crate) fn next(&self) -> Option<Job> {
         let mut jobs = self.lock();
         let next = jobs.waiting.pop_front();
-        jobs.taken = next.is_some();
+        jobs.taken = next.is_some() || !jobs.rechecks.is_empty();
         next
     }
 
+    /// Takes out all jobs, which have to be put back.
+    pub(super) fn drain(&self) -> VecDeque<Job> {
+        std::mem::take(&mut self.lock().waiting)
+    }
+
+    /// Puts an unfinished job back. One that has been expensive goes behind the others.
     pub(crate) fn put_back(&self, job: Job) {
-        self.lock().waiting.push_front(job);
+        let waiting = &mut self.lock().waiting;
+        if job.gas < EXPENSIVE { waiting.push_front(job) } else { waiting.push_back(job) }
+    }
+
+    /// Adds a finding of an earlier build that is still to be replayed.
+    pub(super) fn push_recheck(&self, finding: Arc<Finding>) {
+        self.lock().rechecks.push_back(finding);
+    }
+
+    /// The findings of earlier builds that are still to be replayed. One that is being replayed is among them.
+    pub(crate) fn rechecks(&self) -> Vec<Arc<Finding>> {
+        self.lock().rechecks.iter().cloned().collect()
+    }
+
+    /// Removes the first of them.
+    pub(super) fn finish_recheck(&self) {
+        self.lock().rechecks.pop_front();
     }
 }

@@ -8,9 +8,11 @@ use super::{
     shrink_queue::{Condition, Job},
 };
 use crate::{
+    budget::{self, Interrupted, catch},
     evm::Executor,
     finding::{self, Finding, Shrinker},
     harness::Checkpoints,
+    input::Sequence,
     oracle::OracleSet,
 };
 use std::{ops::ControlFlow, sync::Arc};
@@ -71,16 +73,35 @@ impl Shrinks {
         let mut slice = Slice::default();
         while !slice.is_over() && !stop() {
             let Some(mut job) = self.session.shrinks.next() else {
-                slice.done = true;
-                break;
+                let Some(old) = self.session.shrinks.rechecks().into_iter().next() else {
+                    slice.done = true;
+                    break;
+                };
+                self.session.recheck(&old);
+                self.session.shrinks.finish_recheck();
+                slice.transactions += SLICE;
+                continue;
             };
-            if !self.migrate_to(executor, &mut job, &mut slice, stop) {
-                self.session.shrinks.put_back(job);
-            } else if let Some(again) = self.finish(&job) {
-                self.session.shrinks.put_back(again);
+            let has_ended = self.shrink(executor, &mut job, &mut slice, stop);
+            match has_ended.then(|| catch(|| self.finish(&job))) {
+                Some(Ok(None)) => {}
+                Some(Ok(Some(again))) => self.session.shrinks.put_back(again),
+                Some(Err(Interrupted)) | None => self.session.shrinks.put_back(job),
             }
+            budget::check();
         }
         slice
+    }
+
+    /// Reports each finding that is being shrunk with its shortest sequence so far. No task of the session may be running.
+    pub(crate) fn report_best(&mut self) {
+        for job in self.session.shrinks.drain() {
+            let reported = self.session.findings.get(&job.violation).filter(|it| it.sequence != *job.shrinker.best());
+            let shorter = reported
+                .and_then(|it| catch(|| self.session.claimed(&mut self.oracles, &it, job.shrinker.best())).ok());
+            shorter.flatten().into_iter().for_each(|shorter| self.session.replace_by_shorter(shorter));
+            self.session.shrinks.put_back(job);
+        }
     }
 
     /// Reports the shorter sequence of a finding. Where nothing is claimed of it, the longer one is shrunk again, by what is claimed.
@@ -91,24 +112,18 @@ impl Shrinks {
             let shrinker = Shrinker::of(told.sequence.clone());
             return Some(Job { violation: job.violation, shrinker, condition: Condition::Claimed, gas: 0 });
         }
-        self.session.replace_by_shorter(shorter.unwrap_or_else(|| Finding::clone(&told)));
+        self.session.replace_by_shorter(Finding { shrunk: true, ..shorter.unwrap_or_else(|| Finding::clone(&told)) });
         None
     }
 
     /// Continues to shrink one finding; true once that is finished.
-    fn migrate_to(
-        &mut self,
-        executor: &mut Executor,
-        job: &mut Job,
-        slice: &mut Slice,
-        stop: &dyn Fn() -> bool,
-    ) -> bool {
+    fn shrink(&mut self, executor: &mut Executor, job: &mut Job, slice: &mut Slice, stop: &dyn Fn() -> bool) -> bool {
         let Job { violation, shrinker, condition, gas } = job;
         let (session, oracles) = (&self.session, &mut self.oracles);
         let harness = &session.harness;
         let before = slice.gas;
         let mut checkpoints = Checkpoints::default();
-        let ended = shrinker.run(harness, |candidate| {
+        let mut holds = |candidate: &Sequence| {
             if slice.is_over() || stop() {
                 return None;
             }
@@ -123,7 +138,8 @@ impl Shrinks {
             slice.transactions += SLICE / CLAIMS;
             let told = session.findings.get(violation);
             Some(told.is_some_and(|told| session.claimed(oracles, &told, candidate).is_some()))
-        });
+        };
+        let ended = shrinker.run(harness, |candidate| catch(|| holds(candidate)).ok().flatten());
         *gas += slice.gas - before;
         ended || *gas >= FINDING_GAS
     }

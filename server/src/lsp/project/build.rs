@@ -57,6 +57,8 @@ pub(crate) struct BuildOrder {
     pub(crate) forget: bool,
     /// Whether the build becomes the baseline of the behaviour diff.
     pub(crate) accept: bool,
+    /// The open file, which is compiled first.
+    pub(crate) open: Option<PathBuf>,
     /// The files whose fast build has findings.
     pub(crate) to_confirm: BTreeSet<String>,
 }

@@ -30,8 +30,11 @@ use std::{
         mpsc::{Receiver, Sender, channel},
     },
     thread::JoinHandle,
-    time::Instant,
+    time::{Duration, Instant},
 };
+
+/// How long worlds are still planned for a build that a save has outdated. Heuristic: the next build reuses them.
+const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The handle of the thread. The thread ends when this is dropped, once its current work is done.
 #[derive(Debug)]
@@ -134,7 +137,7 @@ impl BuildLoop {
     fn work(mut self, orders: &Receiver<BuildOrder>) {
         while let Ok(order) = orders.recv() {
             let generation = order.generation;
-            let started = Instant::now();
+            let (started, was_superseded) = (Instant::now(), self.superseded);
             let outcome = guarded(|| self.compile(&order)).unwrap_or_else(|panic| {
                 // Half of what it was doing may be done.
                 self.compiler = None;
@@ -160,8 +163,16 @@ impl BuildLoop {
             if let Some((campaign, build, project)) = rebase {
                 // Sent first, so that all events of this generation come later.
                 let started = Instant::now();
-                match guarded(|| campaign.rebase(&build, &project.config, generation)) {
-                    Ok(()) => {
+                let (stale, may_stop) = (self.stale.clone(), !was_superseded);
+                let stop = Arc::new(move || may_stop && stale.load(Ordering::SeqCst) && started.elapsed() > PATIENCE);
+                let turned = guarded(|| campaign.rebase_until(&build, &project.config, generation, stop.clone()));
+                if stop() {
+                    // The next build plans what this one did not, even if its code is the same.
+                    (self.last, self.superseded) = (None, true);
+                }
+                match turned {
+                    Ok(false) => {}
+                    Ok(true) => {
                         tracing::debug!(generation, took = ?started.elapsed(), "turned");
                         let (findings, harnesses) = (campaign.findings(), campaign.harnesses());
                         self.events.tell(ProjectEvent::Replayed { generation, findings, harnesses });
@@ -172,7 +183,7 @@ impl BuildLoop {
                     }
                 }
             }
-            if let Some(job) = job {
+            if let Some(job) = job.filter(|_| !self.superseded) {
                 // That thread ends only with its sender.
                 let _ = self.comparer.send(job);
             }
@@ -198,6 +209,7 @@ impl BuildLoop {
             None => self.new_compiler(&key)?,
         };
         compiler.confirm(order.to_confirm.clone());
+        compiler.focus(order.open.clone());
         let is_superseded = || !self.superseded && self.stale.load(Ordering::SeqCst);
         let build = Arc::new(compiler.build(&project, &is_superseded));
         self.superseded = is_superseded();

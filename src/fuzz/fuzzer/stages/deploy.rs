@@ -205,7 +205,9 @@ impl Fuzzer {
             for violation in judged {
                 if session.claim(violation, None, || path) {
                     let sequence = Sequence { setup: setup.clone(), transactions: Vec::new() };
+                    self.confirming = Some(violation);
                     session.confirm(&mut self.oracles, &sequence, violation);
+                    self.confirming = None;
                 }
             }
         });

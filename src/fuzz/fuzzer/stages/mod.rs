@@ -28,7 +28,7 @@ use super::{
     budget::TransactionBudget,
     model::{Fuzzer, InFlight},
 };
-use crate::{corpus::Shared, evm::Executor};
+use crate::{budget::catch, corpus::Shared, evm::Executor};
 use rand::RngExt;
 use stage::Stage;
 
@@ -54,17 +54,33 @@ impl Fuzzer {
         while hard - budget.left() < soft && !budget.is_spent() && !self.session.is_over() {
             self.follow_evictions();
             let before = budget.left();
-            self.step(executor, &mut budget);
-            self.check_properties(executor, &mut budget);
+            let stepped = catch(|| {
+                self.step(executor, &mut budget);
+                self.check_properties(executor, &mut budget);
+            });
             let spent = before - budget.left();
             self.share.count(spent);
             self.clock += spent;
+            if stepped.is_err() {
+                self.recover(executor);
+                break;
+            }
         }
         self.session.shared.take_in(&mut self.records);
         // Nothing runs now, and the last call would keep the states that led to it alive.
         self.in_flight = InFlight::Nothing;
         self.follow_evictions();
         hard - budget.left()
+    }
+
+    /// Restores what an interrupted step left half done.
+    pub(super) fn recover(&mut self, executor: &mut Executor) {
+        *executor = self.session.harness.executor();
+        executor.set_instruments(self.oracles.instruments());
+        self.is_replaying = false;
+        if let Some(violation) = self.confirming.take() {
+            self.session.findings.release(violation);
+        }
     }
 
     /// Adds the entries and states that other fuzzers of the session shared since the last poll.
@@ -94,7 +110,10 @@ impl Fuzzer {
         let next = if self.replayed { replays.next() } else { None };
         if let Some(sequence) = next {
             self.is_replaying = true;
-            self.replay(executor, sequence, budget);
+            if let Err(interrupted) = catch(|| self.replay(executor, sequence.clone(), budget)) {
+                self.session.shared.replays.put_back(sequence);
+                interrupted.resume();
+            }
             self.is_replaying = false;
             if self.session.shared.replays.is_done() {
                 self.session.prune_unconfirmed(!self.roots.is_empty());
@@ -112,6 +131,9 @@ impl Fuzzer {
         }
         if self.starved_tests.front().is_some_and(|(_, runs, rejects)| runs + rejects == 0 || self.rng.random()) {
             return self.first_runs(executor, budget);
+        }
+        if self.starved_tests.is_empty() && !self.slow_properties.is_empty() {
+            return self.check_slow_property(executor, budget);
         }
         if self.run_rehearsed(executor, budget) {
             return;

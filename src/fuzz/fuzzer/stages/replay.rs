@@ -30,7 +30,7 @@ impl Fuzzer {
                 state = known;
                 continue;
             }
-            if budget.is_spent() {
+            if budget.is_over() {
                 return rerun.put_back(sequence);
             }
             rerun.count();

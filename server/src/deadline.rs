@@ -1,0 +1,61 @@
+//! A [`Deadline`] ends a run on the command line: after `--seconds`, or at Ctrl-C or SIGTERM.
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+
+/// How long findings are still shrunk after fuzzing has ended.
+const OVERTIME: Duration = Duration::from_millis(750);
+
+/// The end of a run.
+#[derive(Debug, Clone)]
+pub(crate) struct Deadline {
+    time: Option<Duration>,
+    /// When fuzzing ends, once the clock has started.
+    at: Option<Instant>,
+    interrupted: Arc<AtomicBool>,
+}
+
+impl Deadline {
+    /// How long the workers are waited for once all work has to end.
+    pub(crate) const WIND_UP: Duration = Duration::from_millis(500);
+
+    /// A deadline this long after the clock starts, or none.
+    pub(crate) fn new(time: Option<Duration>, interrupted: &Arc<AtomicBool>) -> Self {
+        Self { time, at: None, interrupted: interrupted.clone() }
+    }
+
+    /// Starts the clock if everything `is_ready`, unless it runs already.
+    pub(crate) fn start_if(&mut self, is_ready: bool) {
+        if is_ready && self.at.is_none() {
+            self.at = self.time.and_then(|time| Instant::now().checked_add(time));
+        }
+    }
+
+    /// Keeps the deadline from passing while the run `waits` for something.
+    pub(crate) fn extend_if(&mut self, waits: bool) {
+        if waits {
+            self.at = self.at.map(|at| at.max(Instant::now() + OVERTIME));
+        }
+    }
+
+    /// Whether fuzzing has to end.
+    pub(crate) fn has_passed(&self) -> bool {
+        self.at.is_some_and(|at| Instant::now() >= at)
+    }
+
+    /// Whether all work has to end, shrinking too.
+    pub(crate) fn is_final(&self) -> bool {
+        self.interrupted.load(Ordering::SeqCst) || self.at.is_some_and(|at| at.elapsed() >= OVERTIME)
+    }
+
+    /// [`is_final`](Self::is_final), for other threads.
+    pub(crate) fn stop(&self) -> Arc<dyn Fn() -> bool + Send + Sync> {
+        let deadline = self.clone();
+        Arc::new(move || deadline.is_final())
+    }
+}

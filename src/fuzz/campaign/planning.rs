@@ -1,0 +1,80 @@
+//! Plans the worlds of a build's contracts on all cores, and hands them over as they become ready.
+
+use crate::{
+    budget::{Budget, Interrupted, Stop},
+    code::Programs,
+    compile::{Build, ContractId},
+    harness::Harness,
+    project::Config,
+    world::{Plans, WorldError},
+};
+use rayon::iter::{IntoParallelRefIterator, ParallelBridge, ParallelIterator};
+use std::{
+    sync::{Arc, mpsc},
+    time::{Duration, Instant},
+};
+
+/// Contracts that are handed over first, while the worlds of others are still planned. Heuristic.
+const FIRST_CONTRACTS: usize = 8;
+/// The longest that a planned world waits for others. Heuristic.
+const MAX_WAIT: Duration = Duration::from_secs(1);
+
+/// A contract with its world, or the reason why it has none.
+pub(super) type Planned = (ContractId, Result<Result<Harness, WorldError>, Interrupted>);
+
+/// What the worlds of one build are planned from.
+#[derive(Clone)]
+pub(super) struct Planning<'a> {
+    pub(super) plans: &'a Plans,
+    pub(super) build: &'a Arc<Build>,
+    pub(super) programs: Arc<Programs>,
+    pub(super) config: &'a Config,
+    pub(super) stop: Stop,
+}
+
+impl Planning<'_> {
+    /// The worlds of these contracts, in order.
+    pub(super) fn all(&self, ids: &[ContractId]) -> Vec<Planned> {
+        ids.par_iter().map(|id| self.one(*id)).collect()
+    }
+
+    /// Passes the worlds to `ready` in parts, so that a slow constructor or `setUp()` delays no other contract. Returns the last part.
+    pub(super) fn in_parts(&self, ids: &[ContractId], mut ready: impl FnMut(Vec<Planned>)) -> Vec<Planned> {
+        let (send, planned) = mpsc::channel();
+        let sorted = |mut part: Vec<(usize, Planned)>| {
+            part.sort_by_key(|(at, _)| *at);
+            part.into_iter().map(|(_, planned)| planned).collect()
+        };
+        std::thread::scope(|scope| {
+            let plan =
+                |send: &mut mpsc::Sender<_>, (at, id): (usize, &ContractId)| drop(send.send((at, self.one(*id))));
+            let planner = scope.spawn(move || ids.iter().enumerate().par_bridge().for_each_with(send, plan));
+            let (mut part, mut received, mut due) = (Vec::new(), 0, None::<Instant>);
+            while received < ids.len() {
+                match planned.recv_timeout(due.map_or(Duration::MAX, |due| due.duration_since(Instant::now()))) {
+                    Ok(next) => {
+                        part.push(next);
+                        received += 1;
+                    }
+                    Err(mpsc::RecvTimeoutError::Timeout) => {}
+                    Err(mpsc::RecvTimeoutError::Disconnected) => break,
+                }
+                let is_due = *due.get_or_insert_with(|| Instant::now() + MAX_WAIT) <= Instant::now();
+                if received < ids.len() && (is_due || received == FIRST_CONTRACTS) {
+                    ready(sorted(std::mem::take(&mut part)));
+                    due = None;
+                }
+            }
+            planner.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+            sorted(part)
+        })
+    }
+
+    fn one(&self, id: ContractId) -> Planned {
+        if (self.stop)() {
+            return (id, Err(Interrupted));
+        }
+        let plan = || Harness::planned_by(self.plans, self.build.clone(), self.programs.clone(), id, self.config);
+        (id, Budget::until(self.stop.clone()).run(plan))
+    }
+}
