@@ -62,6 +62,11 @@ const CODE_BYTE_GAS: u64 = 220;
 /// Gas limit of one creation; chosen by hand. It also pays for code above the size limit, at 200 gas a byte.
 pub(crate) const CREATE_GAS: u64 = 400_000_000;
 
+/// The basic blocks that take as long as starting and ending a transaction. Heuristic.
+const TRANSACTION_BLOCKS: u64 = 128;
+/// The bytes of calldata or init code that take as long as a basic block. Heuristic.
+const BYTES_PER_BLOCK: u64 = 4;
+
 /// The recipient of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CallTarget {
@@ -322,6 +327,7 @@ impl Executor {
     }
 
     fn transact(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {
+        budget::spend(TRANSACTION_BLOCKS + data.len() as u64 / BYTES_PER_BLOCK);
         let chain = state.chain();
         self.evm.set_spec(chain.and_then(|chain| chain.evm_version).map_or(self.spec, spec));
 
