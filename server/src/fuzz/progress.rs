@@ -12,7 +12,7 @@ use bellwether::{
 use std::{
     collections::BTreeSet,
     path::PathBuf,
-    sync::Arc,
+    sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -36,7 +36,15 @@ impl Progress {
     /// Who hears what compiling the project is busy with.
     pub(super) fn compiling(&self) -> Listener {
         let (style, label) = (self.style, self.label.clone());
-        Arc::new(move |stage: CompileStage| show(style, &format!("{label}{stage}")))
+        let last = Mutex::new(String::new());
+        Arc::new(move |stage: CompileStage| {
+            let (line, mut last) = (format!("{label}{stage}"), last.lock().unwrap_or_else(PoisonError::into_inner));
+            // Each file that waits for a compiler reports the same stage.
+            if *last != line {
+                show(style, &line);
+                *last = line;
+            }
+        })
     }
 
     /// Tells a finding in one line, the first time that it comes. It may come again with fewer calls: the result has those.
