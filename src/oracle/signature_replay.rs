@@ -40,6 +40,8 @@ const META: OracleMeta = oracle_meta! {
 
 /// Arguments that are changed under one signature, at most. Heuristic.
 const MAX_ARGUMENTS: usize = 12;
+/// The length of a digest, `v`, `r` and `s`. Other calls reach the precompile when address 1 is passed as a token or a recipient.
+const ECRECOVER_INPUT: usize = 128;
 
 #[derive(Debug)]
 pub(super) struct SignatureReplay;
@@ -177,7 +179,9 @@ fn zero_signer(trial: &mut Trial<'_>, scenario: &Scenario, mut invalid: Transact
     invalid.put_in_place(signer, Address::ZERO, table);
     let attack = trial.vary(scenario, &[Replace(scenario.last(), vec![invalid.clone()])]);
     let run = success(trial, &attack, &[]).filter(|run| has_effect(run.last()))?;
-    run.calls.iter().find(|node| node.code == ECRECOVER && node.output.is_empty())?;
+    run.calls
+        .iter()
+        .find(|node| node.code == ECRECOVER && node.input.len() == ECRECOVER_INPUT && node.output.is_empty())?;
     let function = table.function(invalid.call);
     invalid.replace_words(table, |field, word| {
         (word.is_zero() && field.leaf(function) == Some(&Type::Address)).then(|| signer.into_word().into())
