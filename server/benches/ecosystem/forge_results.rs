@@ -3,7 +3,7 @@
 
 use crate::{
     Arguments, Subject, commands,
-    compare::{Tests, text},
+    compare::{Tests, items, text},
     copy::results_in,
     watch::watch,
 };
@@ -11,7 +11,7 @@ use bellwether::compile::{SolcInput, solc_inputs};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     hash::{DefaultHasher, Hash, Hasher},
     process::Command,
@@ -20,6 +20,7 @@ use std::{
 
 /// A test file is not run if it or one of its imports has one of these calls.
 const FORK_OR_FFI: [&str; 6] = [".createFork(", ".createSelectFork(", ".rpc(", ".eth_getLogs(", ".ffi(", ".tryFfi("];
+const IN_HARNESS: &str = "part of an Echidna or Medusa harness, whose handlers forge would run as unit tests";
 const TESTS: [&str; 3] = ["function test", "function invariant", "function statefulFuzz"];
 /// Few runs: Bellwether is the fuzzer, and forge confirms the failures that only Bellwether finds.
 const RUNS: [(&str, &str); 3] =
@@ -53,8 +54,12 @@ impl<'a> Forge<'a> {
         let mut stored: BTreeMap<String, Stored> =
             fs::read(&store).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
         stored.retain(|file, it| self.files.contains_key(file) && it.key == self.key(file));
+        let harnesses = self.harness_files();
+        stored.retain(|file, _| !harnesses.contains(file));
         let test_files = self.files.keys().filter(|file| self.is_test_file(file));
-        let (online, mut open): (Vec<_>, Vec<_>) = test_files.partition(|file| self.mentions(file, &FORK_OR_FFI));
+        let (in_harness, test_files): (Vec<_>, Vec<_>) = test_files.partition(|file| harnesses.contains(*file));
+        let (online, mut open): (Vec<_>, Vec<_>) =
+            test_files.into_iter().partition(|file| self.mentions(file, &FORK_OR_FFI));
         open.retain(|file| !stored.contains_key(*file));
         open.sort_by_cached_key(|file| self.sources(file).map(str::len).sum::<usize>());
 
@@ -85,9 +90,22 @@ impl<'a> Forge<'a> {
             size = ((left.div_duration_f64(cpu) * done as f64 / 2.0) as usize).clamp(1, 4 * done);
             open.drain(..done);
         }
-        let online = online.into_iter().map(|file| (file.clone(), Err("uses a fork or FFI".to_owned())));
-        let open = open.into_iter().map(|file| (file.clone(), Err(reason.clone())));
-        stored.into_iter().map(|(file, it)| (file, it.tests)).chain(online).chain(open).collect()
+        let mut results = BTreeMap::from_iter(stored.into_iter().map(|(file, it)| (file, it.tests)));
+        for (files, why) in [(in_harness, IN_HARNESS), (online, "uses a fork or FFI"), (open, &reason)] {
+            results.extend(files.into_iter().map(|file| (file.clone(), Err(why.to_owned()))));
+        }
+        results
+    }
+
+    /// The files of Echidna and Medusa harnesses and their imports, except those with a Foundry test contract.
+    fn harness_files(&self) -> BTreeSet<String> {
+        let report = self.subject.report().unwrap_or_default();
+        let of_kind = |kind: &'static str| {
+            items(&report["contracts"]).filter(move |it| it["kind"] == kind).map(|it| text(&it["file"]))
+        };
+        let inputs = of_kind("properties").filter_map(|file| self.files.get(file)?.json["sources"].as_object());
+        let files = inputs.flat_map(|sources| sources.keys());
+        files.filter(|file| !of_kind("test").any(|test| test == *file)).cloned().collect()
     }
 
     /// Runs a command that tests a file which imports `file`.

@@ -23,7 +23,7 @@ pub(crate) fn print(run: &Run, earlier: Option<&Run>) {
 /// One part of one project in a line.
 pub(crate) fn summary(part: Part, measured: &Measured) -> String {
     let cells = part.columns().iter().map(|column| format!("{} {}", column.title, cell(column, measured)));
-    format!("{}; {}", outcome(measured), Vec::from_iter(cells).join(", "))
+    format!("{}: {}; {}", name(part), outcome(measured), Vec::from_iter(cells).join(", "))
 }
 
 fn print_table(part: Part, run: &Run, earlier: Option<&Run>) {
@@ -32,7 +32,7 @@ fn print_table(part: Part, run: &Run, earlier: Option<&Run>) {
         return;
     }
     let titles = Vec::from_iter(part.columns().iter().map(|column| column.title));
-    println!("## {}\n", part.to_possible_value().unwrap().get_name());
+    println!("## {}\n", name(part));
     println!("| project | outcome | {} |\n|---|---|{}", titles.join(" | "), "---:|".repeat(titles.len()));
     for (project, now) in rows {
         let before = earlier.and_then(|run| run.get(project, part));
@@ -44,6 +44,10 @@ fn print_table(part: Part, run: &Run, earlier: Option<&Run>) {
         println!("| {project} | {} | {} |", both(&outcome), Vec::from_iter(cells).join(" | "));
     }
     println!();
+}
+
+fn name(part: Part) -> String {
+    part.to_possible_value().unwrap().get_name().to_owned()
 }
 
 fn outcome(measured: &Measured) -> String {
