@@ -188,6 +188,17 @@ pub(super) fn read(file: &Path) -> io::Result<String> {
     if std::fs::metadata(file)?.len() > MAX_CONFIG_MIB << 20 {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than {MAX_CONFIG_MIB} MiB")));
     }
+    read_any_encoding(file)
+}
+
+/// Reads a regular file of at most [`MAX_MIB`](super::MAX_MIB) in UTF-8, UTF-16 with a byte-order mark, or else Latin-1.
+/// PowerShell's `>` writes UTF-16 or a byte-order mark.
+///
+/// # Errors
+///
+/// If it cannot be read, or is no text.
+#[doc(hidden)]
+pub fn read_any_encoding(file: &Path) -> io::Result<String> {
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks();
         let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();

@@ -1,93 +1,90 @@
-//! `hardhat.config.*`, read as text and never executed: the compiler's version and settings and the folders, as far as they stand
-//! there as literals. What is computed is left to the files' pragmas and Hardhat's defaults, with a warning.
+//! Reads `hardhat.config.*` without executing it: the compilers and their settings, the folders, and the settings of Solidity
+//! tests. A value that only running the file would give is left to the pragmas and Hardhat's defaults, with a warning.
 
 mod compilers;
 pub(super) mod keys;
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
 
 use super::{
-    document::{self, DocumentNode, Value},
-    javascript::{Literal, Script},
+    boundary::Boundary,
+    document::{DocumentNode, Value},
+    environment::Environment,
+    javascript::{self, COMPUTED, Exported, UnknownKey},
     model::{Layout, Project},
     node,
     paths::resolve,
     remappings::Remappings,
     test_chain,
     test_config::TestConfig,
-    warning::ProjectWarning,
+    warning::capped,
 };
 use compilers::Compilers;
 
-/// The largest configuration that is read, in bytes; chosen by hand.
-const MAX_CONFIG_BYTES: u64 = 1 << 20;
-
 /// The project whose root holds the given Hardhat configuration. What cannot be read is a warning.
-pub(super) fn load(root: &Path, file: &Path) -> Project {
+pub(super) fn load(root: &Path, file: &Path, boundary: &Boundary, environment: &Environment) -> Project {
     let mut project = Project { layout: Layout::Hardhat, ..Project::empty(root) };
-    let mut warn = |line: Option<usize>, message: String| {
-        project.warnings.push(ProjectWarning { file: Some(file.to_path_buf()), line, message });
-    };
-    let text = match fs::metadata(file).and_then(|metadata| match metadata.len() {
-        0..=MAX_CONFIG_BYTES => document::read(file),
-        _ => Err(std::io::Error::other("it is larger than 1 MiB")),
-    }) {
-        Ok(text) => text,
-        Err(error) => {
-            warn(None, format!("cannot be read: {error}; Hardhat's defaults are used"));
-            String::new()
-        }
-    };
-    let script = Script::new(&text);
+    let Exported { document, unknown, mut problems, sources } =
+        javascript::read(file, boundary, environment, &keys::is_read);
+    problems.extend(unknown.iter().map(|key| (Some(key.line), describe(key))));
+    if !matches!(document.value, Value::Table(_) | Value::Nothing | Value::Other(COMPUTED)) {
+        problems
+            .push((None, format!("the export must be an object, not {}; the defaults are used", document.describe())));
+    }
 
-    let section = |name: &str| script.property(name).map(|(value, line)| value.into_document(line));
-    let paths = script.property("paths").map_or(Literal::Unknown, |(paths, _)| paths);
-    let mut checked =
-        Vec::from_iter(section("paths").and_then(|it| it.get("root").cloned()).map(|it| it.nested("paths.root")));
-    for key in ["sources", "tests"].into_iter().filter(|key| paths.get(key) == Some(&Literal::Unknown)) {
-        warn(None, format!("`paths.{key}` is computed, and this file is never executed; the default folder is used"));
-    }
-    let (solidity, test) = (section("solidity"), section("test"));
-    for line in script.computed_spreads().into_iter().chain(script.outermost_spread().filter(|_| solidity.is_none())) {
-        let message = "this spread is computed, and this file is never executed; its keys have their defaults unless you write them out";
-        warn(Some(line), message.to_owned());
-    }
-    if let Some(solidity) = solidity {
-        let compilers = Compilers::of(&solidity);
-        if compilers.has_computed_version() {
-            let message = "the version in `solidity` is computed, and this file is never executed; each file's pragma decides \
-                           (`solc` in bellwether.toml pins one)";
-            warn(solidity.line, message.to_owned());
+    let mut checked = Vec::from_iter(document.get("paths").map(|paths| paths.clone().nested("paths")));
+    if let Some(solidity) = document.get("solidity") {
+        let compilers = Compilers::of(solidity);
+        for compiler in compilers.without_version().filter(|it| it.value != Value::Other(COMPUTED)) {
+            let version = compiler.text().map_or("missing".to_owned(), |_| compiler.describe());
+            let message = format!(
+                "the version in `solidity` is {version}, so each file's pragma decides; name a release such as \"0.8.28\""
+            );
+            problems.push((compiler.line, message));
         }
         (project.compiler, project.profiles) = compilers.settings();
-        let tables = compilers.all().chain([&solidity]).filter(|it| matches!(it.value, Value::Table(_)));
+        let tables = compilers.all().chain([solidity]).filter(|it| matches!(it.value, Value::Table(_)));
         checked.extend(tables.map(|table| table.clone().nested("solidity")));
     }
-    if let Some(tests) = test.as_ref().and_then(|test| test.get("solidity")) {
+    if let Some(tests) = document.at("test.solidity") {
         let tests = tests.at("profiles.default").unwrap_or(tests);
         configure_tests(&mut project, tests);
         checked.push(tests.clone().nested("test.solidity"));
     }
-    project.warnings.extend(checked.iter().flat_map(|it| keys::KEYS.check(it, file)).collect::<BTreeSet<_>>());
+    let of_keys = checked.iter().flat_map(|it| keys::KEYS.check(it, file)).map(|it| (it.line, it.message));
+    // A computed value already has its warning.
+    problems.extend(of_keys.filter(|(_, message)| !message.contains(COMPUTED)));
+    let problems = BTreeSet::from_iter(problems).into_iter();
+    project.warnings = capped(problems.map(|(line, message)| sources.warning(line, message)).collect());
     project.is_hardhat_2 = node::major_version(root, "hardhat") == Some(2);
 
-    let folder = |text: &str| resolve(root, text);
-    let sources = folders(paths.get("sources").map(|sources| sources.get("solidity").unwrap_or(sources)));
-    project.sources =
-        if sources.is_empty() { vec![folder("contracts")] } else { sources.into_iter().map(folder).collect() };
-    // Hardhat 3 has one folder for each kind of test.
-    let tests = paths.get("tests").map(|tests| tests.get("solidity").unwrap_or(tests));
-    project.tests = folder(tests.and_then(Literal::text).unwrap_or("test"));
-    project.test_folders = vec![project.tests.clone()];
-    for (key, default) in [("artifacts", "artifacts"), ("cache", "cache")] {
-        project.outputs.push(folder(paths.get(key).and_then(Literal::text).unwrap_or(default)));
-    }
-    project.libraries = vec![folder("node_modules")];
+    let folders = |key: &str, default: &str| folders(root, document.at(key), default);
+    project.sources = folders("paths.sources", "contracts");
+    project.test_folders = folders("paths.tests", "test");
+    project.tests = project.test_folders[0].clone();
+    project.outputs = [folders("paths.artifacts", "artifacts"), folders("paths.cache", "cache")].concat();
+    project.libraries = vec![root.join("node_modules")];
 
     let mut remappings = Remappings::new(root);
     remappings.read_text_file(&mut project.warnings);
     project.remappings = remappings.finish();
     project
+}
+
+/// The warning for a key whose value is unknown.
+fn describe(UnknownKey { key, reason, assumed, .. }: &UnknownKey) -> String {
+    let subject = if key.is_empty() { "the configuration".to_owned() } else { format!("`{key}`") };
+    let has_versions = key.starts_with("solidity") && !key.contains(".settings");
+    let instead = match assumed {
+        Some(value) => format!("{value} is used"),
+        None if has_versions => "each file's pragma decides".to_owned(),
+        None => "the default is used".to_owned(),
+    };
+    let remedy = if has_versions { ", or set `solc` in bellwether.toml" } else { "" };
+    format!("{subject} is unknown ({reason}), so {instead}. Write the value as a literal{remedy}")
 }
 
 /// Applies `test.solidity`.
@@ -119,13 +116,12 @@ fn configure_tests(project: &mut Project, tests: &DocumentNode) {
     }
 }
 
-/// One folder, or a list of them.
-fn folders(literal: Option<&Literal>) -> Vec<&str> {
-    match literal {
-        Some(Literal::List(items)) => items.iter().filter_map(Literal::text).collect(),
-        Some(one) => one.text().into_iter().collect(),
-        None => Vec::new(),
-    }
+/// The folders of a key of `paths`, at least one. Hardhat 3 has a list, and separate folders for Solidity.
+fn folders(root: &Path, node: Option<&DocumentNode>, default: &str) -> Vec<PathBuf> {
+    let node = node.map(|node| node.get("solidity").unwrap_or(node));
+    let named = node.into_iter().flat_map(|node| std::iter::once(node).chain(node.items()));
+    let folders: Vec<PathBuf> = named.filter_map(DocumentNode::text).map(|folder| resolve(root, folder)).collect();
+    if folders.is_empty() { vec![root.join(default)] } else { folders }
 }
 
 #[cfg(test)]

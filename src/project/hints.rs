@@ -2,11 +2,7 @@
 //! that its `package.json` installs, the one in its Truffle configuration, and the one that made its old artifacts. Files are
 //! read, and nothing is executed.
 
-use super::{
-    javascript::{Literal, Script},
-    model::Project,
-    regular_file::{read_bytes, read_text},
-};
+use super::{javascript, model::Project, regular_file::read_bytes};
 use semver::Version;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -17,7 +13,7 @@ impl Project {
         let mut hints = self.compiler.listed.clone();
         hints.sort_by(|a, b| b.cmp(a));
         hints.extend(from_package_json(&self.root));
-        hints.extend(from_truffle(&self.root));
+        hints.extend(from_truffle(self));
         hints.extend(from_artifacts(&self.root));
         hints.retain(|version| version.pre.is_empty());
         hints
@@ -40,10 +36,11 @@ fn from_package_json(root: &Path) -> Option<Version> {
     listed("devDependencies").or_else(|| listed("dependencies"))
 }
 
-fn from_truffle(root: &Path) -> Option<Version> {
-    let text = ["truffle-config.js", "truffle.js"].iter().find_map(|name| read_text(&root.join(name)).ok())?;
-    let (compilers, _) = Script::new(&text).property("compilers")?;
-    compilers.get("solc")?.get("version").and_then(Literal::text).and_then(release)
+fn from_truffle(project: &Project) -> Option<Version> {
+    let files = ["truffle-config.js", "truffle.js"].map(|name| project.root.join(name));
+    let file = files.iter().find(|file| file.is_file())?;
+    let exported = javascript::read(file, &project.boundary, &project.environment, &|path| path[0] == "compilers");
+    release(exported.document.at("compilers.solc.version")?.text()?)
 }
 
 /// The release that Hardhat, Truffle and forge record in their artifacts.

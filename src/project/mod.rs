@@ -1,7 +1,7 @@
 //! A [`Project`] is a folder of contracts with its configuration: its layout (Foundry, Hardhat or plain), folders, remappings,
 //! the compiler it asks for, and our own settings, the [`Config`]. This module finds and reads configuration by a given table
 //! of [`Settings`]; `oracle/settings.rs` adds [`Project::load`] and its like, which pass the complete one. It opens no Solidity
-//! file, runs nothing (a Hardhat configuration is read as text), and writes nothing.
+//! file, runs nothing (a Hardhat configuration is only parsed), and writes nothing.
 
 mod boundary;
 mod chain;
@@ -73,6 +73,7 @@ use self::{
 pub use self::{
     choices::{CompilerDiagnostics, Run},
     config::{Config, DiffSettings},
+    document::read_any_encoding,
     error::ProjectError,
     exclude::check as check_glob,
     level::Level,
@@ -199,7 +200,7 @@ impl Project {
         let mut project = if root.join(foundry_toml::FILE).is_file() {
             foundry::load(&root, &environment)?
         } else if let Some(file) = root::hardhat_config(&root) {
-            hardhat::load(&root, &file)
+            hardhat::load(&root, &file, &Boundary::around(&root, workspace), &environment)
         } else {
             Self::plain(&root)
         };

@@ -32,8 +32,9 @@ impl<'a> Compilers<'a> {
         self.listed.iter().chain(self.overrides.iter().map(|(_, compiler)| compiler))
     }
 
-    pub(super) fn has_computed_version(&self) -> bool {
-        self.has_computed_overrides || self.all().any(|compiler| version(compiler).is_none())
+    /// The versions that are no releases, and the compilers that have none.
+    pub(super) fn without_version(&self) -> impl Iterator<Item = &'a DocumentNode> {
+        self.all().filter(|compiler| version(compiler).is_none()).map(|it| it.get("version").unwrap_or(it))
     }
 
     /// What all compilers share, and what differs.

@@ -6,6 +6,34 @@ use crate::project::{
     keys::{KeyTable, Keys, Kind},
 };
 
+const IRRELEVANT: &str = "solidity.isolated solidity.preferWasm solidity.splitTestsCompilation solidity.toolVersionsInBuildInfo solidity.settings.outputSelection
+    solidity.settings.modelChecker solidity.settings.debug.debugInfo test.solidity.forking.rpcEndpoints
+    test.solidity.fsPermissions.writeFile test.solidity.fsPermissions.dangerouslyWriteDirectory test.solidity.fuzz.runs
+    test.solidity.fuzz.timeout test.solidity.fuzz.maxTestRejects test.solidity.fuzz.dictionaryWeight
+    test.solidity.fuzz.includeStorage test.solidity.fuzz.includePushBytes test.solidity.fuzz.showLogs
+    test.solidity.fuzz.failurePersistDir test.solidity.fuzz.failurePersistFile test.solidity.invariant.runs
+    test.solidity.invariant.depth test.solidity.invariant.timeout test.solidity.invariant.shrinkRunLimit
+    test.solidity.invariant.dictionaryWeight test.solidity.invariant.includeStorage
+    test.solidity.invariant.includePushBytes test.solidity.invariant.failurePersistDir";
+
+/// Whether the value at a path of the configuration can change a result. Plugins add keys of their own to `paths`.
+pub(super) fn is_read(path: &[&str]) -> bool {
+    match path {
+        ["paths"] | ["test"] | ["paths", "sources" | "tests" | "artifacts" | "cache" | "root"] => true,
+        ["paths", "sources" | "tests", inner, ..] => *inner == "solidity" || inner.parse::<usize>().is_ok(),
+        ["solidity", "profiles", name, rest @ ..] => *name == "default" && is_read(&[&path[..1], rest].concat()),
+        ["test", "solidity", "profiles", name, rest @ ..] => {
+            *name == "default" && is_read(&[&path[..2], rest].concat())
+        }
+        ["solidity", "compilers" | "overrides", _, rest @ ..] => is_read(&[&path[..1], rest].concat()),
+        ["solidity", ..] | ["test", "solidity", ..] => {
+            let key = path.join(".");
+            !IRRELEVANT.split_whitespace().any(|irrelevant| irrelevant == key)
+        }
+        _ => false,
+    }
+}
+
 pub(in crate::project) const KEYS: KeyTable = KeyTable {
     tool: "Hardhat",
     rows: &[
@@ -51,16 +79,6 @@ pub(in crate::project) const KEYS: KeyTable = KeyTable {
         Keys::unsupported("test.solidity.memoryLimit test.solidity.transactionGasCap", "false", "only `gasLimit` limits a test"),
         Keys::unsupported("test.solidity.invariant.callOverride", "false", "handlers' external calls are not overridden"),
         Keys::unsupported("test.solidity.eip712Types", "", "EIP-712 types are not collected from the sources"),
-        Keys::irrelevant(
-            "solidity.isolated solidity.preferWasm solidity.splitTestsCompilation solidity.toolVersionsInBuildInfo solidity.settings.outputSelection
-            solidity.settings.modelChecker solidity.settings.debug.debugInfo test.solidity.forking.rpcEndpoints
-            test.solidity.fsPermissions.writeFile test.solidity.fsPermissions.dangerouslyWriteDirectory test.solidity.fuzz.runs
-            test.solidity.fuzz.timeout test.solidity.fuzz.maxTestRejects test.solidity.fuzz.dictionaryWeight
-            test.solidity.fuzz.includeStorage test.solidity.fuzz.includePushBytes test.solidity.fuzz.showLogs
-            test.solidity.fuzz.failurePersistDir test.solidity.fuzz.failurePersistFile test.solidity.invariant.runs
-            test.solidity.invariant.depth test.solidity.invariant.timeout test.solidity.invariant.shrinkRunLimit
-            test.solidity.invariant.dictionaryWeight test.solidity.invariant.includeStorage
-            test.solidity.invariant.includePushBytes test.solidity.invariant.failurePersistDir",
-        ),
+        Keys::irrelevant(IRRELEVANT),
     ],
 };

@@ -86,16 +86,57 @@ fn overrides_pin_none_unless_they_are_of_the_same_version() {
 }
 
 #[test]
-fn what_is_computed_is_a_warning_with_its_line() {
-    let (tree, project) = with("module.exports = {\n  solidity: process.env.SOLC,\n}");
-    assert_eq!(project.compiler, CompilerConfig::default());
-    assert_eq!(
-        tree.show_warnings(&project),
-        [
-            "hardhat.config.ts:2: the version in `solidity` is computed, and this file is never executed; each file's pragma decides \
-          (`solc` in bellwether.toml pins one)"
-        ]
+fn a_value_that_is_not_understood_is_one_warning_with_its_line() {
+    for (config, warning) in [
+        (
+            "solidity: pick()",
+            "`solidity` is unknown (`pick` is not evaluated), so each file's pragma decides. Write the value as a literal, \
+             or set `solc` in bellwether.toml",
+        ),
+        (
+            "solidity: { version: '0.8.28', settings: { viaIR: ci() ?? true, outputSelection: all() } }",
+            "`solidity.settings.viaIR` is unknown (`ci` is not evaluated), so true is used. Write the value as a literal",
+        ),
+        (
+            "paths: { sources: find(), deploy: other(), tests: { mocha: other() } }",
+            "`paths.sources` is unknown (`find` is not evaluated), so the default is used. Write the value as a literal",
+        ),
+        (
+            "solidity: process.env.SOLC",
+            "the version in `solidity` is missing, so each file's pragma decides; name a release such as \"0.8.28\"",
+        ),
+        (
+            "solidity: '^0.8.0'",
+            "the version in `solidity` is \"^0.8.0\", so each file's pragma decides; name a release such as \"0.8.28\"",
+        ),
+        (
+            "other: extendConfig((config) => { config.solidity.compilers[0].version = '0.8.1' })",
+            "changes of `solidity` in `extendConfig` are not read; move them to the exported object",
+        ),
+    ] {
+        let (tree, project) =
+            with(&format!("module.exports = {{\n{config},\ntest: {{ solidity: {{ fuzz: {{ runs: n() }} }} }} }}"));
+        assert_eq!(tree.show_warnings(&project), [format!("hardhat.config.ts:2: {warning}")]);
+    }
+}
+
+#[test]
+fn shorthand_later_assignments_and_imports_apply() {
+    let tree = Tree::new(
+        "//- src/A.sol\n//- hardhat.config.js
+        const { solidity } = require('./config/compilers'), paths = { sources: 'src' };
+        solidity.settings.evmVersion = 'cancun';
+        module.exports = { solidity, paths };
+//- config/compilers.js
+        exports.solidity = { version: process.env.SOLC || '0.8.28', settings: {
+            viaIr: true } };",
     );
+    let project = tree.load("");
+    assert_eq!((&project.compiler.solc, project.compiler.evm_version), (&pinned(8, 28), Some(EvmVersion::Cancun)));
+    assert_eq!(tree.show(&project.sources), ["src"]);
+    let warnings = tree.show_warnings(&project);
+    assert!(matches!(&warnings[..], [only] if only.starts_with("config/compilers.js:2: `solidity.settings.viaIr`")));
+    assert_eq!(tree.load_with(&[("SOLC", "0.8.30")]).compiler.solc, pinned(8, 30));
 }
 
 #[test]
@@ -154,7 +195,7 @@ fn a_spread_that_cannot_be_read_is_a_warning_with_its_line() {
     let warned = |config: &str| with(config).1.warnings.iter().map(|it| it.line.unwrap()).collect::<Vec<_>>();
     let settings =
         "export default { networks: { ...networks },\n solidity: { version: '0.8.28', settings: { ...base } } }";
-    assert_eq!(warned(&format!("import base from './base';\n{settings}")), [3]);
+    assert_eq!(warned(&format!("import base from 'package';\n{settings}")), [3]);
     assert_eq!(warned(&format!("const base = {{ viaIR: true }};\n{settings}")), [0; 0]);
-    assert_eq!(warned("const base = require('./base');\nmodule.exports = { ...base, mocha: {} }"), [2]);
+    assert_eq!(warned("const base = require('./base');\nmodule.exports = { ...base, mocha: {} }"), [1]);
 }
