@@ -175,7 +175,7 @@ impl Source {
     /// The code on a line, from 1, without the space around it; `None` if there is no such line.
     pub fn code_on(&self, line: u32) -> Option<Span> {
         let start = self.lines.start(line)?;
-        let text = self.text[start as usize..].lines().next()?;
+        let text = LineIndex::split(&self.text[start as usize..]).next()?;
         let indent = text.len() - text.trim_start().len();
         Some(Span::new(start + indent as u32, start + text.trim_end().len().max(indent) as u32))
     }

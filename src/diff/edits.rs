@@ -183,7 +183,8 @@ fn declarations(source: &Source, name: &str, scope: Span) -> String {
 
 /// The lines of `after` that are new or follow a deletion. Its first line has the number `first`.
 fn changed_lines(before: &str, after: &str, first: u32) -> Vec<u32> {
-    let [before, after] = [before, after].map(|text| text.lines().map(without_comments).collect::<Vec<_>>().join("\n"));
+    let [before, after] = [before, after]
+        .map(|text| crate::syntax::LineIndex::split(text).map(without_comments).collect::<Vec<_>>().join("\n"));
     let is_code: Vec<bool> = after.lines().map(|line| !line.is_empty()).collect();
     let diff = Diff::compute(Algorithm::Histogram, &InternedInput::new(&*before, &*after));
     let lines = diff.hunks().flat_map(|hunk| hunk.after.start..hunk.after.end.max(hunk.after.start + 1));

@@ -201,7 +201,7 @@ pub fn ignored_lines(text: &str) -> Vec<(u32, &'static str)> {
 
 /// Whether there is code before a comment on its line.
 fn follows_code(text: &str, comments: &Comments, comment: Span) -> bool {
-    let start = text[..comment.start as usize].rfind('\n').map_or(0, |end| end as u32 + 1);
+    let start = text[..comment.start as usize].rfind(['\n', '\r']).map_or(0, |end| end as u32 + 1);
     !comments.fill(text, Span::new(start, comment.start))
 }
 
@@ -209,7 +209,7 @@ fn follows_code(text: &str, comments: &Comments, comment: Span) -> bool {
 fn marks(comment: &str) -> impl Iterator<Item = (usize, &str)> {
     let is_frame = |letter: char| letter.is_whitespace() || matches!(letter, '/' | '*');
     let offset = move |line: &str| line.as_ptr() as usize - comment.as_ptr() as usize;
-    comment.lines().filter_map(move |line| {
+    LineIndex::split(comment).filter_map(move |line| {
         let written = line.trim_start_matches(is_frame).strip_prefix(MARK)?;
         let written = written.trim_end().trim_end_matches("*/");
         written.chars().next().is_none_or(|next| next.is_whitespace() || next == ':').then(|| (offset(line), written))

@@ -79,7 +79,7 @@ fn of_one_text(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'
 fn comment(finding: &Finding) -> &str {
     let place = finding.violation.place;
     let rest = finding.harness.build.source(place.source).text.get(place.span.end as usize..).unwrap_or_default();
-    let comment = rest.lines().next().and_then(|line| line.split_once("//"));
+    let comment = rest.split(['\n', '\r']).next().and_then(|line| line.split_once("//"));
     comment.filter(|_| finding.level < Level::Information).map_or("", |(_, comment)| comment)
 }
 

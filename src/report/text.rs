@@ -5,7 +5,7 @@ use super::{
     count::{counted, rate},
     verdicts::TestCounts,
 };
-use crate::{finding::Discovery, fuzz::TargetState, project::Level};
+use crate::{finding::Discovery, fuzz::TargetState, project::Level, syntax::LineIndex};
 use std::fmt::Write;
 
 /// Whether the text has colours, as escape sequences of a terminal.
@@ -98,7 +98,7 @@ fn finding(text: &mut String, paint: Paint, ReportedFinding { project, finding, 
         let _ = writeln!(text, "  and {project}/{}:{}:{}", copy.file, copy.lines.line, copy.lines.column);
     }
     let source = finding.harness.build.source(finding.place().source);
-    let line = source.text.lines().nth(finding.lines.line as usize - 1).unwrap_or("").trim_end();
+    let line = LineIndex::split(&source.text).nth(finding.lines.line as usize - 1).unwrap_or("").trim_end();
     let _ = writeln!(text, "   | {line}");
     if let Some(compared) = finding.comparison.told() {
         let _ = writeln!(text, "   = {}", compared.replace('`', ""));

@@ -17,8 +17,7 @@ impl Comments {
             let start = at;
             match (byte, bytes.get(at + 1)) {
                 (b'/', Some(b'/')) => {
-                    let line = &text[start..find(start, "\n").unwrap_or(text.len())];
-                    at = start + line.trim_end_matches('\r').len();
+                    at = text[start..].find(['\n', '\r']).map_or(text.len(), |length| start + length);
                     comments.push(Span::new(start as u32, at as u32));
                 }
                 (b'/', Some(b'*')) => {
@@ -60,7 +59,7 @@ impl Comments {
         let (mut blank, mut before) = (String::with_capacity(text.len()), 0);
         for comment in &self.0 {
             blank.push_str(&text[before..comment.start as usize]);
-            let is_kept = |letter: char| if letter == '\n' { letter } else { ' ' };
+            let is_kept = |letter: char| if matches!(letter, '\n' | '\r') { letter } else { ' ' };
             blank.extend(comment.text(text).chars().map(is_kept));
             before = comment.end as usize;
         }
@@ -73,8 +72,8 @@ fn end_of_string(bytes: &[u8], start: usize) -> usize {
     let mut at = start + 1;
     while let Some(byte) = bytes.get(at) {
         match byte {
-            b'\\' => at += 2,
-            b'\n' => return at,
+            b'\\' => at += if bytes[at + 1..].starts_with(b"\r\n") { 3 } else { 2 },
+            b'\n' | b'\r' => return at,
             byte if *byte == bytes[start] => return at + 1,
             _ => at += 1,
         }
@@ -90,6 +89,7 @@ mod tests {
     fn comments_are_found_and_strings_are_none() {
         for (text, comments) in [
             ("a // b\r\nc", vec!["// b"]),
+            ("a // b\rc // d\r", vec!["// b", "// d"]),
             ("/* a\n b */ c /**/", vec!["/* a\n b */", "/**/"]),
             ("\"// a\" // b", vec!["// b"]),
             ("'/* \\' */' /* b */", vec!["/* b */"]),

@@ -51,12 +51,21 @@ pub struct LineIndex {
 }
 
 impl LineIndex {
-    /// Indexes a text whose lines end in `\n` (a `\r` before it belongs to the line).
+    /// Indexes a text whose lines end in `\n`, `\r\n` or `\r`, as for solc's scanner and in LSP.
     pub fn new(text: &str) -> Self {
-        let starts = std::iter::once(0)
-            .chain(text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at as u32 + 1))
-            .collect();
-        Self { starts }
+        let ends = memchr::memchr2_iter(b'\n', b'\r', text.as_bytes()).filter(|at| !text[*at..].starts_with("\r\n"));
+        Self { starts: std::iter::once(0).chain(ends.map(|at| at as u32 + 1)).collect() }
+    }
+
+    /// The lines of a text without their ends: [`str::lines`] for all three line ends.
+    #[doc(hidden)]
+    pub fn split(mut text: &str) -> impl Iterator<Item = &str> {
+        std::iter::from_fn(move || {
+            let (line, rest) = text.split_at(text.find(['\n', '\r']).unwrap_or(text.len()));
+            let exists = !text.is_empty();
+            text = rest.strip_prefix("\r\n").or(rest.get(1..)).unwrap_or_default();
+            exists.then_some(line)
+        })
     }
 
     /// The line (from 1) that holds this byte.
@@ -90,6 +99,14 @@ mod tests {
         assert_eq!(lines.position(text, x), (2, 4));
         assert_eq!(lines.position(text, text.find("end").unwrap() as u32), (3, 1));
         assert_eq!(lines.position(text, 0), (1, 1));
+    }
+
+    #[test]
+    fn every_line_end_counts_once() {
+        let text = "a\rb\r\nc\n\r\rd\r";
+        assert_eq!(LineIndex::split(text).collect::<Vec<_>>(), ["a", "b", "c", "", "", "d"]);
+        let lines = LineIndex::new(text);
+        assert_eq!(['a', 'b', 'c', 'd'].map(|it| lines.line(text.find(it).unwrap() as u32)), [1, 2, 3, 6]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use crate::repository::{Repository, names};
 use anyhow::{Context, Result};
-use bellwether::compile::Comments;
+use bellwether::compile::{Comments, LineIndex};
 use imara_diff::{Algorithm, Diff, InternedInput};
 use std::{
     ops::RangeInclusive,
@@ -64,18 +64,15 @@ pub(super) fn changed(root: &Path, comparison: &Comparison<'_>) -> Result<Vec<(P
 fn code(text: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(text);
     let lines = Comments::of(&text).blanked(&text);
-    lines.lines().map(str::trim_end).collect::<Vec<_>>().join("\n").into_bytes()
+    LineIndex::split(&lines).map(str::trim_end).collect::<Vec<_>>().join("\n").into_bytes()
 }
 
 /// The new lines where two texts differ, from 1. Line endings do not count: git converts them.
 fn hunks(old: &[u8], new: &[u8]) -> Vec<RangeInclusive<usize>> {
-    fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
-        let text = text.strip_suffix(b"\n").unwrap_or(text);
-        text.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line))
-    }
+    let (old, new) = (String::from_utf8_lossy(old), String::from_utf8_lossy(new));
     let mut input = InternedInput::default();
-    input.update_before(lines(old));
-    input.update_after(lines(new));
+    input.update_before(LineIndex::split(&old));
+    input.update_after(LineIndex::split(&new));
     let mut diff = Diff::compute(Algorithm::Histogram, &input);
     diff.postprocess_lines(&input);
     let lines = |hunk: imara_diff::Hunk| {
@@ -103,6 +100,7 @@ mod tests {
             ("a\nb\nc\nd\ne", vec![]),
             ("a\r\nb\r\nc\r\nd\r\ne\r\n", vec![]),
             ("a\r\nb\r\nx\r\nd\r\ne\r\n", vec![3..=3]),
+            ("a\rb\rx\rd\re\r", vec![3..=3]),
             ("--- a\n+++ b\nb\nc\nd\ne\n", vec![1..=2]),
         ] {
             assert_eq!(hunks(old.as_bytes(), new.as_bytes()), lines, "{new:?}");

@@ -287,7 +287,7 @@ impl DiagnosticsContext<'_> {
     /// The first line of a definition; while it is being edited, its last known place.
     fn location(self, finding: &Finding, (source, span): (SourceId, Span)) -> Option<Location> {
         let source = finding.harness.build.source(source);
-        let line = span.text(&source.text).lines().next().unwrap_or("").trim_end();
+        let line = span.text(&source.text).split(['\n', '\r']).next().unwrap_or("").trim_end();
         let span = Span::new(span.start, span.start + line.len() as u32);
         let place = self.documents.locate(&source.path, &source.text, span, None);
         let range = place.and_then(TrackedRange::unedited).unwrap_or_else(|| self.documents.range(&source.text, span));

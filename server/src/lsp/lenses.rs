@@ -123,7 +123,7 @@ fn most_telling<'a>(span: Span, source: &Source, surveys: InContracts<'a>) -> Op
 
 /// The first line of a definition.
 fn head(source: &Source, span: Span) -> Span {
-    let line = span.text(&source.text).lines().next().unwrap_or_default().trim_end();
+    let line = span.text(&source.text).split(['\n', '\r']).next().unwrap_or_default().trim_end();
     Span::new(span.start, span.start + line.len() as u32)
 }
 

@@ -37,6 +37,7 @@ fn comments_of_every_form_are_read() {
         ("x; // bellwether-ignore assertion, compiler-check: a: b", "1: assertion+compiler-check: a: b"),
         ("\n/* bellwether-ignore assertion: meant */ x", "2: assertion: meant"),
         ("/**\n * Notes.\n * bellwether-ignore assertion: meant\n */\nx", "3: assertion: meant"),
+        ("a; // b\r/**\r * bellwether-ignore assertion: meant\r */\rx", "3: assertion: meant"),
         ("/// bellwether-ignore assertion:meant\r\nx", "1: assertion: meant"),
     ] {
         assert_eq!(comments(text), [read], "{text:?}");
@@ -98,10 +99,12 @@ fn a_comment_is_about_its_line_the_next_line_or_a_declaration() {
         ("here; // bellwether-ignore assertion: r\nfunction f() {}", true),
         ("a; // bellwether-ignore assertion: r\nfunction f() { here; }", false),
     ] {
-        let source = source(text);
-        let at = text.find("here").unwrap() as u32;
-        let (found, _) = ignore_comments(&source);
-        assert_eq!(found[0].is_about(&source, Span::new(at, at + 4)), is, "{text:?}");
+        for text in ["\n", "\r\n", "\r"].map(|end| text.replace('\n', end)) {
+            let source = source(&text);
+            let at = text.find("here").unwrap() as u32;
+            let (found, _) = ignore_comments(&source);
+            assert_eq!(found[0].is_about(&source, Span::new(at, at + 4)), is, "{text:?}");
+        }
     }
 }
 

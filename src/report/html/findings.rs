@@ -7,6 +7,7 @@ use super::{
 use crate::{
     finding::{Discovery, Finding, Step},
     oracle::OracleMeta,
+    syntax::LineIndex,
 };
 use maud::{Markup, html};
 
@@ -89,7 +90,7 @@ fn excerpt(finding: &Finding) -> Markup {
     let (first, last) = (finding.lines.line, finding.lines.end_line.min(finding.lines.line + AROUND));
     html! {
         div.code {
-            @for (number, line) in (1..).zip(source.text.lines()) {
+            @for (number, line) in (1..).zip(LineIndex::split(&source.text)) {
                 @if (first.saturating_sub(AROUND)..=last + AROUND).contains(&number) {
                     div.l.here[(first..=last).contains(&number)] { span.n { (number) } code { (line) } }
                 }

@@ -4,7 +4,7 @@ use super::{
     super::{FileCoverage, Report, ReportedFinding, path::path},
     bar::bar,
 };
-use crate::{finding::Finding, fuzz::BlockState};
+use crate::{finding::Finding, fuzz::BlockState, syntax::LineIndex};
 use maud::{Markup, html};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -93,7 +93,7 @@ fn source(file: &FileCoverage, found: &BTreeMap<u32, Vec<&Arc<Finding>>>, is_ope
         details.source open[is_open] {
             summary { b { (path(&file.project, &file.file)) } " " (bar(reached, all)) }
             div.code {
-                @for (number, line) in (1..).zip(file.text.lines()) {
+                @for (number, line) in (1..).zip(LineIndex::split(&file.text)) {
                     @let (class, sign, words) = mark(number);
                     div.l.(class) {
                         span.n { (number) }

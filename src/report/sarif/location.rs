@@ -60,7 +60,7 @@ pub(super) fn of_finding(project: &str, finding: &Finding) -> Value {
 /// The first line of a range of a finding's sources, such as the head of a function, with a message.
 pub(super) fn of_range(project: &str, finding: &Finding, (source, span): SourceRange, message: &str) -> Value {
     let source = finding.harness.build.source(source);
-    let first = span.text(&source.text).lines().next().unwrap_or("").trim_end();
+    let first = span.text(&source.text).split(['\n', '\r']).next().unwrap_or("").trim_end();
     let end = Span::new(span.start, span.start + first.len() as u32).end;
     let (line, column) = source.lines.position(&source.text, span.start);
     let (end_line, end_column) = source.lines.position(&source.text, end);

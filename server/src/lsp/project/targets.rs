@@ -123,9 +123,8 @@ impl TargetLines {
 
 /// A line, counted from 1, without the space around it.
 fn line_of(text: &str, line: u32) -> Span {
-    let mut lines = text.split_inclusive('\n');
-    let start: usize = lines.by_ref().take(line.saturating_sub(1) as usize).map(str::len).sum();
-    let line = lines.next().unwrap_or_default();
+    let start = bellwether::compile::LineIndex::new(text).start(line.max(1)).map_or(text.len(), |start| start as usize);
+    let line = text[start..].split(['\n', '\r']).next().unwrap_or_default();
     let start = start + line.len() - line.trim_start().len();
     Span::new(start as u32, (start + line.trim().len()) as u32)
 }

@@ -55,9 +55,9 @@ pub(super) fn ignore_at(
             "the finding's line begins within a comment: write the ignore comment at the end of the line".to_owned()
         );
     }
-    let line = text[start..].lines().next().unwrap_or_default();
+    let line = text[start..].split(['\n', '\r']).next().unwrap_or_default();
     let indent = &line[..line.len() - line.trim_start().len()];
-    let end = if text[start + line.len()..].starts_with("\r\n") { "\r\n" } else { "\n" };
+    let end = ["\r\n", "\r"].into_iter().find(|end| text[start + line.len()..].starts_with(end)).unwrap_or("\n");
     let new_text = format!("{indent}// bellwether-ignore {oracle}: {PLACEHOLDER}{end}");
     let at = Position::new(range.start.line, 0);
     let uri = documents.uri(path).ok_or("the finding's file has no URI")?;
