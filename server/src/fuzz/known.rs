@@ -11,7 +11,7 @@ use bellwether::{
     code::{Line, Lines, Stage},
     compile::{Build, ContractId, Node, NodeKind, SourceId, Span},
     finding::Finding,
-    project::read_text,
+    project::read_any_encoding,
     report::Known,
 };
 use serde_json::Value;
@@ -37,7 +37,7 @@ impl Baseline {
         let mut ids = BTreeSet::new();
         for file in files {
             let in_file = || format!("--baseline {}", file.display());
-            let text = read_text(&file).with_context(|| format!("{}: cannot be read", in_file()))?;
+            let text = read_any_encoding(&file).with_context(|| format!("{}: cannot be read", in_file()))?;
             let json = serde_json::from_str(&text).with_context(|| format!("{}: is not JSON", in_file()))?;
             ids.extend(ids_of(&json).ok_or_else(|| {
                 anyhow!(

@@ -77,7 +77,11 @@ fn what_the_baseline_has_fails_nothing() {
     assert_eq!(found(&folder, &["--findings", "saved"]), (Some(1), with(["new", "new"])));
     let report = fuzz(folder.path(), &["--format", "json", "--out", "report.json"]);
     assert_eq!(report.status.code(), Some(1));
-    for baseline in ["saved", "report.json"] {
+    let marked = format!("\u{feff}{}", std::fs::read_to_string(folder.path().join("report.json")).unwrap());
+    let utf16: Vec<u8> = marked.replace('\n', "\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    std::fs::write(folder.path().join("bom.json"), marked).unwrap();
+    std::fs::write(folder.path().join("utf16.json"), utf16).unwrap();
+    for baseline in ["saved", "report.json", "bom.json", "utf16.json"] {
         assert_eq!(found(&folder, &["--baseline", baseline]), (Some(0), with(["baseline", "baseline"])), "{baseline}");
     }
     let text = String::from_utf8(fuzz(folder.path(), &["--baseline", "saved"]).stdout).unwrap();
