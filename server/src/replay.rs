@@ -5,6 +5,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use bellwether::{
     code::Programs,
     compile::{Compiler, cache_folder},
+    corpus::store::{FORM, Kind},
     finding::{
         Finding, FindingError, LAST_COMMIT, LayoutChecks, Saved, TestChange, Verified, describe, last_violations,
         regression_path, regression_test, regression_test_at, trace, upgrade_findings,
@@ -12,9 +13,10 @@ use bellwether::{
     harness::Harness,
     input::Sequence,
     oracle::{self, OracleSet},
-    project::Project,
+    project::{Project, read_any_encoding},
 };
 use std::{
+    collections::BTreeMap,
     path::{Path, PathBuf},
     process::ExitCode,
     sync::Arc,
@@ -40,7 +42,7 @@ pub(crate) struct Arguments {
 /// Options of `bellwether test`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct TestArguments {
-    /// A finding, or a folder of findings, as `bellwether fuzz --findings` wrote it
+    /// A finding, or a folder that `bellwether fuzz` wrote with `--findings`, `--corpus` or `--join`
     #[arg(value_name = "FINDING.json|DIR")]
     file: PathBuf,
     /// The project's folder [default: the one that the finding names, if it is below the current folder]
@@ -89,9 +91,7 @@ struct Replayed {
 
 impl Replayed {
     fn of(file: &Path, project: Option<&Path>, trusted: bool) -> Result<Self> {
-        let text = std::fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()))?;
-        let json = serde_json::from_str(&text).with_context(|| format!("{} is not JSON", file.display()))?;
-        let saved = Saved::read(&json).with_context(|| file.display().to_string())?;
+        let saved = read(file)?;
         let project = project_of(&saved, file, project, trusted)?;
         trust::tell_warnings(&project);
         let cache = cache_folder(&project);
@@ -136,13 +136,19 @@ impl Replayed {
                 result => result?,
             }
         } else {
-            saved.recognise(&build, &violations).into_iter().find_map(|violation| {
+            saved.identify(&build, &violations, |violation| {
                 let level = project.config.level_at(violation.oracle, &violation.place.names(&build));
                 describe(&harness, &mut oracles, sequence.clone(), violation, level, saved.discovery).ok()
             })
         };
         Ok(Self { saved, finding, harness, sequence, project })
     }
+}
+
+fn read(file: &Path) -> Result<Saved> {
+    let text = read_any_encoding(file).with_context(|| format!("{} cannot be read", file.display()))?;
+    let json = serde_json::from_str(&text).with_context(|| format!("{} is not JSON", file.display()))?;
+    Saved::read(&json).with_context(|| file.display().to_string())
 }
 
 /// A finding on storage layouts, if the contract still does not fit what it stored in the last commit.
@@ -228,8 +234,24 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
     Ok(if failed { ExitCode::from(2) } else { ExitCode::SUCCESS })
 }
 
-/// The files of a folder that may be findings, in order.
+/// The files of a folder that may be findings, in order. Of a corpus or a fleet's folder, one for each id, shrunk if possible.
 fn findings_in(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
+    let mut files = json_files(folder)?;
+    let contracts = std::fs::read_dir(folder.join(FORM)).into_iter().flatten().flatten();
+    let folders = contracts.map(|contract| contract.path().join(Kind::Finding.folder())).filter(|it| it.is_dir());
+    let mut by_id: BTreeMap<String, Vec<(bool, PathBuf)>> = BTreeMap::new();
+    for file in folders.map(|folder| json_files(&folder)).collect::<Result<Vec<_>, _>>()?.concat() {
+        match read(&file) {
+            Ok(saved) => by_id.entry(saved.id).or_default().push((saved.shrunk, file)),
+            // It is reported when it is replayed.
+            Err(_) => files.push(file),
+        }
+    }
+    files.extend(by_id.into_values().filter_map(|records| Some(records.into_iter().max()?.1)));
+    Ok(files)
+}
+
+fn json_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(folder)? {
         let path = entry?.path();

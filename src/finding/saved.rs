@@ -53,7 +53,7 @@ pub struct Saved {
     pub contract_file: String,
     /// The source and the name of the test contract whose `setUp()` makes the world; none for the contract's own world.
     pub suite: Option<(String, String)>,
-    /// What it says.
+    /// What it says. Empty in a fleet's record, which holds no source code.
     pub message: String,
     /// The source of the failing expression.
     pub file: String,
@@ -151,7 +151,7 @@ impl Saved {
                 Some(_) => Some((text("suite_file")?, text("suite")?)),
                 None => None,
             },
-            message: text("message")?,
+            message: json.get("message").map_or(Ok(String::new()), |_| text("message"))?,
             file: text("file")?,
             line: u32::try_from(number("line")?).map_err(|_| FindingError::Field { field: "line" })?,
             discovery: Discovery {
@@ -211,6 +211,30 @@ impl Saved {
         let mut alike: Vec<Violation> = violations.iter().filter(alike).copied().collect();
         alike.sort_by_key(|violation| (line(violation).abs_diff(saved_line), says_other(violation)));
         alike
+    }
+
+    /// The finding that the violations of a replay show now: the one with the saved id, or else the likeliest that `describe`
+    /// confirms. A fleet's record names neither its cause nor the dependency that fails, so only the id identifies it.
+    #[doc(hidden)]
+    pub fn identify(
+        &self,
+        build: &Build,
+        violations: &[Violation],
+        mut describe: impl FnMut(Violation) -> Option<Finding>,
+    ) -> Option<Finding> {
+        let alike = self.recognise(build, violations);
+        let elsewhere = violations.iter().filter(|it| it.oracle == self.oracle && !alike.contains(it));
+        let mut likeliest = None;
+        for violation in alike.iter().chain(elsewhere) {
+            match describe(*violation) {
+                Some(finding) if finding.id == self.id => return Some(finding),
+                Some(finding) if alike.contains(violation) || finding.file == self.file => {
+                    likeliest.get_or_insert(finding);
+                }
+                _ => {}
+            }
+        }
+        likeliest
     }
 }
 

@@ -366,3 +366,50 @@ fn who_only_looks_makes_nothing() {
     assert!(!before.is_empty() && bellwether(project.path(), &["fleet", "status", folder]).status.success());
     assert_eq!(files(place.path()), before);
 }
+
+/// Two failures of one oracle on one line, and a failure inside a dependency.
+const SHOP: &str = "// SPDX-License-Identifier: MIT
+pragma solidity ^0.8.20;
+import {Checks} from \"./lib/Checks.sol\";
+contract Shop {
+    uint256 price;
+    function set(uint256 to) external { price = to; }
+    function check() external view { assert(price != 5); assert(price != 6); }
+    function inDependency() external view { Checks.notSeven(price); }
+}
+";
+const CHECKS: &str = "// SPDX-License-Identifier: MIT
+pragma solidity ^0.8.20;
+library Checks {
+    function notSeven(uint256 value) internal pure { assert(value != 7); }
+}
+";
+
+#[test]
+fn shared_findings_replay_become_tests_and_load_as_a_corpus() {
+    let project = folder(&[("Shop.sol", SHOP), ("bellwether.toml", "")]);
+    let root = project.path();
+    std::fs::create_dir(root.join("lib")).unwrap();
+    std::fs::write(root.join("lib/Checks.sol"), CHECKS).unwrap();
+    let run = |arguments: &[&str]| {
+        let output = bellwether(root, arguments);
+        assert!(output.status.success() && output.stderr.is_empty(), "{arguments:?}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let found = fuzz(root, &["--join", "shared", "--seed", "1", "--executions", "5000"]);
+    assert_eq!(ids(&found).len(), 3, "{found:#}");
+    run(&["corpus", "merge", "shared", "merged"]);
+
+    let records = files(&root.join("shared")).into_iter().filter(|it| it.parent().unwrap().ends_with("findings"));
+    let replayed = records.map(|record| run(&["replay", record.to_str().unwrap()]));
+    assert!(replayed.filter(|told| told.starts_with("still fails: Shop.sol:")).count() >= 3);
+
+    // The second run reads what the first left.
+    for _ in 0..2 {
+        let output = bellwether(root, &["fuzz", ".", "--corpus", "shared", "--executions", "1", "--format", "json"]);
+        assert!(!String::from_utf8_lossy(&output.stderr).contains("warning:"), "{output:?}");
+        assert_eq!(ids(&read(&output)), ids(&found));
+    }
+    let written = run(&["test", "merged"]);
+    assert_eq!(written.lines().filter(|line| line.contains(" written to ")).count(), 3, "{written}");
+}

@@ -123,15 +123,19 @@ impl CorpusStore {
             kept.sequences.extend(sequence);
         }
 
+        let mut findings = Vec::new();
         for file in folder::list(&folder, Kind::Finding) {
             let Some(text) = damaged.read(&file) else { continue };
             match record::read_finding(&text, calls) {
-                Ok(finding) => {
-                    files.push(file.loaded(Kind::Finding, finding.saved.id.clone(), false));
-                    kept.findings.push(finding);
-                }
+                Ok(finding) => findings.push((file, finding)),
                 Err(problem) => damaged.add(&file, &problem),
             }
+        }
+        // A fleet shares a finding before and after shrinking, and the store keeps the first file of an id.
+        findings.sort_by_key(|(_, finding)| !finding.saved.shrunk);
+        for (file, finding) in findings {
+            files.push(file.loaded(Kind::Finding, finding.saved.id.clone(), false));
+            kept.findings.push(finding);
         }
         if let Some(words) = damaged.words(&folder) {
             (self.warn)(&words);
