@@ -2,7 +2,7 @@
 
 use super::bucket::{Bucket, Provider};
 use anyhow::{Result, anyhow, bail};
-use std::{fmt, path::PathBuf, str::FromStr};
+use std::{fmt, net::IpAddr, path::PathBuf, str::FromStr};
 
 /// The campaign where an address of a NATS server names none.
 const CAMPAIGN: &str = "bellwether";
@@ -39,6 +39,12 @@ impl FromStr for Address {
         let Some((scheme, rest)) = text.split_once("://") else {
             if text.is_empty() {
                 bail!("no address; give a folder, s3://BUCKET/PREFIX (gs://, az://), or nats://HOST:PORT/CAMPAIGN");
+            }
+            if is_like_a_server(text) {
+                let shown = text.rsplit('@').next().unwrap_or(text);
+                bail!(
+                    "{shown}: no scheme; give nats://HOST:PORT/CAMPAIGN or s3://BUCKET/PREFIX, or begin a folder with `./`"
+                );
             }
             return Ok(Self::Folder(text.into()));
         };
@@ -80,6 +86,16 @@ impl fmt::Display for Address {
     }
 }
 
+/// Whether a text without `://` begins with `HOST:PORT`, an IP address or a mistyped scheme.
+fn is_like_a_server(text: &str) -> bool {
+    let first = text.split(['/', '\\']).next().unwrap_or(text);
+    let host = first.rsplit('@').next().unwrap_or(first);
+    // Smaller numbers are the minutes or seconds in a folder's name.
+    let has_port = host.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok_and(|port| port >= 80));
+    let is_scheme = |scheme| matches!(scheme, "nats" | "tls") || Provider::of(scheme).is_some();
+    has_port || host.parse::<IpAddr>().is_ok() || first.split_once(':').is_some_and(|(scheme, _)| is_scheme(scheme))
+}
+
 /// A URL as it may be shown.
 fn without_password(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
@@ -99,6 +115,8 @@ mod tests {
         for (text, address) in [
             ("shared", Address::Folder("shared".into())),
             ("C:\\shared", Address::Folder("C:\\shared".into())),
+            ("./queue:4222/night", Address::Folder("./queue:4222/night".into())),
+            ("2026-01-02T15:04", Address::Folder("2026-01-02T15:04".into())),
             ("s3://bucket/a/b", bucket(Provider::Amazon, "bucket/a/b")),
             ("gs://bucket", bucket(Provider::Google, "bucket")),
             ("az://container/a", bucket(Provider::Azure, "container/a")),
@@ -118,6 +136,12 @@ mod tests {
             "nats://host/a.b",
             "nats://host/a/b",
             "http://host",
+            "127.0.0.1:4222/night",
+            "queue:4222",
+            "[::1]:4222/night",
+            "127.0.0.1/night",
+            "nats:/queue/night",
+            "s3:bucket",
         ] {
             assert!(bad.parse::<Address>().is_err(), "{bad}");
         }
@@ -128,7 +152,7 @@ mod tests {
         let shown = |text: &str| text.parse::<Address>().map_or_else(|error| error.to_string(), |it| it.to_string());
         assert_eq!(shown("nats://ann:secret@host:4222/night"), "nats://host:4222/night");
         assert_eq!(shown("s3://ann:secret@bucket/night"), "s3://bucket/night");
-        for bad in ["redis://ann:secret@host/0", "nats://ann:secret@host/a.b"] {
+        for bad in ["redis://ann:secret@host/0", "nats://ann:secret@host/a.b", "ann:secret@host:4222/night"] {
             assert!(!shown(bad).contains("secret"), "{bad}");
         }
     }

@@ -107,6 +107,10 @@ impl Carrier {
         // A fuzzer may have looked at the last ones since.
         self.tell_refused();
         let rest = async {
+            if self.alone {
+                // If this fails, so does sending.
+                let _ = link.recover().await;
+            }
             let sent = self.send(&mut link).await;
             // Whether the last seconds are on the bill makes no difference to whoever runs longer.
             let _ = self.settle(&link, 1).await;
@@ -123,6 +127,11 @@ impl Carrier {
 
     /// Does what is due.
     async fn carry(&mut self, link: &mut Link) -> Result<(), String> {
+        if self.alone {
+            link.recover().await?;
+            // The lease may be gone too.
+            self.said = None;
+        }
         self.send(link).await?;
         let is_due = |at: Option<Instant>, interval: Duration| at.is_none_or(|at| at.elapsed() >= interval);
         let set = self.mailbox.contract_set();

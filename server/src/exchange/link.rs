@@ -71,6 +71,14 @@ impl Link {
         }
     }
 
+    /// Repairs what a failure may have left. Folders and buckets need nothing.
+    pub(super) async fn recover(&mut self) -> Result<(), String> {
+        match self {
+            Self::Objects(_) => Ok(()),
+            Self::Nats(nats) => nats.recover().await,
+        }
+    }
+
     /// Carries records away.
     pub(super) async fn send(&mut self, records: Vec<Record>) -> Sent {
         match self {

@@ -15,6 +15,7 @@ mod joined;
 mod link;
 mod machine;
 mod nats;
+mod nats_history;
 mod nats_places;
 mod nats_stream;
 mod object_places;

@@ -3,6 +3,7 @@
 
 use super::{
     machine::{Machine, Place},
+    nats_history::History,
     nats_places::NatsPlaces,
     nats_stream,
     record_name::{OtherForms, RecordName},
@@ -65,9 +66,12 @@ pub(super) struct Nats {
     client: Client,
     context: Context,
     stream: Stream,
+    campaign: String,
     subject: String,
     pub(super) places: NatsPlaces,
     objection: Objection,
+    /// None for a visitor, which writes nothing.
+    history: Option<History>,
     reader: Option<Consumer<pull::Config>>,
     /// The subscription from whose beginning the stream is read.
     subscription: u64,
@@ -82,26 +86,9 @@ impl Nats {
     /// Connects, and makes the stream of a campaign if there is none.
     pub(super) async fn connect(server: &str, campaign: &str) -> Result<Self, Unusable> {
         let (client, context, objection) = reach(server).await?;
-        let config = Config {
-            name: stream_name(campaign),
-            description: Some("sequences and findings of bellwether".to_owned()),
-            subjects: vec![format!("{}.>", subject(campaign))],
-            max_messages: MAX_MESSAGES,
-            max_bytes: MAX_BYTES,
-            max_message_size: (MAX_RECORD + HEADERS) as i32,
-            duplicate_window: KNOWN_FOR,
-            discard: DiscardPolicy::Old,
-            ..Config::default()
-        };
-        let stream = nats_stream::open(&context, config).await.map_err(|error| Unusable {
-            what: objection.because(format!("cannot create the stream: {error}")),
-            remedy: "start the server with JetStream (`nats-server -js`), and with room for 1 GiB",
-        })?;
-        let places = NatsPlaces::open(&context, campaign).await.map_err(|error| Unusable {
-            what: objection.because(format!("cannot create the key-value bucket: {error}")),
-            remedy: "allow key-value buckets, or leave the option out",
-        })?;
-        Ok(Self::of((client, context, objection), campaign, stream, places))
+        let (stream, places) = create(&context, campaign, &objection).await?;
+        let history = Some(History::default());
+        Ok(Self { history, ..Self::of((client, context, objection), campaign, stream, places) })
     }
 
     /// Connects to the stream of a campaign that is there.
@@ -128,9 +115,42 @@ impl Nats {
         stream: Stream,
         places: NatsPlaces,
     ) -> Self {
-        let (subject, other_forms) = (subject(campaign), OtherForms::default());
-        let (reader, subscription, next, empty) = (None, 0, 1, 0);
-        Self { client, context, stream, subject, places, objection, reader, subscription, next, empty, other_forms }
+        Self {
+            client,
+            context,
+            stream,
+            campaign: campaign.to_owned(),
+            subject: subject(campaign),
+            places,
+            objection,
+            history: None,
+            reader: None,
+            subscription: 0,
+            next: 1,
+            empty: 0,
+            other_forms: OtherForms::default(),
+        }
+    }
+
+    /// Recovers after a failure. If the server has lost its store, a machine that shares creates the stream again and
+    /// publishes the records that are missing, and the new stream is read from its start.
+    pub(super) async fn recover(&mut self) -> Result<(), String> {
+        self.check()?;
+        let stream = match self.history {
+            Some(_) => create(&self.context, &self.campaign, &self.objection).await.map_err(|why| why.what)?.0,
+            None => self.context.get_stream(stream_name(&self.campaign)).await.map_err(|error| error.to_string())?,
+        };
+        if stream.cached_info().created == self.stream.cached_info().created {
+            return Ok(());
+        }
+        if let Some(history) = &self.history {
+            let there = BTreeSet::from_iter(subjects(&stream, format!("{}.>", self.subject)).await?);
+            let missing = history.records().filter(|it| !there.contains(&self.subject_of(&RecordName::of(it))));
+            let (sent, _) = self.publish(missing.cloned().collect()).await;
+            sent.why.map_or(Ok(()), Err)?;
+        }
+        (self.stream, self.reader, self.next) = (stream, None, 1);
+        Ok(())
     }
 
     /// The first records in another form that were met, if they were not told yet.
@@ -156,7 +176,16 @@ impl Nats {
     }
 
     /// Publishes records. Returns those that were not acknowledged, and the first reason.
-    pub(super) async fn send(&self, records: Vec<Record>) -> Sent {
+    pub(super) async fn send(&mut self, records: Vec<Record>) -> Sent {
+        let (sent, arrived) = self.publish(records).await;
+        if let Some(history) = &mut self.history {
+            arrived.into_iter().for_each(|record| history.add(record));
+        }
+        sent
+    }
+
+    /// Publishes records, and also returns those that arrived.
+    async fn publish(&self, records: Vec<Record>) -> (Sent, Vec<Record>) {
         let publish = |record: Record| async move {
             let message = PublishMessage::build().payload(record.text.clone().into()).message_id(&record.id);
             let subject = self.subject_of(&RecordName::of(&record));
@@ -166,19 +195,22 @@ impl Nats {
             };
             (record, acknowledged)
         };
-        let mut sent = Sent::default();
+        let (mut sent, mut arrived) = (Sent::default(), Vec::new());
         if let Err(why) = self.check() {
             records.into_iter().for_each(|record| sent.fail(record, why.clone()));
-            return sent;
+            return (sent, arrived);
         }
         let mut published = stream::iter(records.into_iter().map(publish)).buffered(AT_ONCE);
         while let Some((record, acknowledged)) = published.next().await {
             match acknowledged {
-                Ok(acknowledgement) => sent.count(acknowledgement.duplicate),
+                Ok(acknowledgement) => {
+                    sent.count(acknowledgement.duplicate);
+                    arrived.push(record);
+                }
                 Err(error) => sent.fail(record, self.objection.because(error.to_string())),
             }
         }
-        sent
+        (sent, arrived)
     }
 
     /// Says that a machine lives and fuzzes this set of contracts, and takes a number for it if it has none any more.
@@ -228,7 +260,10 @@ impl Nats {
                 && mailbox.wants(&topic, &id)
             {
                 match Record::received(&topic, kind, &id, message.payload.to_vec()) {
-                    Ok(record) => mailbox.accept(record),
+                    Ok(record) => {
+                        self.history.iter_mut().for_each(|history| history.add(record.clone()));
+                        mailbox.accept(record);
+                    }
                     Err(why) => mailbox.refuse_content(&topic, &id, &why),
                 }
             }
@@ -299,9 +334,12 @@ impl Nats {
 
     /// A reader that goes on where the last one ended.
     async fn begin(&mut self) -> Result<Consumer<pull::Config>, String> {
-        let last = self.stream.get_info().await.map_err(|error| error.to_string())?.state.last_sequence;
-        if last + 1 < self.next {
-            // The stream is another one: the server lost the old one.
+        let info = self.stream.get_info().await.map_err(|error| error.to_string())?;
+        if info.created != self.stream.cached_info().created {
+            return Err("the server has lost the stream".to_owned());
+        }
+        if info.state.last_sequence + 1 < self.next {
+            // The server has lost the latest messages.
             self.next = 1;
         }
         let config = pull::Config {
@@ -319,6 +357,30 @@ impl Nats {
             State::Pending | State::Disconnected => Err("the connection is lost".to_owned()),
         }
     }
+}
+
+/// The stream and the bucket of a campaign, which are created if they are missing.
+async fn create(context: &Context, campaign: &str, objection: &Objection) -> Result<(Stream, NatsPlaces), Unusable> {
+    let config = Config {
+        name: stream_name(campaign),
+        description: Some("sequences and findings of bellwether".to_owned()),
+        subjects: vec![format!("{}.>", subject(campaign))],
+        max_messages: MAX_MESSAGES,
+        max_bytes: MAX_BYTES,
+        max_message_size: (MAX_RECORD + HEADERS) as i32,
+        duplicate_window: KNOWN_FOR,
+        discard: DiscardPolicy::Old,
+        ..Config::default()
+    };
+    let stream = nats_stream::open(context, config).await.map_err(|error| Unusable {
+        what: objection.because(format!("cannot create the stream: {error}")),
+        remedy: "start the server with JetStream (`nats-server -js`), and with room for 1 GiB",
+    })?;
+    let places = NatsPlaces::open(context, campaign).await.map_err(|error| Unusable {
+        what: objection.because(format!("cannot create the key-value bucket: {error}")),
+        remedy: "allow key-value buckets, or leave the option out",
+    })?;
+    Ok((stream, places))
 }
 
 /// How a stream is read: the server keeps nothing of it on disk, and forgets readers that are gone.

@@ -633,3 +633,23 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
     assert!(replayed * 20 < all, "{replayed} of {all}");
     poll_until("no machine that lives", || numbers(&status()).is_empty());
 }
+
+#[test]
+fn a_nats_server_that_lost_its_store_gets_the_records_again() {
+    let (project, store) = (stages(), tempfile::tempdir().unwrap());
+    let mut server = servers::nats(store.path());
+    let address = format!("nats://127.0.0.1:{}/night", server.port());
+    let place = Place { address: &address, environment: &[] };
+    let running = place.start(project.path(), &["--seed", "1", "--seconds", "0"]);
+    poll_until("a finding", || place.status(project.path())["shared"]["findings"].as_u64().is_some_and(|it| it > 0));
+    let before = stored(&place.status(project.path()));
+
+    server.kill();
+    running.hears("joins again when it can");
+    std::fs::remove_dir_all(store.path().join("jetstream")).unwrap();
+    server.restart();
+    running.hears("joined again");
+    let status = place.status(project.path());
+    assert!(stored(&status) >= before && numbers(&status).len() == 1, "{before} before: {status:#}");
+    assert_eq!(ids(&place.fuzz(project.path(), &["--seed", "5", "--executions", FEW])).len(), 1);
+}
