@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Packs the executable of a folder for a platform: `pack.sh TARGET FOLDER DIST` writes DIST/bellwether-TARGET.tar.gz.
+# STRIP names the target's strip, if that is not the host's.
 set -euo pipefail
 target=$1 folder=$2 dist=$3
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -9,8 +10,11 @@ trap 'rm -rf "$staging"' EXIT
 executable=bellwether
 if [ -f "$folder/bellwether.exe" ]; then executable=bellwether.exe; fi
 cp "$folder/$executable" "$staging/"
-# Debug information stands beside the executable already, where it can; what is left of it is nine tenths of the file.
-strip -S "$staging/$executable" 2>/dev/null || true
+# On Windows, debug information is in a file of its own.
+if [ "$executable" = bellwether ] && ! "${STRIP:-strip}" -S "$staging/$executable"; then
+  echo "cannot remove the debug information: set STRIP to a strip for $target" >&2
+  exit 1
+fi
 cp "$root/LICENSE-MIT" "$root/LICENSE-APACHE" "$staging/"
 mkdir -p "$dist"
 tar -czf "$dist/bellwether-$target.tar.gz" -C "$staging" "$executable" LICENSE-MIT LICENSE-APACHE

@@ -37,7 +37,7 @@ function releaseBuild() {
   return existsSync(file) ? file : undefined;
 }
 
-/** Debug information is nine tenths of the file, and nobody debugs what was installed. */
+/** Copies the server without its debug information. STRIP names the target's strip, which must then succeed. */
 function putInside(file) {
   mkdirSync(inside);
   const copy = path.join(inside, executable);
@@ -45,9 +45,12 @@ function putInside(file) {
   chmodSync(copy, 0o755);
   if (process.platform !== "win32") {
     try {
-      execFileSync("strip", ["-S", copy]);
+      execFileSync(process.env.STRIP ?? "strip", ["-S", copy]);
     } catch (error) {
-      console.warn(`The server keeps its debug information: ${error.message}`);
+      if (process.env.STRIP !== undefined) {
+        throw error;
+      }
+      console.warn(`The server keeps its debug information; set STRIP to a strip for its target: ${error.message}`);
     }
   }
 }

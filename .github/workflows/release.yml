@@ -30,10 +30,11 @@ jobs:
       TARGET: ${{ matrix.target }}
       EDITOR_TARGET: ${{ matrix.editor }}
       # For the one that is built on another architecture.
+      STRIP: ${{ matrix.target == 'aarch64-unknown-linux-gnu' && 'aarch64-linux-gnu-strip' || 'strip' }}
       CC_aarch64_unknown_linux_gnu: aarch64-linux-gnu-gcc
       CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER: aarch64-linux-gnu-gcc
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: The tag is the version
         run: |
           version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1)
@@ -50,7 +51,7 @@ jobs:
           rustup default 1.93
       - name: Build
         run: cargo build --release --locked --target "$TARGET" -p bellwether-server --bin bellwether
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v5
         with:
           node-version: 20
           cache: npm
@@ -65,7 +66,7 @@ jobs:
           if [ -f "$executable.exe" ]; then executable="$executable.exe"; fi
           npm run package -- "$executable" "$EDITOR_TARGET"
           mv ./*.vsix ../dist/
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: ${{ matrix.target }}
           path: dist/*
@@ -77,7 +78,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           path: dist
           merge-multiple: true

@@ -8,7 +8,7 @@ inputs:
     default: "."
   mode:
     description: >-
-      `code-change`: fuzzes changed code first, fails only on new findings, and writes the behaviour diff to the job summary.
+      `code-change`: with a base, fails only on findings in changed code, and writes the behaviour diff to the job summary.
       `batch`: fails on any finding. `prune`: minimises the corpus. `coverage`: reports coverage, and findings do not fail the job.
     default: code-change
   seconds:
@@ -28,6 +28,9 @@ inputs:
     default: ""
   upload:
     description: Whether to send results to GitHub's code scanning, and the HTML report to the run's artifacts.
+    default: "true"
+  code-scanning:
+    description: Whether `upload` includes code scanning. Set it to `false` in a repository that does not have that feature.
     default: "true"
 
 outputs:
@@ -58,7 +61,7 @@ runs:
         fi
         echo "name=${BELLWETHER_NAME:-$name}" >> "$GITHUB_OUTPUT"
     - name: Fetch the corpus
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v5
       with:
         path: .bellwether/corpus
         key: ${{ steps.name.outputs.name }}-${{ github.ref_name }}-${{ github.run_id }}-${{ github.run_attempt }}-${{ inputs.mode }}
@@ -78,24 +81,33 @@ runs:
       run: '"$GITHUB_ACTION_PATH/fuzz.sh"'
     - name: Keep the corpus
       if: always() && steps.fuzz.outputs.exit-code != ''
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v5
       with:
         path: .bellwether/corpus
         key: ${{ steps.name.outputs.name }}-${{ github.ref_name }}-${{ github.run_id }}-${{ github.run_attempt }}-${{ inputs.mode }}
     - name: Send the findings to code scanning
-      if: always() && inputs.upload == 'true' && hashFiles('.bellwether/bellwether.sarif') != ''
+      id: code-scanning
+      if: always() && inputs.upload == 'true' && inputs.code-scanning == 'true' && hashFiles('.bellwether/bellwether.sarif') != ''
+      # A private repository may not have code scanning. The step `fuzz` decides whether the job fails.
+      continue-on-error: true
       uses: github/codeql-action/upload-sarif@v4
       with:
         sarif_file: .bellwether/bellwether.sarif
         category: ${{ steps.name.outputs.name }}
+    - name: Explain the failed upload
+      if: always() && steps.code-scanning.outcome == 'failure'
+      shell: bash
+      run: |
+        echo "::warning::The findings were not sent to code scanning. Enable it and grant security-events: write, or set code-scanning: false."
     - name: Keep the page
       if: always() && inputs.upload == 'true' && hashFiles('.bellwether/report.html') != ''
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ steps.name.outputs.name }}
         overwrite: true
         include-hidden-files: true
         path: |
           .bellwether/report.html
+          .bellwether/bellwether.sarif
           .bellwether/lcov.info
           .bellwether/findings

@@ -254,6 +254,20 @@ fn the_action_prunes_the_corpus_of_each_project_of_its_path() {
 }
 
 #[test]
+fn packing_fails_if_the_executable_cannot_be_stripped() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("bellwether"), "of another architecture").unwrap();
+    let pack = |strip: &str| {
+        let mut command = Command::new(clone().join(".github/pack.sh"));
+        command.args(["other", ".", "dist"]).env("STRIP", strip).current_dir(folder.path()).output().unwrap()
+    };
+    let failed = pack("strip");
+    assert!(!failed.status.success() && !folder.path().join("dist").exists(), "{failed:?}");
+    assert!(String::from_utf8_lossy(&failed.stderr).contains("set STRIP to a strip for other"), "{failed:?}");
+    assert!(pack("true").status.success() && folder.path().join("dist/bellwether-other.tar.gz").is_file());
+}
+
+#[test]
 fn the_action_installs_the_release_of_this_platform() {
     let folder = tempfile::tempdir().unwrap();
     let bin = folder.path().join("bin");
