@@ -21,7 +21,9 @@ use std::{
     sync::Arc,
 };
 
-const RELEASES: [&str; 2] = ["4b5604b", "5b796c7"];
+const RELEASES: [&str; 3] = ["4b5604b", "5b796c7", "82cbfae"];
+/// The index of the first release with samples of signatures, callbacks with several calls, a fleet and accepted behaviour.
+const FULLY_SAMPLED: usize = 2;
 
 fn recorded(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(name)
@@ -217,6 +219,46 @@ fn the_server_opens_an_old_cache_and_keeps_its_methods() {
         assert_keeps_keys(&json!({ "title": "", "text": "" }), &client.request("bellwether/trace", id));
         client.notify("bellwether/activeEditor", json!({ "uri": uri(&file) }));
         assert!(client.request("bellwether/coverage", json!({ "uri": uri(&file) })).is_array());
+        client.shut_down_while_fuzzing();
+    }
+}
+
+#[test]
+fn the_findings_of_a_fleet_load() {
+    let ids = |report: &Value| -> BTreeSet<String> {
+        report["findings"].as_array().unwrap().iter().map(|finding| finding["id"].to_string()).collect()
+    };
+    for project in &projects()[FULLY_SAMPLED..] {
+        let new = run(project, "fuzz . --corpus shared --workers 1 --executions 1 --format json --quiet", 1);
+        assert_eq!(ids(&serde_json::from_str(&new).unwrap()), ids(&read(&project.path("report.json"))));
+    }
+}
+
+#[test]
+fn accepted_behaviour_is_still_the_baseline() {
+    for release in &RELEASES[FULLY_SAMPLED..] {
+        // The commit equals the work tree, so only the accepted source gives a difference.
+        let accepted = std::fs::read_to_string(recorded("accepted/Fees.sol")).unwrap();
+        let project = Project::files(&[("Fees.sol", &accepted.replace("fee = to;", "require(to < 9); fee = to;"))]);
+        let git = |words: &str| {
+            let words = format!("-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false {words}");
+            let output = Command::new("git").args(words.split(' ')).current_dir(project.root()).output().unwrap();
+            assert!(output.status.success(), "{output:?}");
+            String::from_utf8(output.stdout).unwrap()
+        };
+        let [.., commit] = ["init", "add .", "commit -m first", "rev-parse HEAD"].map(git);
+        let stored = std::fs::read_to_string(recorded(release).join("accepted-1.json")).unwrap();
+        let stored = stored.replace("COMMIT", commit.trim()).replace("ROOT", project.root().to_str().unwrap());
+        let cached = project_folder(&project.cache(), &project.root());
+        std::fs::create_dir_all(&cached).unwrap();
+        std::fs::write(cached.join("accepted-1.json"), stored).unwrap();
+
+        let (mut options, file) = (project.options(), project.path("Fees.sol"));
+        options["diff.enabled"] = json!(true);
+        let mut client = Client::open_folder(&project.root(), options);
+        client.open(&file);
+        let reverts = |shown: &[Value]| shown.iter().any(|it| it["message"].to_string().contains("now reverts"));
+        client.diagnostics_with(&file, "a difference from the accepted source", reverts);
         client.shut_down_while_fuzzing();
     }
 }

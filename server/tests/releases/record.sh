@@ -21,14 +21,43 @@ git show "$1:vscode-extension/package.json" |
   jq -c '[.contributes.configuration] | flatten | .[].properties | to_entries[]
     | {key: (.key | ltrimstr("bellwether.")), values: (.value.enum // [.value.default])}' >settings.jsonl
 
-request='{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"capabilities":{}}}'
-answer=$({ printf 'Content-Length: %d\r\n\r\n%s' "${#request}" "$request" && sleep 2; } | "$executable" lsp || true)
+# Prints an LSP message with these fields.
+send() {
+  local message="{\"jsonrpc\":\"2.0\",$1}"
+  printf 'Content-Length: %d\r\n\r\n%s' "${#message}" "$message"
+}
+
+answer=$({ send '"id":1,"method":"initialize","params":{"capabilities":{}}' && sleep 2; } | "$executable" lsp || true)
 grep '"capabilities"' <<<"$answer" | sed 's/Content-Length.*//' | jq .result.capabilities >capabilities.json
 
-rm -rf corpus findings
+rm -rf corpus findings shared accepted-1.json
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cp -R ../project/. . "$work"
 cd "$work"
 "$executable" fuzz . --workers 1 --seed 1 --executions 30000 --format json \
   --out "$release/report.json" --corpus "$release/corpus" --findings "$release/findings" || [ $? = 1 ]
+
+# The first two releases have no samples of a fleet's findings and of accepted behaviour.
+if [[ $1 == 4b5604b || $1 == 5b796c7 ]]; then exit; fi
+"$executable" fuzz . --workers 1 --seed 1 --executions 30000 --join "$release/shared" >/dev/null || [ $? = 1 ]
+rm -rf "$release"/shared/1/*/corpus
+find "$release/shared" -mindepth 1 -maxdepth 1 ! -name 1 -exec rm -rf {} +
+
+cp -R "$release/../accepted" fees
+cd fees
+git init --quiet && git add . && git -c user.name=test -c user.email=test@example.org commit --quiet --message first
+{
+  options=$(jq -nc --arg cache "$work/cache" '{cache: $cache, workers: 1}')
+  send '"id":1,"method":"initialize","params":{"capabilities":{},"rootUri":"file://'"$PWD"'","initializationOptions":'"$options"'}'
+  sleep 2
+  send '"method":"initialized","params":{}'
+  document=$(jq -Rsc --arg uri "file://$PWD/Fees.sol" '{uri: $uri, languageId: "solidity", version: 1, text: .}' Fees.sol)
+  send '"method":"textDocument/didOpen","params":{"textDocument":'"$document"'}'
+  for id in $(seq 2 60); do
+    if compgen -G "$work/cache/projects/*/accepted-1.json" >/dev/null; then break; fi
+    sleep 2
+    send '"id":'"$id"',"method":"workspace/executeCommand","params":{"command":"bellwether.acceptBehaviour","arguments":[]}'
+  done
+} | "$executable" lsp >/dev/null || true
+sed "s|$PWD|ROOT|g; s|$(git rev-parse HEAD)|COMMIT|" "$work"/cache/projects/*/accepted-1.json >"$release/accepted-1.json"
