@@ -83,9 +83,8 @@ impl Session {
         let mut executor = self.harness.executor();
         let violations = finding::last_violations(&self.harness, &mut executor, oracles, &sequence);
         let discovery = Discovery { elapsed: None, ..old.saved.discovery };
-        let mut violations = old.saved.recognise(&self.harness.build, &violations).into_iter();
-        let now =
-            violations.find_map(|violation| self.describe(oracles, sequence.clone(), violation, discovery).ok())?;
+        let describe = |violation| self.describe(oracles, sequence.clone(), violation, discovery).ok();
+        let now = old.saved.identify(&self.harness.build, &violations, describe)?;
         Some(Finding { shrunk: old.saved.shrunk, ..now })
     }
 
