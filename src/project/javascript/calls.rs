@@ -7,8 +7,7 @@ use super::{
     value::{Cause, Value, not_evaluated},
 };
 use oxc_ast::ast::{
-    Argument, ArrowFunctionExpression, CallExpression, Expression, FormalParameters, Function, FunctionBody,
-    NewExpression,
+    Argument, ArrowFunctionExpression, CallExpression, FormalParameters, Function, FunctionBody, NewExpression,
 };
 
 /// Methods of Hardhat's task builders, whose callbacks run only after the configuration is loaded.
