@@ -636,6 +636,9 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
 
 #[test]
 fn a_nats_server_that_lost_its_store_gets_the_records_again() {
+    if !slow::is_asked() {
+        return;
+    }
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let mut server = servers::nats(store.path());
     let address = format!("nats://127.0.0.1:{}/night", server.port());
