@@ -202,7 +202,9 @@ impl Prepared {
                 Ok(event) => problems.push(event),
                 Err(mpsc::RecvTimeoutError::Timeout) => {}
             }
-            if let Some(build) = self.builds.as_mut().and_then(|builds| builds.next(&self.project, Duration::ZERO)) {
+            let next = self.builds.as_mut().and_then(|builds| builds.next(&self.project, Duration::ZERO));
+            // An interrupt stops the compilers, and the build after it would blame them.
+            if let Some(build) = next.filter(|_| !interrupted.load(Ordering::SeqCst)) {
                 deadline.start_if(!self.is_compiling());
                 if campaign.rebase_until(&build, &self.project.config, generation + 1, deadline.stop()) {
                     (self.build, generation, is_quiet) = (build, generation + 1, false);
