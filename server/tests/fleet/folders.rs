@@ -404,6 +404,17 @@ fn shared_findings_replay_become_tests_and_load_as_a_corpus() {
     let replayed = records.map(|record| run(&["replay", record.to_str().unwrap()]));
     assert!(replayed.filter(|told| told.starts_with("still fails: Shop.sol:")).count() >= 3);
 
+    // A record that no longer fails must not delete another of the same finding.
+    for file in files(&root.join("shared")).into_iter().filter(|it| it.parent().unwrap().ends_with("findings")) {
+        let mut record: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+        record["shrunk"] = json!(false);
+        record["sequence"].as_array_mut().unwrap().truncate(1);
+        std::fs::write(
+            file.with_file_name(format!("stale-{}.json", record["id"].as_str().unwrap())),
+            record.to_string(),
+        )
+        .unwrap();
+    }
     // The second run reads what the first left.
     for _ in 0..2 {
         let output = bellwether(root, &["fuzz", ".", "--corpus", "shared", "--executions", "1", "--format", "json"]);

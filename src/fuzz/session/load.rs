@@ -61,14 +61,17 @@ impl Session {
     /// Replays saved findings: those that still fail are reported, the others are deleted. Returns the sequences of those that
     /// take long, for a fuzzer to replay.
     pub(crate) fn replay_kept(&self, kept: &[KeptFinding]) -> Vec<Sequence> {
-        let mut slow = Vec::new();
+        let (mut slow, mut confirmed) = (Vec::new(), Vec::new());
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         for old in kept {
             let Ok(now) = within(QUICK_BLOCKS, || self.replay_one_kept(&mut oracles, old)) else {
                 slow.extend(old.sequence.clone());
                 continue;
             };
-            if now.as_ref().is_none_or(|now| now.id != old.saved.id) {
+            // A fleet leaves several records of one finding, and one that still fails keeps it.
+            if now.as_ref().is_some_and(|now| now.id == old.saved.id) {
+                confirmed.push(&old.saved.id);
+            } else if !confirmed.contains(&&old.saved.id) {
                 self.release_finding(&old.saved.id);
             }
             if let Some(now) = now {
