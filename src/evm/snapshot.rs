@@ -5,7 +5,7 @@ use super::{
     account_state::AccountState,
     cheats::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
-        FAILED_SLOT,
+        FAILED_SLOT, SVM_ADDRESS,
     },
     moment::Moment,
     scripted::Scripted,
@@ -251,7 +251,9 @@ impl Snapshot {
     #[must_use]
     pub fn with_cheatcodes(&self) -> Self {
         let code = Bytes::from_static(&[0]);
-        self.with_code(CHEATCODE_ADDRESS, code.clone()).with_code(CONSOLE_ADDRESS, code)
+        self.with_code(CHEATCODE_ADDRESS, code.clone())
+            .with_code(SVM_ADDRESS, code.clone())
+            .with_code(CONSOLE_ADDRESS, code)
     }
 
     /// The cheatcode that ends a prank or a broadcast which a test function or `setUp()` left open.

@@ -30,6 +30,7 @@ pub(super) fn because(harness: &Harness, weight: &Weight, notes: &Notes, compari
         sentences
             .push("The same calls are safe without reentrancy: the re-entered function reads stale state.".to_owned());
     }
+    sentences.extend(notes.hint.clone());
     let caveats = notes.caveats.iter().filter(|(level, _)| *level == weight.most);
     sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
     sentences.join(" ")

@@ -97,6 +97,7 @@ impl Options {
         let source = build.source(if build.is_wrapper(id) { build.shown_at(id).0 } else { contract.source });
         if !contract.is_deployable()
             || (crate::world::foundry::is_deselected(build, id) && HarnessKind::of(build, id) == HarnessKind::Test)
+            || (self.contracts.is_empty() && crate::world::crytic::is_scaffolding(build, id))
             || (source.foreign && !(source.is_test && states_something()))
         {
             return false;

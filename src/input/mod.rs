@@ -15,6 +15,7 @@ pub mod dictionary;
 pub mod encode;
 pub mod env;
 mod error;
+mod fixtures;
 pub mod generate;
 mod inner_call;
 pub mod interface;

@@ -13,7 +13,8 @@ pub enum PropertyKind {
     Invariant,
     /// It succeeds after a whole run of an invariant: `afterInvariant()`.
     AfterInvariant,
-    /// It succeeds right after `setUp()` with any arguments: `testFuzz_*`, `test*` with parameters, `check_*`, `prove_*`.
+    /// It succeeds right after `setUp()` with any arguments: `testFuzz_*` and `test*` with parameters. `check_*` and `prove_*` may
+    /// also revert, unless an assertion fails.
     FuzzTest,
     /// It succeeds right after `setUp()`: `test*` without parameters, and `table*` with each row of its fixtures.
     UnitTest,
@@ -94,11 +95,6 @@ impl PropertyKind {
     pub fn is_name_of_test(name: &str) -> bool {
         let prefixes = ["test", "invariant", "statefulFuzz"].iter().chain(&PROVED).chain(&FAILING);
         prefixes.into_iter().any(|prefix| name.starts_with(prefix))
-    }
-
-    /// Whether only provers such as halmos run a function of this name, and forge does not.
-    pub(crate) fn is_name_of_proof(name: &str) -> bool {
-        PROVED.iter().any(|prefix| name.starts_with(prefix))
     }
 
     /// Why a function that is named like a property is none, for people; none if it is one, or is not named like one.

@@ -120,6 +120,11 @@ impl CallTable {
         Setup::new(deployments.chain(call.map(SetupStep::Call)).collect()).expect("the harness is deployed once")
     }
 
+    /// Whether a call is of a test that is written for a symbolic executor.
+    pub(crate) fn is_symbolic_test(&self, call: CallId) -> bool {
+        call == CallId::main(call.function) && self.test_rules().is_some_and(|it| it.symbolic.contains(&call.function))
+    }
+
     /// The rows of a table test.
     pub(crate) fn rows(&self, test: CallId) -> Option<&[Vec<Value>]> {
         self.test_rules()?.rows.get(&test.function).map(Vec::as_slice)

@@ -2,13 +2,19 @@
 
 use super::{interface::FunctionId, value::Value};
 use alloy_primitives::{Address, U256};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Further rules of a harness. Functions are those of the main instance.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct TestRules {
     /// The arguments of each table test, one row per call.
     pub(crate) rows: BTreeMap<FunctionId, Vec<Vec<Value>>>,
+    /// The fixture of each parameter of a fuzz test or a handler, by instance and function; empty for a parameter without one.
+    pub(crate) fixtures: BTreeMap<(u16, FunctionId), Vec<Vec<Value>>>,
+    /// The tests written for a symbolic executor. Only a failed assertion fails one; any other revert rejects the input.
+    pub(crate) symbolic: BTreeSet<FunctionId>,
+    /// Whether `setUp()` records a failed assertion, which fails every test.
+    pub(crate) fails_in_setup: bool,
     /// The calls that `beforeTestSetup` puts before each test.
     pub(crate) preludes: BTreeMap<FunctionId, Vec<(FunctionId, Vec<Value>)>>,
     /// The tests that are not called.

@@ -9,7 +9,7 @@ use super::{
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     property::{called_property, fails, is_assertion},
-    triage::{checks, flatten},
+    triage::{checks, flatten, isolation},
     trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
@@ -49,10 +49,10 @@ impl Oracle for Assertion {
             return assertion_mode::report(harness, config, execution, violations);
         }
         if let Some(harness) = execution.harness.filter(|harness| harness.kind() == HarnessKind::Test) {
-            let property = called_property(harness, execution.call).map(|(.., kind)| kind);
+            let property = called_property(harness, execution.call).map(|(_, call, kind)| (call, kind));
             if property.is_some() || !is_assertion(execution.outcome) {
                 let reverts = execution.outcome.status != Status::Success && !execution.outcome.is_given_up();
-                if property.map_or(reverts, |kind| fails(execution, kind)) {
+                if property.map_or(reverts, |property| fails(execution, violations, property)) {
                     report_production_assert(harness, execution, violations);
                 }
                 return;
@@ -66,6 +66,7 @@ impl Oracle for Assertion {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        isolation::weigh(trial, violation);
         let is_strict = trial.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
             // It is a check of what was passed, as the compiler makes it from 0.8 on.

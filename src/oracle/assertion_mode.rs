@@ -27,6 +27,7 @@ pub(super) fn report(
     let counts_caught = config.tool == Tool::Echidna;
     let is_invalid = execution.outcome.status == Status::Halt(HaltReason::InvalidFEOpcode);
     let counts_asserts = config.failing_panics.contains(&0x01);
+    let mut failed: Vec<(usize, Place, Cause)> = Vec::new();
     for (index, failure) in execution.observation().failures.iter().enumerate() {
         let Some((place, cause)) = violations.check(execution, index) else { continue };
         let fails = match cause {
@@ -40,8 +41,20 @@ pub(super) fn report(
             Cause::Collision(..) | Cause::Other(_) => false,
         };
         if fails {
-            violations.add_failure(index, helper_call(harness, execution, failure, place).unwrap_or(place), cause);
+            let place = helper_call(harness, execution, failure, place).unwrap_or(place);
+            // `emit AssertionFailed(…); assert(false);` is one assertion, written for both tools.
+            let function =
+                |it: Place| (it.source, harness.build.source(it.source).ast.function_at(it.span).map(|node| node.span));
+            failed.pop_if(|(_, event, before)| {
+                (*before, cause) == (Cause::Event, Cause::Panic(0x01))
+                    && *event != place
+                    && function(*event) == function(place)
+            });
+            failed.push((index, place, cause));
         }
+    }
+    for (index, place, cause) in failed {
+        violations.add_failure(index, place, cause);
     }
 }
 

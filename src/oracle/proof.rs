@@ -20,6 +20,10 @@ pub(crate) struct Notes {
     pub(crate) breach: Option<Breach>,
     /// The levels at which the finding is capped, each with the reason.
     pub(crate) caveats: Vec<(Level, String)>,
+    /// A sentence on a setting that the finding depends on.
+    pub(crate) hint: Option<String>,
+    /// Whether the failing test passes under another version of forge, which the project may well use.
+    pub(crate) is_undecided: bool,
     /// Other code that contributes to the bug, each with its role.
     pub(crate) related: Vec<(SourceRange, &'static str)>,
 }

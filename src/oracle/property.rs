@@ -2,18 +2,19 @@
 //! hold. Which functions are properties, and when they are called, is not known here.
 
 use super::{
+    check,
     evidence::{Evidence, Expected, Replay},
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    triage::{checks, flatten, stated},
+    triage::{checks, flatten, isolation, stated},
     trial::Trial,
     violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
     weight::{Grounds, Weight},
 };
 use crate::{
-    compile::Span,
+    compile::{NodeKind, Span},
     evm::{Call, CallTarget, Outcome, Status},
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, PropertyKind},
@@ -51,9 +52,9 @@ impl Oracle for PropertyHolds {
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let Some(harness) = execution.harness else { return };
         let broken = match called_property(harness, execution.call) {
-            Some((_, call, kind)) => fails(execution, kind).then_some((call, told(kind))),
-            None if harness.kind() == HarnessKind::Test => breaks_all(harness, execution),
-            None if harness.is_in_assertion_mode() && fails_library_assertion(execution) => {
+            Some((_, call, kind)) => fails(execution, violations, (call, kind)).then_some((call, told(kind))),
+            None if harness.kind() == HarnessKind::Test => failing_handler(harness, execution),
+            None if harness.is_in_assertion_mode() && fails_library_assertion(harness, execution) => {
                 called(harness, execution).map(|call| (call, "call can fail an assertion"))
             }
             None => None,
@@ -66,13 +67,19 @@ impl Oracle for PropertyHolds {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (kind, ended) = checks::last_outcome(trial, violation)?;
         let compared = stated::stated_comparison(trial, &ended);
+        isolation::weigh(trial, violation);
         let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
         Some(weight.that_takes_call_back(flatten::needs_callback(trial, violation)))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let kind = called_property(replay.harness, &replay.call).map(|(.., kind)| kind);
-        Ok(Evidence::Broken(expected(kind)))
+        let property = called_property(replay.harness, &replay.call);
+        let is_symbolic = property.is_some_and(|(harness, call, _)| harness.calls.is_symbolic_test(call));
+        if is_symbolic && check::is_panic(&replay.outcome, 0x01) {
+            // After a fix, the test may reject the input with another revert.
+            return Ok(Evidence::Reverts(0x01));
+        }
+        Ok(Evidence::Broken(expected(property.map(|(.., kind)| kind))))
     }
 }
 
@@ -99,28 +106,36 @@ pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(
     Some((harness, property.call, property.kind))
 }
 
-/// The call of a handler that breaks every property of a test contract by the way in which it ends, with how that is told: an assertion
-/// that fails, whose text forge goes by, or any revert where these count. What the compiler asserts is told by another oracle.
-fn breaks_all(harness: &Harness, execution: &Execution<'_>) -> Option<(CallId, &'static str)> {
+const REVERTS: &str = "call can revert, which breaks every invariant by `fail_on_revert`";
+
+impl Violation {
+    /// Whether it is a handler's revert under `fail_on_revert`.
+    pub(crate) fn breaks_every_invariant(&self) -> bool {
+        self.cause == Cause::Other(REVERTS)
+    }
+}
+
+/// A handler call that fails a library's assertion, or reverts under `fail_on_revert`, with the cause. The `assertion` oracle
+/// reports Solidity's `assert`.
+fn failing_handler(harness: &Harness, execution: &Execution<'_>) -> Option<(CallId, &'static str)> {
     let status = &execution.outcome.status;
     let rules = harness.calls.rules();
     let has_invariants = rules.properties.iter().any(|property| property.kind.holds_in_all_states());
     let what = match status {
         _ if execution.observation().lacks_cheatcode() => return None,
-        _ if fails_library_assertion(execution) => "call can fail an assertion, which breaks every invariant",
+        _ if fails_library_assertion(harness, execution) => "call can fail an assertion",
         Status::Success | Status::Refused => return None,
         _ if is_assertion(execution.outcome) || execution.outcome.is_given_up() => return None,
-
-        _ if rules.fail_on_revert => "call can revert, which breaks every invariant by `fail_on_revert`",
+        _ if rules.fail_on_revert => REVERTS,
         _ => return None,
     };
     called(harness, execution).filter(|_| has_invariants).map(|call| (call, what))
 }
 
 /// Whether a call fails an assertion of forge-std or ds-test, whatever its message.
-fn fails_library_assertion(execution: &Execution<'_>) -> bool {
+fn fails_library_assertion(harness: &Harness, execution: &Execution<'_>) -> bool {
     match execution.outcome.status {
-        Status::Success => execution.has_failed() && !execution.before().has_failed(),
+        Status::Success => execution.has_failed() && !harness.calls.test_rules().is_some_and(|it| it.fails_in_setup),
         Status::Revert => {
             let output = &execution.outcome.output;
             execution.observation().calls.failed_assertion.as_ref() == Some(output)
@@ -149,18 +164,42 @@ pub(super) fn is_assertion(outcome: &Outcome) -> bool {
 }
 
 /// Whether a property says that it does not hold. A test that assumes something else, or skips itself, says nothing.
-pub(super) fn fails(execution: &Execution<'_>, kind: PropertyKind) -> bool {
+pub(super) fn fails(
+    execution: &Execution<'_>,
+    violations: &mut Violations<'_>,
+    (call, kind): (CallId, PropertyKind),
+) -> bool {
     let Outcome { status, output, .. } = execution.outcome;
     let says_nothing = execution.outcome.is_given_up() || execution.observation().lacks_cheatcode();
     match (status, kind) {
         (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
         (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
         (Status::Success, kind) if kind.is_of_failure() => !execution.has_failed(),
-        (Status::Revert | Status::Halt(_), _) => !says_nothing,
+        (Status::Revert | Status::Halt(_), _) => {
+            let symbolic = execution.harness.filter(|harness| harness.calls.is_symbolic_test(call));
+            !says_nothing && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))
+        }
         (Status::Success, PropertyKind::IsTrue) => output.iter().all(|byte| *byte == 0),
         // Before reverts said it, a failure was noted here.
         (Status::Success, _) => execution.has_failed(),
     }
+}
+
+/// Whether a failed call ends at an assertion or an unmet `vm.expect…`, and not at a `require`, a compiler check or the gas limit.
+fn reverts_by_assertion(harness: &Harness, execution: &Execution<'_>, violations: &mut Violations<'_>) -> bool {
+    const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
+    let outcome = execution.outcome;
+    // A cheatcode that rejects its arguments starts the message with its name.
+    let is_unmet = outcome.output.starts_with(&CHEATCODE_ERROR) && !outcome.told(|_| None).starts_with("revert \"vm.");
+    let last = execution.observation().failures.len().checked_sub(1);
+    check::is_panic(outcome, 0x01)
+        || is_unmet
+        || fails_library_assertion(harness, execution)
+        || outcome.output.is_empty()
+            && last.is_some_and(|last| {
+                let mut causes = (0..=last).rev().filter_map(|failure| violations.check(execution, failure));
+                causes.next().is_some_and(|(_, cause)| cause == Cause::Invalid(Some(NodeKind::Assert)))
+            })
 }
 
 /// In a few words, as they follow "this ... ".

@@ -3,7 +3,8 @@
 
 use alloy_primitives::{Address, U256, address};
 use foundry_compilers::artifacts::EvmVersion;
-use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+use semver::Version;
+use std::{collections::BTreeMap, fmt, path::PathBuf, sync::Arc};
 
 /// Chain settings. The default is forge's.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,6 +35,12 @@ pub(crate) struct ChainConfig {
     pub(crate) initial_balance: U256,
     /// Whether each call that a test makes is a transaction of its own.
     pub(crate) isolate: bool,
+    /// The forge whose default `isolate` is. `None` if a configuration or a comment sets it, and outside Foundry projects.
+    pub(crate) isolate_source: Option<Forge>,
+    /// The forge release that the project pins.
+    pub(crate) forge_version: Option<Version>,
+    /// Whether each transaction starts without the `failed` flag of earlier assertions, so that it fails only for its own.
+    pub(crate) resets_failure_flag: bool,
     /// `isolate` for single tests, by selector.
     pub(crate) isolate_overrides: BTreeMap<[u8; 4], bool>,
     /// Whether a failed `vm.assert*` reverts. Otherwise it records the failure and the test continues.
@@ -70,6 +77,9 @@ impl ChainConfig {
         origin: None,
         initial_balance: U256::from_limbs([u64::MAX, 0xffff_ffff, 0, 0]),
         isolate: false,
+        isolate_source: None,
+        forge_version: None,
+        resets_failure_flag: false,
         isolate_overrides: BTreeMap::new(),
         assertions_revert: true,
         legacy_assertions: false,
@@ -80,6 +90,11 @@ impl ChainConfig {
         host: None,
     };
 
+    /// Whether neither the project's settings nor a pinned forge version decide `isolate`.
+    pub(crate) fn is_isolation_guessed(&self) -> bool {
+        self.isolate_source == Some(Forge::Unknown)
+    }
+
     /// Sets the sender. The test contract is the second contract that it creates.
     pub(super) fn set_sender(&mut self, sender: Address) {
         (self.sender, self.test_address) = (sender, sender.create(1));
@@ -89,6 +104,26 @@ impl ChainConfig {
 impl Default for ChainConfig {
     fn default() -> Self {
         Self::FORGE
+    }
+}
+
+/// What a project's files say about its forge.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Forge {
+    Unknown,
+    Known {
+        version: Version,
+        /// The name of the file that shows it.
+        file: String,
+    },
+}
+
+impl fmt::Display for Forge {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unknown => f.write_str("forge"),
+            Self::Known { version, file } => write!(f, "forge {version}, which {file} asks for"),
+        }
     }
 }
 

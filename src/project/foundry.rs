@@ -2,6 +2,7 @@
 
 mod compilation;
 mod testing;
+mod version;
 
 use std::path::{Path, PathBuf};
 

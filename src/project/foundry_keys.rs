@@ -1,4 +1,4 @@
-//! The keys of a profile of `foundry.toml`, as of forge 1.7.1.
+//! The keys of a profile of `foundry.toml`, as of forge 1.8.0.
 
 use super::{
     document::DocumentNode,
@@ -23,7 +23,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
         ),
         Keys::honoured(
             "offline cbor_metadata use_literal_content isolate assertions_revert legacy_assertions allow_internal_expect_revert
-            invariant.fail_on_revert",
+            invariant.fail_on_revert symbolic.enabled",
             Kind::Boolean,
         ),
         Keys::honoured("bytecode_hash", Kind::OneOf(BYTECODE_HASHES)),
@@ -50,7 +50,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
         Keys::unsupported("ffi", "false", "tests that call `vm.ffi` are not run"),
         Keys::unsupported("eth_rpc_url fork_block_number", "", "tests run on an empty chain, not on a fork"),
         Keys::unsupported("hardfork network", "ethereum", "tests run by Ethereum's rules for `evm_version`"),
-        Keys::unsupported("celo optimism tempo odyssey", "false", "tests run by Ethereum's rules for `evm_version`"),
+        Keys::unsupported("celo optimism tempo monad odyssey", "false", "tests run by Ethereum's rules for `evm_version`"),
         Keys::unsupported("block_difficulty", "0", "`block.difficulty` is `block_prevrandao`"),
         Keys::unsupported("code_size_limit", "", "code size is not limited"),
         Keys::unsupported("memory_limit", "134217728", "only `gas_limit` limits a test"),
@@ -62,6 +62,8 @@ pub(super) const KEYS: KeyTable = KeyTable {
         Keys::unsupported("fuzz.fail_on_revert", "true", "a fuzz test that reverts fails"),
         Keys::unsupported("invariant.call_override", "false", "handlers' external calls are not overridden"),
         Keys::unsupported("invariant.check_interval", "1", "invariants are checked after every call"),
+        Keys::unsupported("fuzz.payable_value_weight invariant.payable_value_weight", "0", "tests and handlers get no ether"),
+        Keys::unsupported("experimental via_ssa_cfg", "false", "solc's experimental features stay off"),
         Keys::unsupported("vyper", "", "Vyper sources are not compiled"),
         Keys::irrelevant(
             "root tx_origin allow_paths auto_detect_solc cache force dynamic_test_linking sparse_mode ast build_info build_info_path
@@ -84,8 +86,21 @@ pub(super) const KEYS: KeyTable = KeyTable {
             invariant.corpus_min_size invariant.show_edge_coverage invariant.sancov_edges invariant.sancov_trace_cmp
             invariant.failure_persist_dir invariant.show_metrics invariant.show_solidity",
         ),
+        Keys::irrelevant(IRRELEVANT_SINCE_1_8),
     ],
 };
+
+/// Keys that forge 1.8 added, and that cannot change a verdict.
+pub(super) const IRRELEVANT_SINCE_1_8: &str = "
+    coverage mutation mutation_dir symbolic tracing eip1559_fee_estimate fuzz.run fuzz.worker invariant.min_depth
+    invariant.depth_mode invariant.workers fuzz.corpus_random_sequence_weight fuzz.evm_edge_coverage_collision_free
+    fuzz.evm_edge_coverage_include_call_depth fuzz.frontier_dir fuzz.frontier_limit fuzz.mutation_weight_abi
+    fuzz.mutation_weight_cmp fuzz.mutation_weight_interleave fuzz.mutation_weight_prefix fuzz.mutation_weight_repeat
+    fuzz.mutation_weight_splice fuzz.mutation_weight_suffix invariant.corpus_random_sequence_weight
+    invariant.evm_edge_coverage_collision_free invariant.evm_edge_coverage_include_call_depth invariant.frontier_dir
+    invariant.frontier_limit invariant.mutation_weight_abi invariant.mutation_weight_cmp invariant.mutation_weight_interleave
+    invariant.mutation_weight_prefix invariant.mutation_weight_repeat invariant.mutation_weight_splice
+    invariant.mutation_weight_suffix";
 
 /// An item of `libraries`: a file, a name and an address.
 pub(super) fn library(node: &DocumentNode) -> Option<(&str, &str, Address)> {

@@ -35,7 +35,9 @@ impl InlineConfig {
     /// Applies a contract's comments. As in forge, they cannot change the block.
     pub(crate) fn apply(&self, chain: &mut ChainConfig) {
         let flag = |key| self.get(key).and_then(DocumentNode::boolean);
-        chain.isolate = self.isolate().unwrap_or(chain.isolate);
+        if let Some(isolate) = self.isolate() {
+            (chain.isolate, chain.isolate_source) = (isolate, None);
+        }
         chain.assertions_revert = flag("assertions_revert").unwrap_or(chain.assertions_revert);
         chain.seed = self.get("fuzz.seed").and_then(DocumentNode::uint).unwrap_or(chain.seed);
         chain.legacy_assertions = flag("legacy_assertions").unwrap_or(chain.legacy_assertions);

@@ -76,6 +76,8 @@ pub(crate) struct ToolSettings {
     /// The configurations of Echidna and Medusa.
     pub(crate) crytic: Vec<std::sync::Arc<super::crytic::CryticConfig>>,
     pub(crate) filter: TestFilter,
+    /// `symbolic.enabled`: every `check…` and `prove…` function is a test.
+    pub(crate) runs_symbolic_tests: bool,
 }
 
 /// A folder of contracts and its configuration. All paths are absolute and free of `.` and `..`; symbolic links are kept.

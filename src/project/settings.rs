@@ -198,11 +198,10 @@ const PROJECT: &[Setting] = &[
         that matches applies."),
     setting("ignore", SettingKind::Ignores, "[]", "Findings to ignore: each entry has the `oracle`, the `file` (a glob pattern), the `reason`, and, if needed, `contract`, `function` and `expression`."),
     setting("exclude", SettingKind::Globs, "[]", "Files and folders whose contracts are not fuzzed, as glob patterns from the project's root."),
-    setting("include", SettingKind::Globs, "[]", "Files and folders to treat as production code although their names contain test, mock, \
-        harness, example or script, as glob patterns from the project's root. Other contracts \
-        with such names get little fuzzing time until the rest reach a coverage plateau. \
-        Findings in them, or reachable only through their functions, are at most `information`, \
-        unless an assertion or property fails."),
+    setting("include", SettingKind::Globs, "[]", "Files and folders to treat as production code although a folder's or contract's name \
+        marks them as tests, mocks or examples, as glob patterns from the project's root. Other \
+        such contracts get less fuzzing time, and their findings are at most `information`, \
+        except for failing tests and properties and a harness's assertions."),
     setting("codeLens", SettingKind::Boolean, "true", "Show findings, coverage and skipped contracts in code lenses."),
     setting("diff.enabled", SettingKind::Boolean, "true", "Show how edited functions behave differently from the baseline."),
     setting("diff.base", SettingKind::Text, "\"HEAD\"", "The git revision that behaviour is compared with."),

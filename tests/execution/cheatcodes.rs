@@ -226,6 +226,44 @@ fn an_untrusted_workspace_reads_no_file() {
     assert_eq!(failed(&Tests::single(&source).run()), [("A::test".to_owned(), why.to_owned())]);
 }
 
+/// Tests of the cheatcodes that forge 1.8 added. The forge of the slow tier is older, and does not run them.
+static SINCE_1_8: LazyLock<Tests> = LazyLock::new(|| {
+    let mut source = include_str!("cheatcodes/forge-1.8/Added.t.sol").trim_end().strip_suffix('}').unwrap().to_owned();
+    for (name, kind, stored, default) in [
+        ("Bool", "bool", "false", "true"),
+        ("Uint", "uint256", "1", "7"),
+        ("Int", "int256", "1", "-7"),
+        ("Address", "address", "\"0x0000000000000000000000000000000000000001\"", "address(7)"),
+        ("Bytes32", "bytes32", &format!("\"0x{:064}\"", 1), "'seven'"),
+        ("String", "string", "\"one\"", "'seven'"),
+        ("Bytes", "bytes", "\"0x01\"", "'seven'"),
+    ] {
+        for (format, text) in [("Json", r#"{"a":$,"b":[$]}"#), ("Toml", r"a = $\nb = [$]")] {
+            let (parse, text) = (format!("vm.parse{format}{name}"), text.replace('$', stored));
+            source += &format!(
+                "function test_{format}{name}() external {{ string memory text = '{text}';
+                    {kind}[] memory all = new {kind}[](2); all[1] = {default};
+                    same(abi.encode({parse}(text, '.x', all[1])), abi.encode(all[1]));
+                    same(abi.encode({parse}(text, '.a', all[1])), abi.encode({parse}(text, '.a')));
+                    same(abi.encode({parse}Array(text, '.x', all)), abi.encode(all));
+                    same(abi.encode({parse}Array(text, '.b', all)), abi.encode({parse}Array(text, '.b'))); }}\n"
+            );
+        }
+    }
+    source += "function same(bytes memory a, bytes memory b) private pure { require(keccak256(a) == keccak256(b)); } }";
+    let names: Vec<&str> = source.split("vm.").filter_map(|rest| rest.split('(').next()).collect();
+    let source = cheatcode_interface(&names) + &source;
+    Tests::configured("", &[("src/Added.sol".into(), source), (".foundryrc".into(), "1.8.0".into())])
+});
+
+#[test]
+fn the_cheatcodes_of_forge_1_8_work() {
+    let ended = SINCE_1_8.run();
+    let failed = failed(&ended);
+    assert_eq!((ended.len(), failed.len()), (20, 1), "{failed:?}");
+    assert!(failed[0].0.ends_with("plainCallIsNoDelegateCall") && failed[0].1.contains("called 0 times"), "{failed:?}");
+}
+
 /// The text of all tests.
 fn sources() -> String {
     OURS.build.sources.iter().map(|source| source.text.to_string()).collect()
@@ -234,10 +272,9 @@ fn sources() -> String {
 #[test]
 fn each_cheatcode_that_is_there_has_a_test() {
     let sources = sources();
-    let declared: BTreeSet<[u8; 4]> = OURS
-        .build
-        .contracts
-        .iter()
+    let declared: BTreeSet<[u8; 4]> = [&*OURS, &*SINCE_1_8]
+        .into_iter()
+        .flat_map(|tests| &tests.build.contracts)
         .filter(|contract| contract.name == "Vm")
         .flat_map(|contract| contract.abi.functions().map(|function| function.selector().0))
         .collect();

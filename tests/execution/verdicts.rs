@@ -12,8 +12,16 @@ const FOUNDRY: &str = "//- foundry.toml\n[profile.default]\n";
 
 /// Runs `test/A.sol` beside other `files`, and compares all verdicts with its comments. Function names are unique in a source.
 fn check(source: &str, files: &str, executions: u64) -> Value {
-    let report =
-        report(&mut Sandbox::new(&format!("{FOUNDRY}//- test/A.sol\n{source}\n{files}")), Vec::new(), executions);
+    check_with("", source, files, executions)
+}
+
+/// The same with more lines in `foundry.toml`.
+fn check_with(settings: &str, source: &str, files: &str, executions: u64) -> Value {
+    let report = report(
+        &mut Sandbox::new(&format!("{FOUNDRY}{settings}//- test/A.sol\n{source}\n{files}")),
+        Vec::new(),
+        executions,
+    );
     let marked = source
         .lines()
         .filter_map(|line| Some((line.split_once("function ")?.1.split_once('(')?.0, line.split_once("//= ")?.1)));
@@ -147,4 +155,162 @@ fn a_parameter_gets_the_contract_that_its_file_imports() {
     let mut sandbox = Sandbox::new(&[FOUNDRY, &feed("a", 6), &feed("b", 18), desk].concat());
     let report = report(&mut sandbox, vec!["Desk".to_owned()], 300);
     assert_eq!((errors(&report), &report["executions"]), (vec![], &300.into()));
+}
+
+/// The verdict on the test of this name.
+fn verdict<'a>(report: &'a Value, name: &str) -> &'a Value {
+    tests(report).map(|(_, test)| test).find(|test| test["name"] == name).unwrap()
+}
+
+#[test]
+fn only_an_assertion_fails_a_symbolic_test() {
+    let report = check(include_str!("verdicts/Symbolic.sol"), "", 6_000);
+    for name in ["check_symbolic", "check_afterSymbolicSetUp"] {
+        let reason = verdict(&report, name)["reason"].as_str().unwrap();
+        assert!(reason.contains("svm.createUint256 is not supported"), "{reason}");
+    }
+}
+
+#[test]
+fn before_0_8_a_symbolic_test_tells_an_assert_from_a_compiler_check() {
+    let source = "pragma solidity ^0.6.0;\ncontract Old {
+        function check_divides(uint a, uint b) public pure { assert(a / b <= a); } //= passed
+        function check_small(uint a) public pure { assert(a < 9); } } //= failed";
+    check(source, "", 300);
+}
+
+#[test]
+fn with_symbolic_enabled_every_check_is_a_test() {
+    let source = "pragma solidity ^0.8.20;\ncontract A { function setUp() external {}
+        function checkSmall(uint256 n) external pure { assert(n < 9); } } //= failed";
+    check_with("[symbolic]\nenabled = true\n", source, "", 200);
+}
+
+#[test]
+fn a_failed_handler_assertion_is_one_finding_and_the_invariants_keep_their_verdicts() {
+    let report = check_with("assertions_revert = false\n", include_str!("verdicts/Handlers.sol"), "", 3_000);
+    assert_eq!(errors(&report), [9, 10, 19]);
+}
+
+#[test]
+fn an_event_before_assert_false_is_one_assertion() {
+    let source = "pragma solidity ^0.8.20;\ncontract A { event AssertionFailed(string why);
+        function poke(uint8 n) external { if (n == 3) { //= failed
+            emit AssertionFailed('three');
+            assert(false); } } }";
+    assert_eq!(errors(&check(source, "//- echidna.yaml\ntestMode: assertion\n", 500)), [5]);
+}
+
+#[test]
+fn fixtures_feed_fuzz_tests_and_handlers() {
+    let source = "pragma solidity ^0.8.20;
+        function key(uint256 n) pure returns (uint256) { return uint256(keccak256(abi.encode(n))); }
+        contract Lock { bool public isOpen; function turn(uint256 ticket) external { isOpen = key(ticket) == key(key(2)); } }
+        contract A { Lock lock; uint256[] public fixtureTicket = [key(1), key(2)]; bool[] public fixtureOther = [true];
+            function setUp() external { lock = new Lock(); }
+            function fixtureCode() external pure returns (uint256[40] memory all) { for (uint256 i; i < 40; i++) all[i] = key(i); }
+            function test_lastCode(uint8, uint256 code) external pure { require(key(code) != key(key(39))); } //= failed
+            function test_otherType(uint256 other) external {} //= passed
+            function invariant_shut() external view { require(!lock.isOpen()); } } //= failed";
+    check(source, "", 1_000);
+}
+
+const TURNSTILE: &str = "pragma solidity ^0.8.24;
+    contract Gate { function pass() external returns (bool was) { assembly { was := tload(0) tstore(0, 1) } } }
+    contract A { Gate gate = new Gate();
+        function test_apart() external { gate.pass(); require(!gate.pass()); } //= APART
+        function test_together() external { gate.pass(); require(gate.pass()); } //= TOGETHER
+        function test_never() external { gate.pass(); revert(); } } //= failed";
+
+#[test]
+fn isolation_follows_the_forge_version() {
+    let passes_without =
+        "It passes with `isolate = false`; isolation is on by default in forge 1.8.0, which .foundryrc";
+    for (settings, pin, [apart, together], hint) in [
+        ("", "1.8.0", ["passed", "failed"], Some(passes_without)),
+        ("", "1.7.1", ["failed", "passed"], Some("It passes with `isolate = true`; isolation is off")),
+        ("", "stable", ["not-run", "passed"], Some("Reported as information: it fails before forge 1.8")),
+        ("isolate = false\n", "1.8.0", ["failed", "passed"], None),
+    ] {
+        let source = TURNSTILE.replace("APART", apart).replace("TOGETHER", together);
+        let settings = format!("evm_version = 'cancun'\n{settings}");
+        let report = check_with(&settings, &source, &format!("//- .foundryrc\n{pin}\n"), 100);
+        let findings = report["findings"].as_array().unwrap().iter().map(Value::to_string);
+        let hinted: Vec<String> = findings.filter(|finding| finding.contains("isolate")).collect();
+        assert_eq!(hinted.len(), usize::from(hint.is_some()), "{hinted:?}");
+        assert!(hint.is_none_or(|hint| hinted[0].contains(hint)), "{hinted:?}");
+        assert_eq!(errors(&report).len(), if pin == "stable" { 1 } else { 2 });
+    }
+}
+
+#[test]
+fn without_a_pinned_forge_a_setup_that_needs_isolation_gets_it() {
+    let source = TURNSTILE.replace("APART", "passed").replace("TOGETHER", "failed");
+    let set_up = "new Gate(); function setUp() external { gate.pass(); require(!gate.pass()); }";
+    check_with("evm_version = 'cancun'\n", &source.replace("new Gate();", set_up), "", 100);
+}
+
+#[test]
+fn a_harness_that_inherits_set_up_is_a_harness() {
+    let source = "pragma solidity ^0.8.20;\nabstract contract Fixture { function setUp() public {} }
+        contract NAME is Fixture { uint256 visits; constructor() { visits = 1; } function visit() external { visits++; }
+            function invariant_few() external view returns (bool) { return visits < 4; } } //= failed";
+    let medusa = r#"//- medusa.json
+        { "fuzzing": { "targetContracts": ["Driver"],
+          "testing": { "assertionTesting": { "enabled": false }, "propertyTesting": { "testPrefixes": ["invariant_"] } } } }"#;
+    for (name, files) in [
+        ("Driver", medusa),
+        ("Driver", "//- test/Driver.echidna.yaml\nprefix: invariant_\n"),
+        ("CryticTester", "//- echidna.yaml\nprefix: invariant_\n"),
+    ] {
+        check(&source.replace("NAME", name), files, 500);
+    }
+    let forge = source.replace("NAME", "CryticToFoundry").replace("//= failed", "//= not-run");
+    check(&forge, "//- echidna.yaml\nprefix: invariant_\n", 100);
+}
+
+#[test]
+fn a_contract_that_a_harness_creates_is_an_argument_but_is_not_called() {
+    let source = "pragma solidity ^0.8.20;
+        contract Nest { bool public isRobbed; function rob() external { isRobbed = true; } }
+        contract Coop { bool counted; bool robbed; function build() external { new Nest(); }
+            function count(Nest nest) external { robbed = nest.isRobbed(); counted = true; }
+            function echidna_uncounted() external view returns (bool) { return !counted; } //= failed
+            function echidna_safe() external view returns (bool) { return !robbed; } } //= passed";
+    check(source, "", 2_000);
+}
+
+#[test]
+fn delays_add_up_over_reverted_calls() {
+    let source = "pragma solidity ^0.8.20;\ncontract Latch { uint256 shut = block.timestamp; bool isOpen;
+        function lift() external { require(block.timestamp >= shut + 450); isOpen = true; }
+        function echidna_shut() external view returns (bool) { return !isOpen; } } //= failed";
+    let report = check(source, "//- echidna.yaml\nmaxTimeDelay: 100\n", 5_000);
+    assert_eq!(errors(&report), [4]);
+    check(&source.replace("failed", "not-run"), "//- echidna.yaml\nmaxTimeDelay: 100\nseqLen: 4\n", 2_000);
+}
+
+#[test]
+fn overflow_mode_needs_no_assertion() {
+    let source = "//- src/Sum.sol\npragma solidity ^0.8.20;\ncontract Sum { uint8 total = 250;
+        function add(uint8 n) external { total += n; } }\n//- echidna.yaml\ntestMode: overflow\n";
+    let report = report(&mut Sandbox::new(&format!("{FOUNDRY}{source}")), Vec::new(), 300);
+    assert_eq!((errors(&report), &verdict(&report, "add")["status"]), (vec![3], &"failed".into()));
+}
+
+#[test]
+fn bases_of_tests_and_harnesses_get_no_session() {
+    let source = r#"//- src/All.sol
+        pragma solidity ^0.8.20;
+        contract Token { function mint() external {} }
+        contract EchidnaPart is Token { function poke() external pure { assert(true); } }
+        contract CryticTester is EchidnaPart {}
+        contract Base { bool public IS_TEST = true; function setUp() external {} }
+//- medusa.json
+        { "fuzzing": { "targetContracts": ["CryticTester"] } }"#;
+    let report = report(&mut Sandbox::new(&format!("{FOUNDRY}{source}")), Vec::new(), 200);
+    let mut names =
+        Vec::from_iter(report["contracts"].as_array().unwrap().iter().map(|it| it["name"].as_str().unwrap()));
+    names.sort_unstable();
+    assert_eq!(names, ["CryticTester", "Token"]);
 }

@@ -2,7 +2,7 @@
 
 use super::{error::revert, journal::account, returns, state_diff, transaction};
 use crate::evm::{
-    cheats::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, RevertEnd, StandsFor},
+    cheats::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, RevertEnd, SVM_ADDRESS, StandsFor},
     hooks::Machine,
 };
 use alloy_primitives::{Address, Bytes, address};
@@ -58,7 +58,7 @@ impl Ending {
 
     /// Whether it is the call of a cheatcode or of the console.
     fn is_of_cheatcode(&self) -> bool {
-        !self.is_creation && matches!(self.target, CHEATCODE_ADDRESS | CONSOLE_ADDRESS)
+        !self.is_creation && matches!(self.target, CHEATCODE_ADDRESS | CONSOLE_ADDRESS | SVM_ADDRESS)
     }
 }
 
@@ -78,6 +78,7 @@ pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut 
     }
     if !ending.is_of_cheatcode() {
         cheats.meter.thaw(ending.depth + 1);
+        cheats.meter.last_frame = Some(result.interpreter_result().gas);
         if !ending.is_creation {
             cheats.meter.last_call = Some(result.interpreter_result().gas);
         }

@@ -6,9 +6,14 @@ use super::{
     error::CheatError,
     host, returns,
 };
-use crate::{code::Stage, compile::Contract, evm::cheats::Artifacts, project::HostAccess};
+use crate::{
+    code::Stage,
+    compile::Contract,
+    evm::cheats::{Artifacts, find_artifact},
+    project::HostAccess,
+};
 use alloy_json_abi::ContractObject;
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, B256, U256};
 use revm::context_interface::CreateScheme;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -18,6 +23,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     cheatcodes: &[
         supported("getCode(string)", "bytes", get_code, "The creation code of a contract."),
         supported("getDeployedCode(string)", "bytes", get_deployed_code, "The deployed code of a contract."),
+        supported("getSelectors(string)", "bytes4[]", get_selectors, "The selectors of a contract of the build."),
         supported("deployCode(string)", "address", deploy, "Creates a contract."),
         supported(
             "deployCode(string,bytes)",
@@ -83,6 +89,14 @@ fn code(call: &mut CheatCall<'_>, name: &str, stage: Stage) -> Answer {
 
 fn get_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::bytes(&code(call, &arguments.text(0)?, Stage::Creation)?))
+}
+
+fn get_selectors(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let build = call.build().ok_or(CheatError::Unsupported("no compiled contracts are known here".into()))?;
+    let contract = find_artifact(build, &arguments.text(0)?).map_err(CheatError::new)?;
+    let selectors =
+        contract.abi.functions().map(|it| U256::from_be_bytes(B256::right_padding_from(&it.selector()[..]).0));
+    Ok(returns::list(selectors.collect::<Vec<_>>().into_iter()))
 }
 
 fn get_deployed_code(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {

@@ -26,6 +26,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("expectCall(address,uint256,uint64,bytes,uint64)", "", with_gas_times, ""),
         supported("expectCallMinGas(address,uint256,uint64,bytes)", "", with_min_gas, "With at least this much gas."),
         supported("expectCallMinGas(address,uint256,uint64,bytes,uint64)", "", with_min_gas_times, ""),
+        supported("expectDelegateCall(address,bytes)", "", expect_delegate_call, "The same for a `delegatecall`."),
         supported(
             "expectCreate(bytes,address)",
             "",
@@ -41,7 +42,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 fn call_with(arguments: Arguments<'_>, data: usize) -> Result<ExpectedCall, CheatError> {
     let (callee, calldata) = (arguments.address(0)?, Bytes::copy_from_slice(arguments.bytes(data)?));
     let (value, gas, min_gas) = (None, None, None);
-    Ok(ExpectedCall { callee, calldata, value, gas, min_gas, count: 1, is_exact: false, seen: 0 })
+    Ok(ExpectedCall { callee, calldata, value, gas, min_gas, is_delegated: false, count: 1, is_exact: false, seen: 0 })
 }
 
 /// Expects a call, exactly so often where a number stands at this index.
@@ -51,7 +52,10 @@ fn expect(call: &mut CheatCall<'_>, expected: ExpectedCall, arguments: Arguments
         (expected.count, expected.is_exact) = (arguments.u64(index)?, true);
     }
     let all = &mut call.cheats.expected_calls;
-    let is_same = |known: &&mut ExpectedCall| known.callee == expected.callee && known.calldata == expected.calldata;
+    let is_same = |known: &&mut ExpectedCall| {
+        (known.callee, &known.calldata, known.is_delegated)
+            == (expected.callee, &expected.calldata, expected.is_delegated)
+    };
     match all.iter_mut().find(is_same) {
         Some(_) if expected.is_exact => Err(CheatError::new("counted expected calls can only bet set once")),
         Some(known) if known.is_exact => {
@@ -71,6 +75,10 @@ fn expect(call: &mut CheatCall<'_>, expected: ExpectedCall, arguments: Arguments
 
 fn expect_call(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     expect(call, call_with(arguments, 1)?, arguments, None)
+}
+
+fn expect_delegate_call(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    expect(call, ExpectedCall { is_delegated: true, ..call_with(arguments, 1)? }, arguments, None)
 }
 
 fn expect_call_times(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {

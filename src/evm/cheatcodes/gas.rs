@@ -8,7 +8,7 @@ use super::{
     returns,
 };
 use crate::evm::cheats::{MAX_NAMED, Section};
-use alloy_primitives::{I256, U256};
+use alloy_primitives::{Bytes, I256, U256};
 use revm::interpreter::Gas;
 
 /// What forge subtracts from a section for the two cheatcode calls around it.
@@ -22,7 +22,13 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("pauseGasMetering()", "", |call, _| pause(call, true), "Stops charging gas."),
         supported("resumeGasMetering()", "", |call, _| pause(call, false), "Charges gas again."),
         supported("resetGasMetering()", "", reset, "Gives the running call all its gas back."),
-        supported("lastCallGas()", "Gas", last_call_gas, "The gas of the last call."),
+        supported("lastCallGas()", "Gas", |call, _| Ok(encoded(last_call(call)?)), "The gas of the last call."),
+        supported(
+            "lastFrameGas()",
+            "Gas",
+            |call, _| Ok(encoded(last_frame(call)?)),
+            "The same for a call or creation.",
+        ),
         supported("startSnapshotGas(string)", "", start::<0>, "Starts to measure a section."),
         supported("startSnapshotGas(string,string)", "", start::<1>, ""),
         supported("stopSnapshotGas()", "uint256", |call, _| stop(call, None), "The gas that the section used."),
@@ -30,8 +36,11 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("stopSnapshotGas(string,string)", "uint256", |call, a| stop(call, Some(&a.text(1)?)), ""),
         supported("snapshotGasLastCall(string)", "uint256", last_call_used, "The gas that the last call used."),
         supported("snapshotGasLastCall(string,string)", "uint256", last_call_used, ""),
+        supported("snapshotGasLastFrame(string)", "uint256", last_frame_used, "The same for a call or creation."),
+        supported("snapshotGasLastFrame(string,string)", "uint256", last_frame_used, ""),
         ignored("snapshotValue(string,uint256)", "", nothing, "No value is recorded."),
         ignored("snapshotValue(string,string,uint256)", "", nothing, ""),
+        supported("isIsolateMode()", "bool", is_isolated, "Whether each call of the test is a transaction of its own."),
         supported("accessList(AccessListItem[])", "", access_list, "Sets the access list of isolated calls."),
         supported("noAccessList()", "", no_access_list, "Clears it."),
     ],
@@ -54,10 +63,22 @@ fn last_call(call: &CheatCall<'_>) -> Result<Gas, CheatError> {
     call.cheats.meter.last_call.ok_or(CheatError::new("no external call was made yet"))
 }
 
-fn last_call_gas(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    let gas = last_call(call)?;
+fn last_frame(call: &CheatCall<'_>) -> Result<Gas, CheatError> {
+    call.cheats.meter.last_frame.ok_or(CheatError::new("no external call or create was made yet"))
+}
+
+fn last_frame_used(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    Ok(returns::word(U256::from(last_frame(call)?.total_gas_spent())))
+}
+
+fn is_isolated(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    Ok(returns::boolean(call.cheats.isolates))
+}
+
+/// The `Gas` struct.
+fn encoded(gas: Gas) -> Bytes {
     let [limit, used, left] = [gas.limit(), gas.total_gas_spent(), gas.remaining()].map(U256::from);
-    Ok(returns::words(&[limit, used, U256::ZERO, I256::unchecked_from(gas.refunded()).into_raw(), left]))
+    returns::words(&[limit, used, U256::ZERO, I256::unchecked_from(gas.refunded()).into_raw(), left])
 }
 
 fn last_call_used(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {

@@ -21,6 +21,12 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("mockCall(address,bytes4,bytes)", "", mock_selector, "The same for all calls of a function."),
         supported("mockCall(address,uint256,bytes4,bytes)", "", mock_value_selector, ""),
         supported(
+            "mockCall(address,bytes,bytes,bool)",
+            "",
+            mock_injecting,
+            "With `false`, an empty account gets no code.",
+        ),
+        supported(
             "mockCalls(address,bytes,bytes[])",
             "",
             mock_calls,
@@ -49,6 +55,10 @@ fn mock(call: &mut CheatCall<'_>, mock: Mock, answers: VecDeque<MockAnswer>) -> 
     if callee.code().is_none_or(Bytecode::is_empty) {
         callee.set_code_and_hash_slow(Bytecode::new_raw(Bytes::from_static(&[0])));
     }
+    add(call, mock, answers)
+}
+
+fn add(call: &mut CheatCall<'_>, mock: Mock, answers: VecDeque<MockAnswer>) -> Answer {
     let has_room = Arc::make_mut(&mut call.cheats.state_mut().mocks).add(mock, answers);
     ensure(has_room, FULL)?;
     Ok(returns::nothing())
@@ -74,6 +84,11 @@ fn answer(arguments: Arguments<'_>, index: usize, reverts: bool) -> Result<VecDe
 
 fn mock_call(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     mock(call, with_data(arguments, None, 1)?, answer(arguments, 2, false)?)
+}
+
+fn mock_injecting(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let install = if arguments.boolean(3)? { mock } else { add };
+    install(call, with_data(arguments, None, 1)?, answer(arguments, 2, false)?)
 }
 
 fn mock_value(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {

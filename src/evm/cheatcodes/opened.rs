@@ -7,10 +7,12 @@ use super::{
     closed, console,
     error::{CheatError, revert},
     journal::{self, account},
-    state_diff, table, transaction,
+    state_diff, svm, table, transaction,
 };
 use crate::evm::{
-    cheats::{CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, StandsFor},
+    cheats::{
+        CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, SVM_ADDRESS, StandsFor,
+    },
     hooks::Machine,
 };
 use alloy_primitives::{Bytes, U256};
@@ -138,7 +140,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         CallInput::Bytes(_) => input.as_ref(),
         CallInput::SharedBuffer(range) => memory.get(range.clone()).unwrap_or_default(),
     };
-    if call.target_address == CHEATCODE_ADDRESS
+    if matches!(call.target_address, CHEATCODE_ADDRESS | SVM_ADDRESS)
         && cheats.are_allowed(machine.tx.kind, machine.journaled_state.database.test_address())
     {
         return answer(machine, cheats, call, input, depth);
@@ -180,6 +182,10 @@ fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: 
         let missing = MissingCheatcode { name, selector: *selector };
         Called::Opened(Opened::Missing(ended(call, InstructionResult::Revert, output), missing))
     };
+    if call.target_address == SVM_ADDRESS {
+        let (name, output) = svm::refuse(*selector);
+        return missing(name, output);
+    }
     let Some(cheatcode) = table::find(*selector) else {
         let selector = Bytes::copy_from_slice(selector);
         return missing("", revert(&format!("unknown cheatcode with selector {selector}")));
@@ -222,7 +228,9 @@ fn run(cheatcode: &Cheatcode, call: &mut CheatCall<'_>, data: &[u8]) -> Answer {
 fn count_expected(cheats: &mut Cheats, call: &CallInputs, input: &[u8]) {
     let value = call.transfer_value();
     for expected in &mut cheats.expected_calls {
-        if expected.fits(call.bytecode_address, input, value, call.gas_limit) {
+        if expected.fits(call.bytecode_address, input, value, call.gas_limit)
+            && (!expected.is_delegated || call.scheme == CallScheme::DelegateCall)
+        {
             expected.seen += 1;
         }
     }

@@ -4,7 +4,8 @@ use super::{
     accounts, assert, assert_near, block,
     cheatcode::{CheatFamily, Cheatcode},
     contracts, curves, delegation, eip712, env, expect_call, expect_emit, expect_revert, files, gas, json, keys,
-    mapping, mock, prank, random, record, safe_memory, snapshots, state_diff, structs, text, unsupported, versions,
+    mapping, mock, prank, random, record, safe_memory, secp256k1, snapshots, state_diff, structs, text, unsupported,
+    versions,
 };
 use alloy_primitives::{keccak256, map::HashMap};
 use std::sync::LazyLock;
@@ -28,6 +29,7 @@ pub const FAMILIES: &[CheatFamily] = &[
     assert_near::FAMILY,
     keys::FAMILY,
     curves::FAMILY,
+    secp256k1::FAMILY,
     eip712::FAMILY,
     delegation::FAMILY,
     contracts::FAMILY,
@@ -42,6 +44,8 @@ pub const FAMILIES: &[CheatFamily] = &[
     versions::FAMILY,
     unsupported::FORKS,
     unsupported::FILES,
+    unsupported::STORAGE_HOOKS,
+    unsupported::TEMPO,
 ];
 
 /// Each cheatcode by its selector.

@@ -5,10 +5,10 @@ use super::{
     journal::{self, account},
 };
 use crate::evm::{
-    cheats::{Cheats, DEFAULT_SENDER, Isolated, TEST_ADDRESS},
+    cheats::{CHEATCODE_ADDRESS, Cheats, DEFAULT_SENDER, FAILED_SLOT, Isolated, TEST_ADDRESS},
     hooks::Machine,
 };
-use alloy_primitives::Address;
+use alloy_primitives::{Address, U256};
 use revm::{
     context_interface::{CreateScheme, journaled_state::account::JournaledAccountTr, transaction::TransactionType},
     interpreter::{CallScheme, FrameInput},
@@ -47,6 +47,10 @@ pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
 /// The outermost call begins. The transaction has been validated, so its fields may now differ from a valid one's.
 pub(super) fn enter(machine: &mut Machine, cheats: &Cheats) {
     machine.tx.caller = cheats.origin.unwrap_or(machine.tx.caller);
+    let before = &machine.journaled_state.database;
+    if before.chain_or_forge().resets_failure_flag && before.has_failed() {
+        journal::store(machine, CHEATCODE_ADDRESS, FAILED_SLOT, U256::ZERO);
+    }
     let state = cheats.state();
     if !state.blob_hashes.is_empty() {
         set_blob_hashes(machine, &state.blob_hashes);

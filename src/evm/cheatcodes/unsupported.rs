@@ -10,7 +10,9 @@ use super::{
 const NETWORK: &str = "there is no network and no node";
 const FILES_REASON: &str = "files are not written";
 const PROGRAMS: &str = "programs are not run";
+const TEMPO_REASON: &str = "tests run by Ethereum's rules, not Tempo's";
 const NOBODY: &str = "there is no interactive input";
+const HOOKS: &str = "storage accesses do not call back; use `record` or `startStateDiffRecording`";
 const TIME: &str = "the machine's time is not read; use block.timestamp and warp";
 
 pub(super) const FORKS: CheatFamily = CheatFamily {
@@ -33,6 +35,8 @@ pub(super) const FORKS: CheatFamily = CheatFamily {
         unsupported("transact(uint256,bytes32)", "", NETWORK),
         unsupported("rpc(string,string)", "bytes", NETWORK),
         unsupported("rpc(string,string,string)", "bytes", NETWORK),
+        unsupported("rpcJson(string,string)", "string", NETWORK),
+        unsupported("rpcJson(string,string,string)", "string", NETWORK),
         unsupported("rpcUrl(string)", "string", NETWORK),
         unsupported("rpcUrls()", "string[2][]", NETWORK),
         unsupported("rpcUrlStructs()", "Rpc[]", NETWORK),
@@ -65,6 +69,9 @@ pub(super) const FILES: CheatFamily = CheatFamily {
         unsupported("removeDir(string,bool)", "", FILES_REASON),
         unsupported("removeFile(string)", "", FILES_REASON),
         unsupported("ffi(string[])", "bytes", PROGRAMS),
+        unsupported("ffiBytes(string[])", "bytes", PROGRAMS),
+        unsupported("ffiString(string[])", "string", PROGRAMS),
+        unsupported("ffiUint(string[])", "uint256", PROGRAMS),
         unsupported("tryFfi(string[])", "FfiResult", PROGRAMS),
         unsupported("prompt(string)", "string", NOBODY),
         unsupported("promptSecret(string)", "string", NOBODY),
@@ -73,6 +80,33 @@ pub(super) const FILES: CheatFamily = CheatFamily {
         unsupported("promptUint(string)", "uint256", NOBODY),
         unsupported("unixTime()", "uint256", TIME),
         unsupported("sleep(uint256)", "", TIME),
+    ],
+};
+
+pub(super) const TEMPO: CheatFamily = CheatFamily {
+    title: "Tempo",
+    about: "",
+    cheatcodes: &[
+        unsupported("isImplicitlyApproved(address)", "bool", TEMPO_REASON),
+        unsupported("assumeImplicitApproval(address)", "", TEMPO_REASON),
+        unsupported("signKeychain(uint256,address,bytes32)", "bytes", TEMPO_REASON),
+        unsupported("signKeychainAdmin(uint256,address,bytes32)", "bytes", TEMPO_REASON),
+        unsupported("expectKeychainVerified(address,bytes32,bytes)", "", TEMPO_REASON),
+        unsupported("expectKeychainAdminVerified(address,bytes32,bytes)", "", TEMPO_REASON),
+        unsupported("setLogoURI(address,string)", "", TEMPO_REASON),
+        unsupported("setTip20LogoURI(address,string)", "", TEMPO_REASON),
+        unsupported("expectLogoURIUpdated(address,address,string)", "", TEMPO_REASON),
+        unsupported("expectTip20LogoURIUpdated(address,address,string)", "", TEMPO_REASON),
+    ],
+};
+
+pub(super) const STORAGE_HOOKS: CheatFamily = CheatFamily {
+    title: "Storage hooks",
+    about: "",
+    cheatcodes: &[
+        unsupported("registerSloadHook(address,bytes4)", "", HOOKS),
+        unsupported("registerSstoreHook(address,bytes4)", "", HOOKS),
+        unsupported("registerMappingSstoreHook(address,bytes32,bytes4)", "", HOOKS),
     ],
 };
 

@@ -10,7 +10,7 @@ use alloy_primitives::{I256, U256};
 use semver::Version;
 use std::cmp::Ordering;
 
-/// The release that cheatcodes are compared with.
+/// The release of a project that pins none, whose defaults its tests run with.
 const RELEASE: Version = Version::new(1, 7, 1);
 
 /// The commit, build time and profile of that release.
@@ -18,9 +18,9 @@ const BUILD: &str = "4072e48705.1778226655.dist";
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Versions",
-    about: "Cheatcodes behave as those of this release of Foundry.",
+    about: "The release is the one that the project [pins](properties.md#the-forge-version), or else 1.7.1.",
     cheatcodes: &[
-        supported("getFoundryVersion()", "string", version, "`1.7.1`, followed by its build metadata."),
+        supported("getFoundryVersion()", "string", version, "The release, followed by build metadata."),
         supported(
             "foundryVersionCmp(string)",
             "int256",
@@ -36,19 +36,25 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
-fn version(_: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    Ok(returns::text(&format!("{RELEASE}+{BUILD}")))
+fn release(call: &CheatCall<'_>) -> Version {
+    call.chain().forge_version.clone().unwrap_or(RELEASE)
 }
 
-fn order(arguments: Arguments<'_>) -> Result<Ordering, CheatError> {
+fn version(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    let release = release(call);
+    let build = if release == RELEASE { BUILD } else { "0000000000.0.dist" };
+    Ok(returns::text(&format!("{release}+{build}")))
+}
+
+fn order(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<Ordering, CheatError> {
     let text = arguments.text(0)?;
     let other = Version::parse(&text).map_err(|error| CheatError::new(format!("invalid version {text:?}: {error}")))?;
     ensure(other.pre.is_empty() && other.build.is_empty(), "the version may have no pre-release or build part")?;
-    Ok(RELEASE.cmp(&other))
+    Ok(release(call).cmp(&other))
 }
 
-fn compare(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    let order = match order(arguments)? {
+fn compare(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let order = match order(call, arguments)? {
         Ordering::Less => I256::MINUS_ONE,
         Ordering::Equal => I256::ZERO,
         Ordering::Greater => I256::ONE,
@@ -56,6 +62,6 @@ fn compare(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::word(order.into_raw()))
 }
 
-fn at_least(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    Ok(returns::word(U256::from(order(arguments)?.is_ge())))
+fn at_least(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    Ok(returns::word(U256::from(order(call, arguments)?.is_ge())))
 }

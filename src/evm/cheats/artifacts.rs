@@ -77,26 +77,27 @@ impl<'a> Wanted<'a> {
     }
 }
 
-impl BuildArtifacts {
-    fn find(&self, name: &str) -> Result<&Arc<Contract>, String> {
-        let wanted = Wanted::read(name);
-        let contracts = self.build.contracts.iter().filter(|contract| {
-            let file = &self.build.source(contract.source).name;
-            wanted.is(contract, file) && !contract.creation.code.is_empty()
-        });
-        let found: Vec<&Arc<Contract>> = contracts.collect();
-        match found.as_slice() {
-            [] => Err("no matching artifact found".to_owned()),
-            [contract] => Ok(contract),
-            [first, rest @ ..] if rest.iter().all(|other| other.creation.code == first.creation.code) => Ok(first),
-            several => {
-                let file = |contract: &&Arc<Contract>| self.build.source(contract.source).name.clone();
-                let files: Vec<String> = several.iter().map(file).collect();
-                Err(format!("multiple matching artifacts found for \"{name}\": in {}", files.join(", ")))
-            }
+/// The contract that a name means: `File.sol:Name`, `Name`, `File.sol`, or the path of an artifact.
+pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<&'a Arc<Contract>, String> {
+    let wanted = Wanted::read(name);
+    let contracts = build.contracts.iter().filter(|contract| {
+        let file = &build.source(contract.source).name;
+        wanted.is(contract, file) && !contract.creation.code.is_empty()
+    });
+    let found: Vec<&Arc<Contract>> = contracts.collect();
+    match found.as_slice() {
+        [] => Err("no matching artifact found".to_owned()),
+        [contract] => Ok(contract),
+        [first, rest @ ..] if rest.iter().all(|other| other.creation.code == first.creation.code) => Ok(first),
+        several => {
+            let file = |contract: &&Arc<Contract>| build.source(contract.source).name.clone();
+            let files: Vec<String> = several.iter().map(file).collect();
+            Err(format!("multiple matching artifacts found for \"{name}\": in {}", files.join(", ")))
         }
     }
+}
 
+impl BuildArtifacts {
     fn linked(&self, contract: &Contract, code: &Bytecode) -> Result<Bytes, String> {
         let missing = code.links.iter().find(|link| {
             let key = (link.file.clone(), link.library.clone());
@@ -118,12 +119,12 @@ impl Artifacts for BuildArtifacts {
     }
 
     fn creation(&self, name: &str) -> Result<Bytes, String> {
-        let contract = self.find(name)?;
+        let contract = find_artifact(&self.build, name)?;
         self.linked(contract, &contract.creation)
     }
 
     fn runtime(&self, name: &str) -> Result<Bytes, String> {
-        let contract = self.find(name)?;
+        let contract = find_artifact(&self.build, name)?;
         self.linked(contract, &contract.runtime)
     }
 }

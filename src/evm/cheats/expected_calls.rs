@@ -18,6 +18,8 @@ pub(in crate::evm) struct ExpectedCall {
     pub(in crate::evm) gas: Option<u64>,
     /// The gas given to it at least; none for any.
     pub(in crate::evm) min_gas: Option<u64>,
+    /// Whether only a DELEGATECALL counts.
+    pub(in crate::evm) is_delegated: bool,
     /// How often it is to be made.
     pub(in crate::evm) count: u64,
     /// Whether exactly so often, as opposed to at least.

@@ -20,6 +20,8 @@ pub(in crate::evm) struct Section {
 pub(in crate::evm) struct Meter {
     /// The gas of the last call that was not a cheatcode.
     pub(in crate::evm) last_call: Option<Gas>,
+    /// The same for the last call or creation.
+    pub(in crate::evm) last_frame: Option<Gas>,
     pub(in crate::evm) section: Option<Section>,
     /// Whether the running frame gets all its gas back.
     pub(in crate::evm) resets: bool,

@@ -9,6 +9,9 @@ use crate::{
 use alloy_primitives::Address;
 use rand::{RngExt, seq::IndexedRandom};
 
+/// The accounts beyond which unrecognised contracts are no longer added. A heuristic.
+const MAX_ACCOUNTS: usize = 64;
+
 impl Fuzzer {
     /// Directs a call of a created contract at one that the state has. Where it has none, it becomes a call of the main instance.
     pub(super) fn direct(&mut self, state: &State, transaction: &mut Transaction) {
@@ -45,6 +48,12 @@ impl Fuzzer {
         for at in snapshot.created().collect::<Vec<_>>() {
             if let Some(id) = self.kind_of(snapshot, at) {
                 self.generator.know_created(id, at);
+            } else if self.session.harness.crytic().is_some()
+                && self.generator.accounts.len() < MAX_ACCOUNTS
+                && !self.generator.accounts.contains(&at)
+            {
+                // Echidna and Medusa pass any contract, also one whose code they do not know.
+                self.generator.accounts.push(at);
             }
         }
     }

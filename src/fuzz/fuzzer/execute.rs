@@ -259,7 +259,11 @@ impl Fuzzer {
         let may_break = changes && self.may_break_properties(&executor.observation().writes);
         let succeeded = outcome.status == Status::Success;
         if !changes || !(is_asked || may_break) {
-            return Executed { succeeded, next: None };
+            let waits = !changes && keep != KeepState::IfNewPath && outcome.status != Status::Refused;
+            return Executed {
+                succeeded,
+                next: waits.then(|| self.after_delay(executor, state, transaction)).flatten(),
+            };
         }
         let snapshot = executor.commit();
         if !snapshot.has_created_the_same(&state.snapshot) {

@@ -3,6 +3,7 @@
 mod budget;
 mod cost;
 mod created;
+mod delay;
 mod execute;
 mod guidance;
 mod literal_senders;

@@ -27,6 +27,8 @@ pub(crate) struct CallRecord {
     pub(crate) given_up: u64,
     /// Of those, the ones that `vm.assume` rejected.
     rejected: u64,
+    /// Whether the end of a run interrupted one.
+    pub(crate) interrupted: bool,
     /// How the first one ended that reverted.
     pub(crate) reverted: Option<Outcome>,
     /// The error of the first call that needed an unsupported cheatcode.
@@ -100,6 +102,10 @@ impl CallRecords {
         is_better
     }
 
+    pub(crate) fn note_interrupted(&mut self, call: CallId) {
+        self.0.entry(call).or_default().interrupted = true;
+    }
+
     pub(crate) fn note_violation(&mut self, call: CallId, violation: Violation) {
         self.0.entry(call).or_default().violations.insert(violation);
     }
@@ -117,6 +123,7 @@ impl CallRecords {
             record.succeeded += other.succeeded;
             record.given_up += other.given_up;
             record.rejected += other.rejected;
+            record.interrupted |= other.interrupted;
             record.violations.extend(other.violations);
             record.unsupported = record.unsupported.take().or(other.unsupported);
             if let Some((blocks, outcome)) = &other.furthest {

@@ -10,7 +10,10 @@ use crate::{
     harness::HarnessKind,
     input::{CallId, Function, Interface, Omission, PropertyKind},
     oracle::is_stated,
-    world::crytic::{config_of, property_kind},
+    world::{
+        crytic::{config_of, property_kind},
+        foundry::symbolic_tests,
+    },
 };
 use std::{
     collections::BTreeSet,
@@ -18,13 +21,18 @@ use std::{
 };
 
 const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
+const INTERRUPTED: &str = "a call was still running when the run ended; bound its loops, or allow more `--seconds`";
+/// The finished runs with which a fuzz test passes although another was interrupted. A heuristic.
+const ENOUGH_RUNS: u64 = 8;
+const UNDECIDED: &str =
+    "it fails before forge 1.8 and passes since, and the project pins no version; set `isolate` in foundry.toml";
 
 /// The result of one test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TestVerdict {
     pub(crate) signature: String,
     pub(crate) status: TestStatus,
-    /// Its calls that `vm.assume` did not reject.
+    /// Its calls whose inputs it did not reject.
     pub(crate) runs: u64,
 }
 
@@ -52,10 +60,13 @@ impl TestVerdict {
     /// The tests of a contract that has no session.
     pub(crate) fn not_run(build: &Build, contract: ContractId, why: &str) -> Vec<Self> {
         let (is_suite, config) = (HarnessKind::of(build, contract) == HarnessKind::Test, config_of(build, contract));
+        let symbolic = symbolic_tests(build, contract);
         let is_test = |function: &Function| match &config {
             Some(config) => config.tests_assertions() || property_kind(function, config).is_some(),
             None => {
-                is_suite && PropertyKind::of_test(function).is_some_and(|kind| kind != PropertyKind::AfterInvariant)
+                is_suite
+                    && (PropertyKind::of_test(function).is_some_and(|kind| kind != PropertyKind::AfterInvariant)
+                        || symbolic.contains(function.name.as_str()))
             }
         };
         let tests = Interface::new(&build.contract(contract).abi, &|_| None).functions.into_iter().filter(is_test);
@@ -85,7 +96,9 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
     let properties = calls.rules().properties.iter().filter(|it| it.kind != PropertyKind::AfterInvariant);
     let mut tests: BTreeSet<CallId> = properties.map(|property| property.call).collect();
     tests.extend(rules.omitted.keys().copied().map(CallId::main));
-    tests.extend(calls.calls().iter().filter(|call| results.is_assertion_test(**call)));
+    tests.extend(
+        calls.calls().iter().filter(|call| results.is_assertion_test(**call) || results.is_failing_handler(**call)),
+    );
     let unseen = CallRecord::default();
     let verdict = |test: CallId| {
         let record = results.records.0.get(&test).unwrap_or(&unseen);
@@ -96,7 +109,11 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
             None => results.status(test, record),
         };
         let owner = if is_own { String::new() } else { format!("{}.", calls.instance(test.target).name) };
-        TestVerdict { signature: owner + &calls.function(test).signature, status, runs: record.calls - record.given_up }
+        let runs = match status {
+            TestStatus::Passed | TestStatus::NotRun(_) if calls.is_symbolic_test(test) => record.succeeded,
+            _ => record.calls - record.given_up,
+        };
+        TestVerdict { signature: owner + &calls.function(test).signature, status, runs }
     };
     tests.into_iter().map(verdict).collect()
 }
@@ -117,7 +134,15 @@ impl Results<'_> {
             && (self.failure(call).is_some() || call == CallId::main(call.function) && !is_getter())
     }
 
-    /// The finding that a test fails with. Under forge, a failing handler or `afterInvariant()` fails every invariant.
+    /// A handler that fails an assertion is listed as a failed test, and the invariants keep their own verdicts.
+    fn is_failing_handler(&self, call: CallId) -> bool {
+        let harness = &self.session.harness;
+        harness.kind() == HarnessKind::Test
+            && harness.calls.property(call).is_none()
+            && self.failure(call).is_some_and(|finding| !finding.violation.breaks_every_invariant())
+    }
+
+    /// The finding that a test fails with. A failing `afterInvariant()`, or a revert under `fail_on_revert`, fails every invariant.
     fn failure(&self, test: CallId) -> Option<&Arc<Finding>> {
         let calls = &self.session.harness.calls;
         let last = |finding: &Finding| finding.sequence.transactions.last().map(|last| last.call);
@@ -127,14 +152,17 @@ impl Results<'_> {
         };
         let breaks_all = |finding: &&Arc<Finding>| {
             calls.property(test) == Some(PropertyKind::Invariant)
-                && last(finding)
-                    .is_some_and(|call| matches!(calls.property(call), None | Some(PropertyKind::AfterInvariant)))
+                && (finding.violation.breaks_every_invariant()
+                    || last(finding).is_some_and(|call| calls.property(call) == Some(PropertyKind::AfterInvariant)))
         };
         self.findings.iter().rfind(is_own).or_else(|| self.findings.iter().find(breaks_all))
     }
 
     fn status(&self, test: CallId, record: &CallRecord) -> TestStatus {
         if let Some(finding) = self.failure(test) {
+            if finding.notes.is_undecided {
+                return TestStatus::NotRun(UNDECIDED.to_owned());
+            }
             let location = |it: &Finding| (it.violation.oracle, it.violation.place);
             let reported = self.reported.iter().find(|it| location(it) == location(finding)).unwrap_or(finding);
             return TestStatus::Failed { finding: reported.id.clone(), message: finding.message.clone() };
@@ -155,6 +183,10 @@ impl Results<'_> {
             .filter(|_| record.succeeded == 0 && !kind.is_some_and(PropertyKind::is_of_failure));
         if let Some(why) = &record.unsupported {
             Some(why.clone())
+        } else if record.interrupted
+            && record.calls < if kind.is_some_and(PropertyKind::is_drawn) { ENOUGH_RUNS } else { 1 }
+        {
+            Some(INTERRUPTED.to_owned())
         } else if record.calls == 0 && calls.is_created(test.target) {
             Some("no call created its contract".to_owned())
         } else if record.calls < calls.rows(test).map_or(1, <[_]>::len) as u64 {
@@ -165,6 +197,9 @@ impl Results<'_> {
             )
         } else if !record.violations.is_empty() {
             Some("it failed, but a replay did not confirm the failure".to_owned())
+        } else if let Some((_, outcome)) = reverted.filter(|_| calls.is_symbolic_test(test)) {
+            let told = session.told(outcome);
+            Some(format!("every input reverted, the furthest with {told}; allow more `--executions` or `--seconds`"))
         } else if let Some((_, outcome)) = reverted {
             Some(format!("every call ended with {}", session.told(outcome)))
         } else {

@@ -15,6 +15,7 @@ pub(super) mod flatten;
 pub(super) mod griefing;
 pub(super) mod growth;
 pub(super) mod hijack;
+pub(super) mod isolation;
 pub(super) mod jump;
 pub(super) mod moves;
 mod profit;

@@ -1,6 +1,9 @@
 //! Reads which Foundry tests run, on which chain, and which files they may read.
 
+use super::version;
 use crate::project::{
+    chain::Forge,
+    document::DocumentNode,
     foundry_keys::{library, permission},
     foundry_toml::FoundryToml,
     model::Project,
@@ -14,6 +17,15 @@ use crate::project::{
 pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
     project.test_config = TestConfig::default().with_values(|key| toml.get(key));
     project.tools.chain = test_chain::read(|key| toml.get(key));
+    let (forge, chain) = (version::detect(&project.root, toml), &mut project.tools.chain);
+    if let Forge::Known { version, .. } = &forge {
+        chain.forge_version = Some(version.clone());
+    }
+    if toml.get("isolate").and_then(DocumentNode::boolean).is_none() {
+        chain.isolate = chain.forge_version.as_ref().is_some_and(version::isolates);
+        chain.isolate_source = Some(forge);
+    }
+    project.tools.runs_symbolic_tests = toml.get("symbolic.enabled").and_then(DocumentNode::boolean).unwrap_or(false);
     project.tools.profile.clone_from(&toml.profile);
 
     let selection = |subject: &str, pattern: fn(&str) -> Option<Pattern>| {

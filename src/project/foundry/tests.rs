@@ -304,7 +304,7 @@ fn the_reference_lists_every_key() {
     use crate::project::{foundry_keys, hardhat};
     let page = format!(
         "# Foundry and Hardhat keys\n\nThis page is generated from the key tables. [Foundry and Hardhat projects](projects.md) explains the statuses.\n\n\
-         ## Foundry 1.7.1\n\n{}\n## Hardhat 3.18\n\n`solidity.*` also stands for each entry of `compilers` and `overrides`.\n\n{}",
+         ## Foundry 1.8.0\n\n{}\n## Hardhat 3.18\n\n`solidity.*` also stands for each entry of `compilers` and `overrides`.\n\n{}",
         foundry_keys::KEYS.markdown(),
         hardhat::keys::KEYS.markdown()
     );

@@ -7,5 +7,5 @@ mod select;
 
 pub(super) use plan::plan;
 pub(crate) use rules::property_kind;
-pub(crate) use select::config_of;
 pub use select::unknown_harness_names;
+pub(crate) use select::{config_of, is_scaffolding};

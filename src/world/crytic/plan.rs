@@ -65,9 +65,8 @@ pub(crate) fn plan(
     let state =
         set_up(&mut world.executor(programs), &world, &table, &setup, build, programs).map_err(|(error, _)| error)?;
     let people = all.add_made(&state);
-    if config.calls.all_contracts {
-        all.add_created_later(0);
-    }
+    // Without `allContracts` they are not called, but they are still arguments.
+    all.add_created_later(0);
     world.creations.resize(all.blueprints.len(), Default::default());
     // Anything else may be a production contract that carries its own properties, to which all oracles apply.
     let has_handlers = build.source(contract.source).is_test
@@ -177,6 +176,7 @@ fn world(
     let chain = ChainConfig {
         keeps_reverted_events: config.tests_assertions(),
         lenient_cheatcodes: true,
+        resets_failure_flag: true,
         ..config.chain.clone()
     };
     let names = SENDERS.into_iter().map(|sender| (sender, format!("{:#x}", U256::from_be_slice(sender.as_slice()))));

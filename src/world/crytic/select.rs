@@ -1,6 +1,7 @@
 //! Which contracts are Echidna or Medusa harnesses, and which configuration each one gets.
 
 use crate::{
+    code::Lineage,
     compile::{Build, Contract, ContractId, NodeKind},
     input::PropertyKind,
     project::{
@@ -35,8 +36,8 @@ pub(crate) fn config_of(build: &Build, id: ContractId) -> Option<Arc<CryticConfi
     });
     best.cloned().or_else(|| {
         let has_properties = has_default_properties(contract) && !is_suite(build, id);
-        let asserts = is_named_after_tool(contract) && is_assertion_harness(build, id);
-        (has_properties || asserts).then(|| {
+        let has_assertions = is_named_after_tool(contract) && stands_alone(build, id) && asserts(build, id);
+        (has_properties || has_assertions).then(|| {
             let mut config = CryticConfig::defaults(tool);
             config.failing_panics.extend((!has_properties).then_some(0x01));
             Arc::new(config)
@@ -44,12 +45,26 @@ pub(crate) fn config_of(build: &Build, id: ContractId) -> Option<Arc<CryticConfi
     })
 }
 
+/// Whether a contract only serves others as a base or a helper, so that it gets no session: it inherits forge-std's or ds-test's base
+/// without having tests, or it is test code that a configured target inherits, and runs as part of that target.
+pub(crate) fn is_scaffolding(build: &Build, id: ContractId) -> bool {
+    let (contract, tools) = (build.contract(id), build.tools());
+    let is_named =
+        |it: &Contract| tools.crytic.iter().any(|config| config.has_target(&it.name) || is_named_after(config, it));
+    let inherits = |target: &Contract| {
+        let bases = Lineage::of(build, target.source, &target.name).contracts;
+        bases.iter().any(|(source, base)| (*source, &base.name) == (contract.source, &contract.name))
+    };
+    !is_named(contract)
+        && !is_suite(build, id)
+        && (contract.abi.function("IS_TEST").is_some() && config_of(build, id).is_none()
+            || (is_named_after_tool(contract) || is_support(build, id))
+                && build.contracts.iter().any(|it| it.is_deployable() && is_named(it) && inherits(it)))
+}
+
 /// Whether a configuration makes a contract a harness.
 fn applies(config: &CryticConfig, build: &Build, id: ContractId) -> bool {
     let (contract, (file, name)) = (build.contract(id), build.qualified_name(id));
-    if is_for_forge(build, id) && contract.abi.function("setUp").is_some() {
-        return false;
-    }
     if config.has_target(name) {
         // Of several contracts with the name, a file means those beside it.
         let is_beside = |other| matches!(build.qualified_name(other), (file, its) if its == name && file.starts_with(&config.scope));
@@ -59,14 +74,17 @@ fn applies(config: &CryticConfig, build: &Build, id: ContractId) -> bool {
         return false;
     }
     let is_filtered = config.calls.functions.entries().iter().any(|entry| entry.split('.').next() == Some(name));
-    let is_support =
-        || build.source(contract.source).is_test || Config::default().products().support(file, name).is_some();
     let states_properties = has_properties(config, contract) || has_default_properties(contract);
-    is_named_after(config, contract)
-        || states_properties && (!is_for_forge(build, id) || is_named_after_tool(contract))
-        || config.tests_assertions()
-            && config.targets.is_empty()
-            && (is_filtered && !config.calls.all_contracts || is_support() && is_assertion_harness(build, id))
+    let lacks_targets = config.tests_assertions() && config.targets.is_empty();
+    if is_named_after(config, contract) || lacks_targets && is_filtered && !config.calls.all_contracts {
+        return true;
+    }
+    if is_for_forge(build, id) && relies_on_set_up(contract) {
+        return false;
+    }
+    let can_fail = || asserts(build, id) || is_named_after_tool(contract) && tests_compiler_checks(config);
+    states_properties && (!is_for_forge(build, id) || is_named_after_tool(contract))
+        || lacks_targets && is_support(build, id) && stands_alone(build, id) && can_fail()
 }
 
 /// Where an assertion-mode configuration has no harness, it is meant for the production contracts themselves.
@@ -76,8 +94,27 @@ fn is_only_subject(config: &CryticConfig, build: &Build, id: ContractId) -> bool
         && config.targets.is_empty()
         && build.failed.is_empty()
         && build.qualified_name(id).0.starts_with(&config.scope)
-        && is_assertion_harness(build, id)
+        && stands_alone(build, id)
+        && (asserts(build, id) || tests_compiler_checks(config) && !is_support(build, id))
         && !build.contract_ids().any(is_harness)
+}
+
+/// Whether a contract without assertions can fail, as in Echidna's overflow mode.
+fn tests_compiler_checks(config: &CryticConfig) -> bool {
+    config.failing_panics.iter().any(|code| *code != 0x01)
+}
+
+fn is_support(build: &Build, id: ContractId) -> bool {
+    let (file, name) = build.qualified_name(id);
+    build.source(build.contract(id).source).is_test || Config::default().products().support(file, name).is_some()
+}
+
+/// Whether a contract needs forge to call `setUp()`. A harness sets itself up in its constructor, and may only inherit the function.
+fn relies_on_set_up(contract: &Contract) -> bool {
+    let is_harness = is_named_after_tool(contract)
+        && contract.abi.constructor.is_some()
+        && !["Foundry", "Forge"].iter().any(|tool| contract.name.contains(tool));
+    contract.abi.function("setUp").is_some() && !is_harness
 }
 
 /// Whether a test contract shows that it is forge's, beyond the names of its functions.
@@ -112,8 +149,8 @@ fn has_properties(config: &CryticConfig, contract: &Contract) -> bool {
         .any(|it| is_one(it, &config.calls.prefixes, "bool") || is_one(it, &config.optimization_prefixes, "int256"))
 }
 
-/// Whether a contract asserts something, and can stand alone: it is no forge test, handler or mock, and no base of another contract.
-fn is_assertion_harness(build: &Build, id: ContractId) -> bool {
+/// Whether a contract can be a harness: it is no forge test, handler or mock, and no base of another contract.
+fn stands_alone(build: &Build, id: ContractId) -> bool {
     let contract = build.contract(id);
     let source = build.source(contract.source);
     let is_part = ["Mock", "Handler"].iter().any(|word| contract.name.contains(word));
@@ -121,14 +158,17 @@ fn is_assertion_harness(build: &Build, id: ContractId) -> bool {
     let mut declared = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
     (source.is_test || !source.foreign)
         && contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty())
-        && contract.abi.function("setUp").is_none()
+        && !relies_on_set_up(contract)
         && (is_named_after_tool(contract)
             || !is_part
                 && !is_forge_file
                 && contract.abi.function("IS_TEST").is_none()
                 && !declared.any(|it| it.bases.contains(&contract.name)))
-        && (contract.abi.event("AssertionFailed").is_some()
-            || inherited::nodes(build, id).any(|(_, node)| node.kind == NodeKind::Assert))
+}
+
+fn asserts(build: &Build, id: ContractId) -> bool {
+    build.contract(id).abi.event("AssertionFailed").is_some()
+        || inherited::nodes(build, id).any(|(_, node)| node.kind == NodeKind::Assert)
 }
 
 /// Warns about the contracts and functions that configurations name and a complete build lacks.

@@ -1,14 +1,16 @@
-//! The inputs that a test contract fixes: the rows of its table tests, and the calls of `beforeTestSetup`.
+//! The inputs that a test contract fixes: its fixtures, the rows of its table tests, and the calls of `beforeTestSetup`.
 
 use crate::{
     evm::{Call, CallTarget, DEFAULT_SENDER, Executor, Snapshot, Status},
     input::{
-        Function, FunctionId, Interface, Omission, Parameter, Property, PropertyKind, TestRules, Type, Value,
+        CallTable, Function, FunctionId, Interface, Omission, Parameter, Property, PropertyKind, TestRules, Type,
+        Value,
         encode::{decode, encode},
     },
 };
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{B256, Bytes, U256};
+use std::collections::BTreeMap;
 
 /// The most rows that are read from the getter of a fixture, which may never revert.
 const MAX_ROWS: usize = 10_000;
@@ -39,6 +41,22 @@ impl Inputs<'_> {
         rules
     }
 
+    /// The fixtures of the fuzz tests and handlers that have any.
+    pub(super) fn fixtures(mut self, calls: &CallTable) -> BTreeMap<(u16, FunctionId), Vec<Vec<Value>>> {
+        let (mut known, mut fixtures) = (BTreeMap::new(), BTreeMap::new());
+        for call in calls.calls() {
+            let column = |input: &Parameter| {
+                let key = (input.name.clone(), input.ty.to_string());
+                Vec::clone(known.entry(key).or_insert_with(|| self.fixture(input).unwrap_or_default()))
+            };
+            let columns: Vec<Vec<Value>> = calls.function(*call).inputs.iter().map(column).collect();
+            if columns.iter().any(|values| !values.is_empty()) {
+                fixtures.insert((call.target.0, call.function), columns);
+            }
+        }
+        fixtures
+    }
+
     fn rows(&mut self, test: &Function) -> Result<Vec<Vec<Value>>, String> {
         let column = |input: &Parameter| {
             self.fixture(input).filter(|values| !values.is_empty()).ok_or_else(|| {
@@ -54,7 +72,8 @@ impl Inputs<'_> {
 
     /// The values of `fixtureAmount` for the parameter `amount`: a public array, or a function that returns one.
     fn fixture(&mut self, input: &Parameter) -> Option<Vec<Value>> {
-        let is_named = |name: &str| name.trim_matches('_').eq_ignore_ascii_case(input.name.trim_matches('_'));
+        let wanted = Some(input.name.trim_matches('_')).filter(|name| !name.is_empty())?;
+        let is_named = |name: &str| name.trim_matches('_').eq_ignore_ascii_case(wanted);
         let fixture =
             self.interface.functions.iter().find(|it| it.name.strip_prefix("fixture").is_some_and(is_named))?;
         let values: Vec<Value> = if fixture.inputs.is_empty() {
@@ -62,6 +81,8 @@ impl Inputs<'_> {
                 Value::Array(values) | Value::FixedArray(values) => values,
                 _ => return None,
             }
+        } else if !matches!(&fixture.inputs[..], [index] if index.ty == Type::Uint(256)) {
+            return None;
         } else {
             let rows = (0..MAX_ROWS).map_while(|index| self.ask(fixture, &[Value::Uint(U256::from(index), 256)]));
             // The getter of a struct returns its fields.

@@ -11,6 +11,7 @@ mod run_setup;
 mod senders;
 mod settings;
 mod suite;
+mod symbolic;
 mod targets;
 
 pub(super) use foreign_code::may_cheat;
@@ -20,3 +21,4 @@ pub(super) use plan::plan;
 pub(super) use run_setup::set_up;
 pub(crate) use settings::is_deselected;
 pub use suite::is_suite;
+pub(crate) use symbolic::symbolic_tests;

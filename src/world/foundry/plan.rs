@@ -6,22 +6,22 @@ use super::{
     instances::Instances,
     run_setup::set_up,
     senders::{crowd, senders},
+    symbolic::symbolic_tests,
     targets::Targets,
 };
 use crate::{
     code::Programs,
-    compile::{Build, ContractId, NodeKind},
+    compile::{Build, ContractId},
     evm::DEFAULT_SENDER,
     input::{
         BlockReads, CallId, CallRules, CallTable, Delays, Deployment, EnvStep, Fitting, FunctionId, Instance,
         InstanceId, Interface, Omission, Property, PropertyKind, Setup, SetupStep, TestRules, Transaction,
     },
-    project::{TestConfig, WorldConfig},
+    project::{ChainConfig, TestConfig, WorldConfig},
     world::{
         blueprint::Blueprint,
         companions::Choice,
         ground::{World, WorldError},
-        inherited,
         plan::Plan,
     },
 };
@@ -42,17 +42,28 @@ pub(in crate::world) fn plan(
     let address = super::settings::of_suite(build, main, &[]).1.test_address;
     all.add(Blueprint::Contract(main), address, None);
     let (test, blueprints) = (all.instances[0].clone(), all.blueprints.clone());
-    let mut properties = properties(&test.interface);
-    properties.retain(|it| !is_helper(build, main, &test.interface.function(it.call.function).name));
+    let symbolic = symbolic_tests(build, main);
+    let symbolic = test.interface.functions.iter().filter(|it| symbolic.contains(it.name.as_str()));
+    let symbolic: BTreeSet<FunctionId> = symbolic.map(|function| function.id).collect();
+    let mut properties = properties(&test.interface, &symbolic);
     let tools = build.tools();
     properties.retain(|it| tools.filter.runs_test(&test.interface.function(it.call.function).signature));
     let tests: Vec<_> = properties.iter().filter_map(|it| test.interface.function(it.call.function).selector).collect();
-    let (config, chain) = super::settings::of_suite(build, main, &tests);
+    let (config, mut chain) = super::settings::of_suite(build, main, &tests);
     let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?;
     let table = CallTable::new(vec![test.clone()], Fitting::new(), BlockReads::default());
     let setup = setup(&test.interface);
     let mut executor = world.executor(programs);
-    let state = match set_up(&mut executor, &world, &table, &setup, build, programs) {
+    let mut result = set_up(&mut executor, &world, &table, &setup, build, programs);
+    if matches!(result, Err((_, false))) && chain.is_isolation_guessed() {
+        // A setup that works only under isolation shows that the project runs with it.
+        let isolated = ChainConfig { isolate: true, isolate_source: None, ..chain.clone() };
+        let world = World::of_tests_on(&isolated, build, programs, &blueprints, config)?;
+        if let Ok(state) = set_up(&mut world.executor(programs), &world, &table, &setup, build, programs) {
+            (result, chain) = (Ok(state), isolated);
+        }
+    }
+    let state = match result {
         Ok(state) => state,
         Err((error, is_skipped)) => {
             let skipped = properties
@@ -86,7 +97,11 @@ pub(in crate::world) fn plan(
     let (calls, Instances { instances, blueprints, .. }) = (all.calls(), all);
     let (senders, sender_tiers) = senders(&targets, &people.iter().map(|(address, _)| *address).collect::<Vec<_>>());
     let rules = CallRules { senders, ..rules(&instances, &blueprints, &targets, build, (properties, config)) };
-    let calls = calls.with_rules(rules).with_test_rules(TestRules { sender_tiers, ..inputs });
+    let fails_in_setup = state.has_failed();
+    chain.resets_failure_flag = !fails_in_setup && rules.properties.iter().any(|it| it.kind.holds_in_all_states());
+    let calls = calls.with_rules(rules);
+    let fixtures = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.fixtures(&calls);
+    let calls = calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, fails_in_setup, ..inputs });
     let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
         .with_people(people.into_iter())
         .with_names(crowd());
@@ -112,17 +127,18 @@ fn setup(interface: &Interface) -> Setup {
 }
 
 /// What the functions of a test contract state.
-fn properties(interface: &Interface) -> Vec<Property> {
+fn properties(interface: &Interface, symbolic: &BTreeSet<FunctionId>) -> Vec<Property> {
     let property = |function: &crate::input::Function| {
-        Some(Property { call: CallId::main(function.id), kind: PropertyKind::of_test(function)? })
+        let kind = match symbolic.contains(&function.id) {
+            true if function.inputs.is_empty() => PropertyKind::UnitTest,
+            true => PropertyKind::FuzzTest,
+            // A helper.
+            false if ["check_", "prove_"].iter().any(|prefix| function.name.starts_with(prefix)) => return None,
+            false => PropertyKind::of_test(function)?,
+        };
+        Some(Property { call: CallId::main(function.id), kind })
     };
     interface.functions.iter().filter_map(property).collect()
-}
-
-/// Whether a function with a prover's prefix is called by other code of the test contract, and so is no test.
-fn is_helper(build: &Build, main: ContractId, name: &str) -> bool {
-    PropertyKind::is_name_of_proof(name)
-        && inherited::nodes(build, main).any(|(_, node)| node.kind == NodeKind::Call && node.name == name)
 }
 
 /// Which calls there are, and who makes them.

@@ -1,6 +1,6 @@
 //! How one test contract is run: the project's settings, under the inline configuration of the contract and its tests.
 
-use super::suite::is_suite;
+use super::{suite::is_suite, symbolic::symbolic_tests};
 use crate::{
     compile::{Build, ContractId},
     input::PropertyKind,
@@ -11,7 +11,10 @@ use crate::{
 pub(crate) fn is_deselected(build: &Build, id: ContractId) -> bool {
     let (tools, (file, name)) = (build.tools(), build.qualified_name(id));
     let functions = build.contract(id).abi.functions();
-    let mut tests = functions.filter(|it| PropertyKind::is_name_of_test(&it.name) || it.name.starts_with("table"));
+    let symbolic = symbolic_tests(build, id);
+    let is_test =
+        |name: &str| PropertyKind::is_name_of_test(name) || name.starts_with("table") || symbolic.contains(name);
+    let mut tests = functions.filter(|it| is_test(&it.name));
     is_suite(build, id)
         && !(tools.filter.runs_contract(file, name) && tests.any(|it| tools.filter.runs_test(&it.signature())))
 }

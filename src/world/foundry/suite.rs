@@ -1,5 +1,6 @@
 //! Which contracts are test contracts of Foundry.
 
+use super::symbolic::symbolic_tests;
 use crate::{
     compile::{Build, ContractId},
     input::PropertyKind,
@@ -13,7 +14,8 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
     let takes_nothing = contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty());
     let has_prefix = |prefix| contract.abi.functions.keys().any(|name| name.starts_with(prefix));
     let is_tested = contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name))
-        || has_prefix("table") && has_prefix("fixture");
+        || has_prefix("table") && has_prefix("fixture")
+        || !symbolic_tests(build, id).is_empty();
     let is_marked = || has("setUp") || has("IS_TEST") || build.source(contract.source).is_test;
     contract.is_deployable() && takes_nothing && is_tested && is_marked()
 }

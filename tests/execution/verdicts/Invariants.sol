@@ -13,7 +13,7 @@ contract Club {
 
     function join() external { require(!joined[msg.sender]); joined[msg.sender] = true; members++; }
     function open() external { require(msg.sender == owner); isOpen = true; }
-    function audit() external pure { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).assertTrue(false, "own words"); }
+    function audit() external pure { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).assertTrue(false, "own words"); } //= failed
 }
 
 abstract contract Base {
@@ -53,5 +53,5 @@ contract Selected is Base {
         all[0] = Picked(address(club), new bytes4[](1));
         all[0].selectors[0] = Club.audit.selector;
     }
-    function invariant_viewAssertsWithMessage() external {} //= failed
+    function invariant_besideFailingView() external {} //= not-run
 }

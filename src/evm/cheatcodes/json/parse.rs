@@ -11,23 +11,28 @@ use crate::evm::cheatcodes::{
     returns, types,
 };
 use alloy_dyn_abi::{DynSolType, DynSolValue};
+use alloy_primitives::U256;
 use serde_json::Value;
 
 /// The cheatcodes of one format, which are the same for JSON and TOML.
 macro_rules! parsers {
-    ($name:literal, $read:path $(, $more:expr)?) => {
-        parsers!(@ $name, $read, [$($more)?], "Bool" "bool", "Uint" "uint256", "Int" "int256", "Address" "address",
+    ($name:literal, $read:path $(, $more:expr)*) => {
+        parsers!(@ $name, $read, [$($more),*], "Bool" "bool", "Uint" "uint256", "Int" "int256", "Address" "address",
             "Bytes32" "bytes32", "String" "string", "Bytes" "bytes")
     };
-    (@ $name:literal, $read:path, [$($more:expr)?], $($suffix:literal $kind:literal),*) => {&[
+    (@ $name:literal, $read:path, [$($more:expr),*], $($suffix:literal $kind:literal),*) => {&[
         supported(concat!("parse", $name, "(string)"), "bytes", |call, a| inferred(call, a, $read, "$"), INFERRED),
         supported(concat!("parse", $name, "(string,string)"), "bytes",
             |call, a| inferred(call, a, $read, &a.text(1)?), ""),
         $(
             supported(concat!("parse", $name, $suffix, "(string,string)"), $kind,
                 |_, a| typed(a, $read, &a.text(1)?, &types::parse($kind)?), "The value at a path."),
+            supported(concat!("parse", $name, $suffix, "(string,string,", $kind, ")"), $kind,
+                |_, a| typed_or_default(a, $read, &types::parse($kind)?), DEFAULT),
             supported(concat!("parse", $name, $suffix, "Array(string,string)"), concat!($kind, "[]"),
                 |_, a| typed(a, $read, &a.text(1)?, &types::parse(concat!($kind, "[]"))?), "The array at a path."),
+            supported(concat!("parse", $name, $suffix, "Array(string,string,", $kind, "[])"), concat!($kind, "[]"),
+                |_, a| typed_or_default(a, $read, &types::parse(concat!($kind, "[]"))?), DEFAULT),
         )*
         supported(concat!("parse", $name, "Type(string,string)"), "bytes",
             |call, a| described::<false, false>(call, a, $read), DESCRIBED),
@@ -39,11 +44,12 @@ macro_rules! parsers {
             |_, a| keys(a, $read), "The keys of the object at a path."),
         supported(concat!("keyExists", $name, "(string,string)"), "bool",
             |_, a| exists(a, $read), "Whether a path selects a value."),
-        $($more)?
+        $($more),*
     ]};
 }
 
 const INFERRED: &str = "ABI-encodes the document, or the values at a path, with inferred types.";
+const DEFAULT: &str = "A third argument is the default for a missing key.";
 const DESCRIBED: &str = "ABI-encodes a value as a Solidity type or as an EIP-712 `encodeType` string describes it.";
 
 pub(in crate::evm::cheatcodes) const JSON: CheatFamily = CheatFamily {
@@ -53,7 +59,8 @@ pub(in crate::evm::cheatcodes) const JSON: CheatFamily = CheatFamily {
     cheatcodes: parsers!(
         "Json",
         tree::json,
-        supported("keyExists(string,string)", "bool", |_, a| exists(a, tree::json), "Its older name.")
+        supported("keyExists(string,string)", "bool", |_, a| exists(a, tree::json), "Its older name."),
+        supported("parseJsonArrayLength(string,string)", "uint256", array_length, "The length of the array at a path.")
     ),
 };
 
@@ -87,6 +94,31 @@ fn typed(arguments: Arguments<'_>, read: Format, path: &str, kind: &DynSolType) 
     match select(&read(&arguments.text(0)?)?, path)?[..] {
         [value] => Ok(values::coerce(value, kind)?.abi_encode().into()),
         _ => Err(CheatError::new(format!("path {path:?} must return exactly one JSON value"))),
+    }
+}
+
+/// `(document, path, default)`.
+fn typed_or_default(arguments: Arguments<'_>, read: Format, kind: &DynSolType) -> Answer {
+    let path = arguments.text(1)?;
+    if !select(&read(&arguments.text(0)?)?, &path)?.is_empty() {
+        return typed(arguments, read, &path, kind);
+    }
+    Ok(match kind {
+        DynSolType::Array(item) if matches!(**item, DynSolType::String | DynSolType::Bytes) => {
+            returns::many(arguments.many(2)?)
+        }
+        DynSolType::Array(_) => returns::list(arguments.words(2)?.into_iter()),
+        DynSolType::String | DynSolType::Bytes => returns::bytes(arguments.bytes(2)?),
+        _ => returns::word(arguments.word(2)?),
+    })
+}
+
+fn array_length(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let path = arguments.text(1)?;
+    match select(&tree::json(&arguments.text(0)?)?, &path)?[..] {
+        [Value::Array(items)] => Ok(returns::word(U256::from(items.len()))),
+        [_] => Err(CheatError::new(format!("JSON value at {path:?} is not an array"))),
+        _ => Err(CheatError::new(format!("key {path:?} must return exactly one JSON array"))),
     }
 }
 

@@ -20,6 +20,7 @@ impl Fuzzer {
         if let Some(mut transaction) = self.generator.any_transaction(&mut self.rng) {
             self.reuse_arguments(&state, &mut transaction);
             let harness = &self.session.harness;
+            harness.calls.draw_fixtures(&mut self.rng, &mut transaction);
             if harness.reads_origin()
                 && !harness.has_fixed_setup()
                 && !harness.calls.is_created(transaction.call.target)

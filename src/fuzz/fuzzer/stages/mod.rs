@@ -62,6 +62,9 @@ impl Fuzzer {
             self.share.count(spent);
             self.clock += spent;
             if stepped.is_err() {
+                if let InFlight::Call(_, call) = &self.in_flight {
+                    self.records.note_interrupted(call.call);
+                }
                 self.recover(executor);
                 break;
             }

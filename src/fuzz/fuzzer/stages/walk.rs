@@ -42,6 +42,7 @@ impl Fuzzer {
     fn related(&mut self, state: &State, draw: fn(&mut Self) -> Option<Transaction>) -> Option<Transaction> {
         let mut transaction = draw(self)?;
         self.reuse_arguments(state, &mut transaction);
+        self.session.harness.calls.draw_fixtures(&mut self.rng, &mut transaction);
         Some(transaction)
     }
 

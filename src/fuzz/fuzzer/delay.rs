@@ -1,0 +1,31 @@
+//! In a harness, the delay before a call passes even if the call reverts or is a view, so delays add up beyond the configured limit.
+
+use super::model::Fuzzer;
+use crate::{
+    corpus::{Keys, State},
+    evm::Executor,
+    input::Transaction,
+};
+use std::sync::Arc;
+
+impl Fuzzer {
+    /// The state after a transaction that `executor` just ran and that changed only the time. `None` if no code can tell, or if
+    /// the contract is no harness: there, one delay can be of any length.
+    pub(super) fn after_delay(
+        &mut self,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        transaction: Transaction,
+    ) -> Option<Arc<State>> {
+        let (calls, env) = (&self.session.harness.calls, transaction.env);
+        let waits = env.seconds > 0 && calls.block_reads.timestamp || env.blocks > 0 && calls.block_reads.number;
+        if !waits || calls.test_rules().is_none() || state.depth >= self.max_depth {
+            return None;
+        }
+        let next = Arc::new(State::after(state, transaction, Keys::default(), executor.commit(), &self.session.meter));
+        if self.may_break_properties(&[]) {
+            self.unchecked.push((next.clone(), Vec::new()));
+        }
+        Some(next)
+    }
+}

@@ -1,0 +1,51 @@
+//! Whether a test's failure depends on the forge version: since 1.8, `isolate` is on by default.
+
+use crate::{
+    evm::Status,
+    harness::{Action, HarnessKind},
+    oracle::{trial::Trial, violation::Violation},
+    project::{ChainConfig, Level},
+};
+use std::sync::Arc;
+
+/// If the project does not set `isolate` and the sequence passes with the other value, adds a hint. If the project does not pin
+/// forge either, the failure may not be one for its owner, and is lowered.
+pub(in crate::oracle) fn weigh(trial: &mut Trial<'_>, violation: &Violation) {
+    let harness = trial.harness;
+    let Some(chain) = harness.world.genesis.chain().filter(|_| harness.kind() == HarnessKind::Test) else { return };
+    let Some(source) = &chain.isolate_source else { return };
+    if !passes_on(trial, violation, ChainConfig { isolate: !chain.isolate, ..ChainConfig::clone(chain) }) {
+        return;
+    }
+    if chain.is_isolation_guessed() {
+        trial.notes.is_undecided = true;
+        trial.lower(
+            Level::Information,
+            "it fails before forge 1.8, and passes with `isolate = true`, the default since then; set `isolate` in foundry.toml",
+        );
+    } else {
+        let (other, own) = (!chain.isolate, if chain.isolate { "on" } else { "off" });
+        trial.notes.hint =
+            Some(format!("It passes with `isolate = {other}`; isolation is {own} by default in {source}."));
+    }
+}
+
+/// Whether the setup and the last call succeed on another chain, without the violation.
+fn passes_on(trial: &mut Trial<'_>, violation: &Violation, chain: ChainConfig) -> bool {
+    let (harness, sequence) = (trial.harness, trial.sequence);
+    let mut state = harness.world.genesis.clone().with_chain(Arc::new(chain));
+    let setup = sequence.setup.steps();
+    let actions = setup.iter().map(Action::of).chain(sequence.transactions.iter().map(Action::Call));
+    let mut last = None;
+    for (at, action) in actions.enumerate() {
+        let (outcome, after) = harness.world.act(&mut trial.runner.executor, &harness.calls, action, &state);
+        if at < setup.len() && outcome.status != Status::Success {
+            return false;
+        }
+        (last, state) = (Some(outcome), after);
+    }
+    last.is_some_and(|outcome| {
+        outcome.status == Status::Success
+            && (trial.judge)(&trial.runner.executor, &outcome).iter().all(|(_, other)| other != violation)
+    })
+}
