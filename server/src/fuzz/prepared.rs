@@ -27,11 +27,14 @@ use std::{
         atomic::{AtomicBool, Ordering},
         mpsc,
     },
+    thread,
     time::{Duration, Instant},
 };
 
 /// The interval at which a run looks at the clock and shows its progress, chosen by hand: short enough to look alive.
 const TICK: Duration = Duration::from_millis(100);
+/// The stack of a main thread, in bytes.
+const MAIN_STACK: usize = 8 << 20;
 /// Why a contract had no turn, where nothing else is the reason.
 const TOO_LITTLE: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
 
@@ -188,7 +191,9 @@ impl Prepared {
         let reported = (!self.is_compiling()).then(|| self.build.left_out.clone());
         deadline.start_if(reported.is_some());
         let mut problems = Vec::new();
-        campaign.rebase_until(&self.build, &self.project.config, generation, deadline.stop());
+        rebase(&campaign, (&self.build, &self.project, generation), &deadline, || {
+            progress.tick(&campaign, report, started, self.builds.as_ref().and_then(Builds::compiling));
+        })?;
         while !deadline.is_final() && (!is_quiet || self.is_compiling() && !has_failed) {
             match events.recv_timeout(TICK) {
                 Ok(Event::Quiet { generation: of }) => is_quiet = of == generation,
@@ -206,7 +211,9 @@ impl Prepared {
             // An interrupt stops the compilers, and the build after it would blame them.
             if let Some(build) = next.filter(|_| !interrupted.load(Ordering::SeqCst)) {
                 deadline.start_if(!self.is_compiling());
-                if campaign.rebase_until(&build, &self.project.config, generation + 1, deadline.stop()) {
+                let compiling = self.builds.as_ref().and_then(Builds::compiling);
+                let tick = || progress.tick(&campaign, report, started, compiling);
+                if rebase(&campaign, (&build, &self.project, generation + 1), &deadline, tick)? {
                     (self.build, generation, is_quiet) = (build, generation + 1, false);
                 }
             }
@@ -276,6 +283,33 @@ impl Prepared {
         let folder = folder.join(folder_in_corpus(&self.project, &self.name));
         Ok(Some(Arc::new(open_store(&folder, &self.name)?)))
     }
+}
+
+/// Moves a campaign to a build on another thread, since its fuzzers run while worlds are planned: `tick` shows their progress, and
+/// the deadline ends them. Returns whether the campaign has moved.
+fn rebase(
+    campaign: &Campaign,
+    (build, project, generation): (&Arc<Build>, &Project, u64),
+    deadline: &Deadline,
+    mut tick: impl FnMut(),
+) -> Result<bool> {
+    thread::scope(|scope| {
+        let (running, ended) = mpsc::channel::<()>();
+        let rebase = move || {
+            let _running = running;
+            campaign.rebase_until(build, &project.config, generation, deadline.stop())
+        };
+        let builder = thread::Builder::new().name("rebase".to_owned()).stack_size(MAIN_STACK);
+        let rebasing = builder.spawn_scoped(scope, rebase).context("cannot start a thread")?;
+        while ended.recv_timeout(TICK) == Err(mpsc::RecvTimeoutError::Timeout) {
+            if deadline.has_passed() {
+                campaign.end();
+            } else if !campaign.harnesses().is_empty() {
+                tick();
+            }
+        }
+        Ok(rebasing.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })
 }
 
 /// Whether an event says something about the build of this generation. A panic always counts.
