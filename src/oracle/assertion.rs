@@ -66,7 +66,7 @@ impl Oracle for Assertion {
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        isolation::weigh(trial, violation);
+        isolation::weigh(trial, violation, None);
         let is_strict = trial.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
             // It is a check of what was passed, as the compiler makes it from 0.8 on.

@@ -67,7 +67,7 @@ impl Oracle for PropertyHolds {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (kind, ended) = checks::last_outcome(trial, violation)?;
         let compared = stated::stated_comparison(trial, &ended);
-        isolation::weigh(trial, violation);
+        isolation::weigh(trial, violation, Some(&ended.status));
         let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
         Some(weight.that_takes_call_back(flatten::needs_callback(trial, violation)))
     }

@@ -6,14 +6,19 @@ use crate::{
     oracle::{trial::Trial, violation::Violation},
     project::{ChainConfig, Level},
 };
+use revm::context::result::HaltReason;
 use std::sync::Arc;
 
 /// If the project does not set `isolate` and the sequence passes with the other value, adds a hint. If the project does not pin
 /// forge either, the failure may not be one for its owner, and is lowered.
-pub(in crate::oracle) fn weigh(trial: &mut Trial<'_>, violation: &Violation) {
+pub(in crate::oracle) fn weigh(trial: &mut Trial<'_>, violation: &Violation, ended: Option<&Status>) {
     let harness = trial.harness;
     let Some(chain) = harness.world.genesis.chain().filter(|_| harness.kind() == HarnessKind::Test) else { return };
     let Some(source) = &chain.isolate_source else { return };
+    // An endless loop takes long to run again, and isolation does not end it.
+    if matches!(ended, Some(Status::Halt(HaltReason::OutOfGas(_)))) {
+        return;
+    }
     if !passes_on(trial, violation, ChainConfig { isolate: !chain.isolate, ..ChainConfig::clone(chain) }) {
         return;
     }

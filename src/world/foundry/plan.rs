@@ -55,7 +55,8 @@ pub(in crate::world) fn plan(
     let setup = setup(&test.interface);
     let mut executor = world.executor(programs);
     let mut result = set_up(&mut executor, &world, &table, &setup, build, programs);
-    if matches!(result, Err((_, false))) && chain.is_isolation_guessed() {
+    let reverts = matches!(&result, Err((WorldError::SetUp { told, .. }, false)) if told != "out of gas");
+    if reverts && chain.is_isolation_guessed() {
         // A setup that works only under isolation shows that the project runs with it.
         let isolated = ChainConfig { isolate: true, isolate_source: None, ..chain.clone() };
         let world = World::of_tests_on(&isolated, build, programs, &blueprints, config)?;
