@@ -50,9 +50,12 @@ fn an_endless_test_starves_no_other_test_and_ends_at_a_signal() {
             function test_same() public pure { revert(); }
             function test_z() public pure { while (true) {} }
         }
-        contract BTest { function testFuzz_other(uint8 n) public pure { require(n != 9); } }";
+        contract BTest {
+            function testFuzz_a(uint8) public pure { while (true) {} }
+            function testFuzz_other(bool) public pure { revert(); }
+        }";
     let project = Project::files(&[ENDLESS_GAS, DIAL, ("test/A.t.sol", tests)]);
-    let awaited = ["turn(77)", "test_same()", "testFuzz_other(9)"];
+    let awaited = ["turn(77)", "test_same()", "testFuzz_other("];
     for signal in ["INT", "TERM"] {
         let (code, found) = interrupted_after(&project, &awaited, signal);
         assert_eq!((code, found.lines().count()), (Some(130), 3), "{signal}: {found}");

@@ -39,7 +39,8 @@ impl Cost {
         Self { is_of_tests: kind != HarnessKind::Contract, ..Self::default() }
     }
 
-    fn heavy_above(&self) -> u64 {
+    /// The gas above which a call is heavy.
+    pub(super) fn heavy_above(&self) -> u64 {
         if self.is_of_tests { TEST_CAP } else { CAP }
     }
 

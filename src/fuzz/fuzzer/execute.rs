@@ -27,6 +27,9 @@ use std::{
 /// The most gas that a run of an experiment is taken to cost. Heuristic.
 const TRIAL_GAS: u64 = 200_000;
 
+/// The inputs that each fuzz test gets before another test of its contract may run long. Heuristic.
+const FIRST_INPUTS: u32 = 4;
+
 /// What came of a transaction.
 pub(super) struct Executed {
     pub(crate) succeeded: bool,
@@ -105,13 +108,19 @@ impl Fuzzer {
         // A unit test or an invariant has no other input to be tried with.
         let has_other_inputs = harness.calls.property(transaction.call).is_none_or(PropertyKind::is_drawn);
         let may_cap = !self.is_replaying && call.scripted.is_none() && has_other_inputs;
-        let cap = self.cost.cap(transaction.call).filter(|_| may_cap);
+        // An input that makes a fuzz test loop waits until the other fuzz tests of its contract have had their first inputs.
+        let others_wait = || self.starved_tests.iter().any(|(_, runs, rejects)| runs + rejects < FIRST_INPUTS);
+        let cap = self.cost.cap(transaction.call).or_else(|| others_wait().then(|| self.cost.heavy_above()));
+        let cap = cap.filter(|_| may_cap);
         let outcome = match cap {
             Some(cap) => executor.run_with_gas(state, &call, cap),
             None => executor.run(state, &call),
         };
         self.cost.count(transaction.call, &outcome, executor.observation());
-        cap.is_none_or(|cap| !executor.lacks_gas(&outcome, cap)).then_some(outcome)
+        // A test goes on after a call that burns its gas, so there burnt gas counts too.
+        let is_test = self.session.harness.kind() != HarnessKind::Contract;
+        let is_cut_short = |cap| executor.lacks_gas(&outcome, cap) || is_test && outcome.gas > cap / 2;
+        (!cap.is_some_and(is_cut_short)).then_some(outcome)
     }
 
     /// Runs a transaction on a state, and judges it. One that hits a gas cap is refused, but has used gas.
