@@ -2,11 +2,25 @@
 //! not. Files are numbered in the order of their names, and a closure is a set of numbers: for thousands of files, sets of
 //! names would take gigabytes.
 
+use super::build::{Build, SourceId};
 use fixedbitset::FixedBitSet;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
 };
+
+impl Build {
+    /// A source and all that it imports, directly or not.
+    pub(crate) fn imported_by(&self, source: SourceId) -> BTreeSet<SourceId> {
+        let (mut closure, mut open) = (BTreeSet::new(), vec![source]);
+        while let Some(id) = open.pop() {
+            if closure.insert(id) {
+                open.extend(&self.source(id).imports);
+            }
+        }
+        closure
+    }
+}
 
 /// The number of a file of the graph.
 pub(super) type FileId = usize;

@@ -2,7 +2,7 @@
 //! sources give the same bytes on every machine, and comments do not affect them.
 
 use super::{
-    build::{Bytecode, Jump, Link, SourceElement, SourceId},
+    build::{Bytecode, Contract, Jump, Link, SourceElement, SourceId},
     graph::Graph,
     metadata::{Emitted, Pinned},
 };
@@ -147,6 +147,13 @@ pub(super) fn code_settings(options: &CodeOptions, solc: &Version, how: CodeGene
         settings.insert("viaIR".to_owned(), json!(true));
     }
     Value::Object(settings)
+}
+
+impl Contract {
+    /// Whether it was compiled with the optimizer.
+    pub(crate) fn is_optimized(&self) -> bool {
+        self.settings.contains("\"enabled\":true")
+    }
 }
 
 /// The whole input.

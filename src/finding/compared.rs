@@ -1,13 +1,15 @@
-//! The two sides of the comparison in an assertion that failed, with their values. Which of two words belongs to which side is told
-//! only where it is certain: the optimizer may swap them.
+//! The operands of a comparison, with their values. A value is given a name only if that is certain: the optimizer may swap them.
 
 use super::story::name;
 use crate::{
+    compile::{Contract, SourceId, SourceRange},
+    evm::Branch,
     harness::Harness,
     input::{brief::short, print::on_one_line},
-    oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation},
+    oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation, operands},
+    syntax::{BinaryComparison, arguments},
 };
-use alloy_primitives::{Address, I256, U256};
+use alloy_primitives::{Address, I256};
 use std::cmp::Ordering;
 
 /// A side of a comparison.
@@ -18,9 +20,6 @@ pub struct ComparedValue {
     /// Its value when the comparison was made, for people.
     pub value: String,
 }
-
-/// Comparisons, the longer ones first.
-const OPERATORS: [&str; 6] = ["==", "!=", "<=", ">=", "<", ">"];
 
 /// The comparison that failed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -50,9 +49,11 @@ impl Comparison {
 pub(super) fn compared(harness: &Harness, violation: &Violation, grounds: &Grounds) -> Comparison {
     match grounds {
         Grounds::Compared(one, other) | Grounds::RefusesSender { sides: [one, other], .. } => {
-            let text = violation.place.names(&harness.build).expression;
-            let condition = text.strip_prefix("assert(").and_then(|text| text.strip_suffix(')'));
-            condition.map_or_else(Comparison::default, |condition| sides_of(harness, condition, [*one, *other], false))
+            let (source, span) = (violation.place.source, violation.place.span);
+            let check = harness.build.source(source).ast.decision_at(span);
+            check.map_or_else(Comparison::default, |check| {
+                sides_of(harness, (source, check.condition), [*one, *other], false)
+            })
         }
         Grounds::Broken { compared: Some(comparison), .. } => stated(harness, comparison),
         _ => Comparison::default(),
@@ -64,7 +65,7 @@ fn stated(harness: &Harness, stated: &StatedComparison) -> Comparison {
     let StatedComparison { range: (source, span), sides, holds } = stated;
     let text = span.text(&harness.build.source(*source).text);
     match sides {
-        StatedSides::Compared(words) => sides_of(harness, text, *words, *holds),
+        StatedSides::Compared(words) => sides_of(harness, stated.range, *words, *holds),
         StatedSides::Told(values) => {
             let sides = arguments(text).filter(|sides| sides.len() >= 2).unwrap_or_default();
             let value =
@@ -84,16 +85,25 @@ pub(crate) enum Compared {
 }
 
 impl Compared {
-    /// Of a condition that holds or does not, with the words that were compared. None if it is not one comparison, or compares others.
-    pub(crate) fn of(harness: &Harness, condition: &str, words: [ComparedWord; 2], holds: bool) -> Option<Self> {
-        let is_optimized = || harness.compiled().settings.contains("\"enabled\":true");
-        let (left, operator, right) = split(condition)?;
-        // Equality is the same for numbers with and without a sign; a literal tells.
-        let is_negative = [left, right].iter().any(|side| side.starts_with('-'));
-        let words = words.map(|word| ComparedWord { signed: word.signed || is_negative, ..word });
+    /// Of the condition that decided a branch. `None` if it is not one comparison, or if the branch compared something else.
+    pub(crate) fn of_branch(harness: &Harness, condition: SourceRange, branch: &Branch, holds: bool) -> Option<Self> {
+        let words = operands(&harness.build, condition, branch.operator, [branch.left, branch.right], holds)?;
+        let contract = harness.build.contract(harness.programs.get(branch.program).contract);
+        Self::of(harness, condition, words, holds, || may_swap_operands(contract))
+    }
+
+    fn of(
+        harness: &Harness,
+        (source, condition): SourceRange,
+        words: [ComparedWord; 2],
+        holds: bool,
+        may_be_swapped: impl Fn() -> bool,
+    ) -> Option<Self> {
+        let comparison = BinaryComparison::parse(condition.text(&harness.build.source(source).text))?;
+        let BinaryComparison { left, operator, right } = comparison;
         let are_accounts = [left, right].iter().any(|side| is_account(side));
         let side = |word| if are_accounts { account(harness, word) } else { side(word) };
-        match orders((left, operator, right), words, holds, is_optimized)[..] {
+        match orders(comparison, words, holds, may_be_swapped)[..] {
             [] => None,
             [[first, second]] => {
                 let value = |text, word| ComparedValue { expression: on_one_line(text), value: side(word) };
@@ -105,32 +115,23 @@ impl Compared {
 }
 
 /// The comparison in a condition that holds or does not, where it is certain which word is which.
-fn sides_of(harness: &Harness, condition: &str, words: [ComparedWord; 2], holds: bool) -> Comparison {
-    match Compared::of(harness, condition, words, holds) {
+fn sides_of(harness: &Harness, condition: SourceRange, words: [ComparedWord; 2], holds: bool) -> Comparison {
+    let may_be_swapped = || contracts_with_code_of(harness, condition.0).any(may_swap_operands);
+    match Compared::of(harness, condition, words, holds, may_be_swapped) {
         Some(Compared::Sides(sides, operator)) => Comparison { values: sides.into(), operator: Some(operator) },
         Some(Compared::Words(_)) | None => Comparison::default(),
     }
 }
 
-/// The arguments of a call: `assertEq(f(a, b), c)` has two. None where quotes or comments make that uncertain before the second ends.
-fn arguments(call: &str) -> Option<Vec<&str>> {
-    let inner = call.split_once('(')?.1.strip_suffix(')')?;
-    let (mut depth, mut start, mut found) = (0_usize, 0, Vec::new());
-    for (at, letter) in inner.char_indices() {
-        match letter {
-            '"' | '\'' | '/' if found.len() < 2 => return None,
-            '"' | '\'' => return Some(found),
-            '(' | '[' | '{' => depth += 1,
-            ')' | ']' | '}' => depth = depth.checked_sub(1)?,
-            ',' if depth == 0 => {
-                found.push(inner[start..at].trim());
-                start = at + 1;
-            }
-            _ => {}
-        }
-    }
-    found.push(inner[start..].trim());
-    Some(found)
+/// Only the legacy pipeline without the optimizer always leaves the left operand of `==` on top of the stack.
+fn may_swap_operands(contract: &Contract) -> bool {
+    contract.is_optimized() || contract.is_through_ir()
+}
+
+fn contracts_with_code_of(harness: &Harness, source: SourceId) -> impl Iterator<Item = &Contract> {
+    let contracts = harness.build.contracts.iter().map(|contract| &**contract);
+    contracts
+        .filter(move |it| it.runtime.map.iter().chain(&it.creation.map).any(|element| element.source == Some(source)))
 }
 
 /// Whether an expression is an account whatever the contract declares; what is compared with it is one, too.
@@ -158,56 +159,19 @@ pub(super) fn side(side: ComparedWord) -> String {
     }
 }
 
-/// The sides of the one comparison in a condition; none if there is another number of them, another condition beside it, or a comment.
-/// What is compared with `true` or `false` is a condition itself.
-fn split(condition: &str) -> Option<(&str, &'static str, &str)> {
-    let uncertain = ["//", "/*", "\"", "'", "&&", "||", "?"];
-    if uncertain.iter().any(|text| condition.contains(text)) {
-        return None;
-    }
-    let (mut depth, mut at, mut found) = (0_usize, 0, None);
-    while let Some(rest) = condition.get(at..).filter(|rest| !rest.is_empty()) {
-        let operator = OPERATORS.into_iter().find(|operator| rest.starts_with(operator));
-        match (rest.chars().next()?, operator) {
-            ('(' | '[' | '{', _) => depth += 1,
-            (')' | ']' | '}', _) => depth = depth.checked_sub(1)?,
-            _ if rest.starts_with("<<") || rest.starts_with(">>") => at += 1,
-            (_, Some(operator)) if depth == 0 => {
-                if found.replace((at, operator)).is_some() {
-                    return None;
-                }
-                at += operator.len() - 1;
-            }
-            _ => {}
-        }
-        at += condition[at..].chars().next()?.len_utf8();
-    }
-    let (at, operator) = found?;
-    let (left, right) = (condition[..at].trim(), condition[at + operator.len()..].trim());
-    let is_number = |side: &str| !matches!(side, "" | "true" | "false");
-    (is_number(left) && is_number(right)).then_some((left, operator, right))
-}
-
-/// The orders of the words that they may have as sides: those in which the comparison holds, or does not. Where both are, as of two words
-/// that are not equal, a literal tells, or the order in which code is made that is not optimized. None if these words were not compared.
+/// The orders in which the words give the comparison its result and its literals their values. If both do, the executed order decides.
 fn orders(
-    (left, operator, right): (&str, &str, &str),
+    comparison: BinaryComparison<'_>,
     [one, other]: [ComparedWord; 2],
     held: bool,
-    is_optimized: impl Fn() -> bool,
+    may_be_swapped: impl Fn() -> bool,
 ) -> Vec<[ComparedWord; 2]> {
-    let both = if one == other { vec![[one, other]] } else { vec![[one, other], [other, one]] };
-    let mut possible = both;
-    possible.retain(|[left, right]| holds(*left, operator, *right) == held);
-    if possible.len() < 2 {
-        return possible;
-    }
-    let literals = [literal(left), literal(right)];
-    match literals {
-        [None, None] if !is_optimized() => possible.truncate(1),
-        [left, right] => possible.retain(|[first, second]| {
-            left.is_none_or(|word| word == first.word) && right.is_none_or(|word| word == second.word)
-        }),
+    let mut possible = if one == other { vec![[one, other]] } else { vec![[one, other], [other, one]] };
+    possible.retain(|[left, right]| {
+        holds(*left, comparison.operator, *right) == held && comparison.fits([left.word, right.word])
+    });
+    if possible.len() == 2 && !may_be_swapped() {
+        possible.truncate(1);
     }
     possible
 }
@@ -227,40 +191,10 @@ fn holds(left: ComparedWord, operator: &str, right: ComparedWord) -> bool {
     }
 }
 
-/// The value of a number without a unit.
-fn literal(text: &str) -> Option<U256> {
-    let digits = text.replace('_', "");
-    match digits.strip_prefix("0x") {
-        // Of this length it is an address with a checksum, or shorter, a number: both are their digits.
-        Some(hex) => U256::from_str_radix(hex, 16).ok(),
-        None => U256::from_str_radix(&digits, 10).ok(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_condition_is_split_at_its_only_comparison() {
-        for (condition, sides) in [
-            ("a == b", Some(("a", "==", "b"))),
-            ("f(x <= 1)[i] >=\n b << 2", Some(("f(x <= 1)[i]", ">=", "b << 2"))),
-            ("a<b", Some(("a", "<", "b"))),
-            ("\u{e9} != 1", Some(("\u{e9}", "!=", "1"))),
-            ("a == b == c", None),
-            ("a == b && c", None),
-            ("a == true", None),
-            ("f(a == b)", None),
-            ("a", None),
-            ("a >> 1", None),
-            ("a == /* b */ c", None),
-            ("a ==", None),
-            (") == (", None),
-        ] {
-            assert_eq!(split(condition), sides, "{condition:?}");
-        }
-    }
+    use alloy_primitives::U256;
 
     #[test]
     fn a_comparison_is_told_with_its_values_and_what_they_are() {
@@ -301,24 +235,12 @@ mod tests {
     }
 
     #[test]
-    fn arguments_are_separated_by_commas_outside_of_brackets() {
-        for (call, expected) in [
-            ("assertEq(f(a, b), c)", Some(vec!["f(a, b)", "c"])),
-            ("assertLe(a[i],\n b, \"why, not\")", Some(vec!["a[i]", "b"])),
-            ("assertEq(x, \"a\")", None),
-            ("assertTrue(a)", Some(vec!["a"])),
-            ("a == b", None),
-        ] {
-            assert_eq!(arguments(call), expected, "{call:?}");
-        }
-    }
-
-    #[test]
     fn words_are_given_to_sides_only_where_that_is_certain() {
         let word = |word: i64| ComparedWord { word: I256::try_from(word).unwrap().into_raw(), signed: word < 0 };
+        let of = |(left, operator, right)| BinaryComparison { left, operator, right };
         let told = |sides, [one, other]: [i64; 2], optimized: bool| {
             let words = [word(one), word(other)].map(|it| ComparedWord { signed: one < 0 || other < 0, ..it });
-            match orders(sides, words, false, || optimized)[..] {
+            match orders(of(sides), words, false, || optimized)[..] {
                 [sides] => Some(sides.map(|it| I256::from_raw(it.word).as_i64())),
                 _ => None,
             }
@@ -338,9 +260,9 @@ mod tests {
             assert_eq!(told(sides, words, optimized), expected, "{sides:?} {words:?}");
         }
         let plain = |word: u64| ComparedWord { word: U256::from(word), signed: false };
-        let held = orders(("a", "<=", "b"), [plain(100), plain(97)], true, || true);
+        let held = orders(of(("a", "<=", "b")), [plain(100), plain(97)], true, || true);
         assert_eq!(held, [[plain(97), plain(100)]], "where it holds, the other order");
-        let neither = orders(("a", "==", "b"), [plain(100), plain(97)], true, || true);
+        let neither = orders(of(("a", "==", "b")), [plain(100), plain(97)], true, || true);
         assert!(neither.is_empty(), "other words were compared");
     }
 }

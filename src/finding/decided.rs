@@ -2,10 +2,9 @@
 
 use super::compared::Compared;
 use crate::{
-    compile::{Decision, SourceId},
+    compile::{Decision, SourceId, SourceRange},
     evm::Branch,
     harness::Harness,
-    oracle::ComparedWord,
 };
 
 /// A branch that a run took.
@@ -19,8 +18,12 @@ pub(super) struct Decided<'a> {
 }
 
 impl<'a> Decided<'a> {
-    /// Of a branch; none if it is not one of the source, or if it is not certain what its condition was.
-    pub(super) fn of(harness: &'a Harness, branch: &Branch) -> Option<Self> {
+    /// Of a branch that ran as the code of `original`; none if it is not one of the source, or if it is not certain what its condition was.
+    pub(super) fn of(
+        harness: &'a Harness,
+        branch: &Branch,
+        original: impl FnOnce() -> Option<SourceRange>,
+    ) -> Option<Self> {
         if !branch.in_source {
             return None;
         }
@@ -29,8 +32,9 @@ impl<'a> Decided<'a> {
         let file = harness.build.source(source);
         let decision = file.ast.decision_at(span)?;
         let holds = program.result_of_side(decision, source, branch.pc, branch.taken)?;
-        let condition = decision.condition.text(&file.text);
-        let compared = Compared::of(harness, condition, ComparedWord::of_branch(branch), holds);
+        let (source, span) = original()?;
+        let decision = harness.build.source(source).ast.decision_at(span)?;
+        let compared = Compared::of_branch(harness, (source, decision.condition), branch, holds);
         Some(Self { source, decision, holds, compared })
     }
 }

@@ -11,6 +11,7 @@ use crate::{
     evm::{Executor, Preimage, Snapshot},
     harness::Harness,
     input::{Sequence, brief::short},
+    oracle::{MergedCode, TracedFrames},
 };
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeMap;
@@ -41,11 +42,15 @@ pub(super) fn line_values(harness: &Harness, sequence: &Sequence) -> Vec<LineVal
             let written = written(harness, step.executor, step.before, &preimages, &created);
             // A write comes after so many branches, and before the next one.
             let mut written = written.into_iter().peekable();
-            for (count, branch) in (0..).zip(&step.executor.observation().branches) {
+            let observation = step.executor.observation();
+            let (traced, mut merged) = (TracedFrames::of(harness, observation), MergedCode::default());
+            for (count, branch) in (0..).zip(&observation.branches) {
                 while let Some(write) = written.next_if(|write| write.branches <= count) {
                     lines.add_write(write);
                 }
-                if let Some(decided) = Decided::of(harness, branch) {
+                if let Some(decided) =
+                    Decided::of(harness, branch, || traced.range_of_branch(&mut merged, count as usize))
+                {
                     lines.add_branch(harness, &decided);
                 }
             }

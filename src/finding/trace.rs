@@ -10,13 +10,16 @@ use super::{
     story::{self, CreatedNames, creation, ending, sender, wait},
 };
 use crate::{
-    evm::{Branch, CHEATCODE_ADDRESS, CallEvent, CallKind, CallNode, CallTree, Outcome, Preimage, Snapshot, Status},
+    evm::{
+        CHEATCODE_ADDRESS, CallEvent, CallKind, CallNode, CallTree, Observation, Outcome, Preimage, Snapshot, Status,
+    },
     harness::{Action, Harness, Step},
     input::{
         Sequence,
         brief::short,
         print::{Names, amount},
     },
+    oracle::{MergedCode, TracedFrames},
 };
 use alloy_primitives::{Address, U256};
 use std::{
@@ -74,7 +77,7 @@ pub fn trace(harness: &Harness, sequence: &Sequence) -> String {
             let _ = writeln!(text, "   console.log: {line}");
         }
         if step.outcome.status != Status::Success
-            && let Some(decided) = decided(harness, &observation.branches)
+            && let Some(decided) = decided(harness, observation)
         {
             let _ = writeln!(text, "   {decided}");
         }
@@ -100,9 +103,10 @@ fn headline(harness: &Harness, step: &Step<'_>, names: Names<'_>) -> String {
 }
 
 /// The last branch of the source before a call failed: its condition, what that was, and where it stands.
-fn decided(harness: &Harness, branches: &[Branch]) -> Option<String> {
-    let branch = branches.iter().rfind(|branch| branch.in_source)?;
-    let Decided { source, decision, holds, compared } = Decided::of(harness, branch)?;
+fn decided(harness: &Harness, observation: &Observation) -> Option<String> {
+    let (index, branch) = observation.branches.iter().enumerate().rfind(|(_, branch)| branch.in_source)?;
+    let original = || TracedFrames::of(harness, observation).range_of_branch(&mut MergedCode::default(), index);
+    let Decided { source, decision, holds, compared } = Decided::of(harness, branch, original)?;
     let compared = match compared {
         Some(Compared::Sides([left, right], operator)) => {
             format!(" (`{} {operator} {}`)", short(&left.value), short(&right.value))

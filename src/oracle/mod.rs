@@ -28,6 +28,7 @@ mod interface;
 mod layout_change;
 mod layout_collision;
 mod meta;
+mod operands;
 mod overflow;
 mod place;
 mod profit;
@@ -80,6 +81,8 @@ pub(crate) use self::{
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
+    operands::operands,
+    place::{Located, MergedCode, TracedFrames},
     proof::{Notes, Proof},
     set::{SAMPLED, is_stated},
     triage::callbacks::OpenCall,

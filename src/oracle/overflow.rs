@@ -11,6 +11,7 @@ use super::{
     intent,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
+    place::{Located, MergedCode, Path},
     triage::{
         arithmetic::{self, Arrival},
         attacker::{self, StrangerPower, Strangers},
@@ -23,7 +24,7 @@ use super::{
 };
 use crate::{
     code::{ArithmeticSite, Program, Programs},
-    compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId},
+    compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, SourceRange},
     evm::{Call, CallTarget, Failure, FailureKind, Instruments, START, Wrap},
     project::Level,
     world::is_deployer,
@@ -72,6 +73,7 @@ impl Oracle for Overflow {
                 && is_ordinary(&wrap, call)
                 && let Some(place) = place(execution.build, execution.programs, failure)
             {
+                let place = violations.arithmetic(execution, index, place);
                 violations.add_failure(
                     index,
                     place,
@@ -106,8 +108,18 @@ impl Oracle for Overflow {
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         let (build, programs) = (&replay.harness.build, &replay.harness.programs);
+        let original = |failure: &Failure| {
+            let mapped = place(build, programs, failure)?;
+            let Some(located) = Located::of_arithmetic(build, mapped) else {
+                return Some((mapped.source, mapped.span));
+            };
+            let Failure { program, selector, ref history, .. } = *failure;
+            let path = Path { build, programs, visited: &[], program, selector, blocks: history };
+            Some(MergedCode::default().original(&path, located).range)
+        };
         let is_own = |failure: &&Failure| {
-            matches!(failure.kind, FailureKind::Wrap(_)) && place(build, programs, failure) == Some(violation.place)
+            matches!(failure.kind, FailureKind::Wrap(_))
+                && original(failure) == Some((violation.place.source, violation.place.span))
         };
         let failure = replay.failures.iter().find(is_own).ok_or("nothing wraps around any more")?;
         let (mut runner, scenario) = replay.experiment()?;
@@ -167,18 +179,39 @@ fn called_for<'a>(
     })
 }
 
+/// The operation that called the running helper. Unoptimized via-IR code has one helper for all operations of a kind and type.
+fn caller_of_helper(
+    build: &Build,
+    program: &Program,
+    failure: &Failure,
+    sought: (OperationKind, IntegerType),
+) -> Option<SourceRange> {
+    let mut jumps = failure.history.iter().rev().map(|block| program.block(*block).last);
+    let is_call = |pc: &u32| program.is_in_source(*pc) && program.element(*pc).is_some_and(|it| it.jump == Jump::In);
+    let (source, span) = program.range(jumps.find(is_call)?)?;
+    let operations = build.source(source).ast.operations.iter();
+    let is_it = |it: &&Operation| (it.kind, it.ty) == sought && (it.span.contains(span) || it.within == Some(span));
+    let operation = operations.filter(is_it).min_by_key(|it| it.span.len())?;
+    (!build.source(source).foreign).then_some((source, operation.span))
+}
+
 /// Where it is in the source. Where the code tells only which function was called, that is the place, unless it has one operation of
 /// that kind only, or the way shows for which one a function of the compiler's own was called.
 fn place(build: &Build, programs: &Programs, failure: &Failure) -> Option<Place> {
     let arithmetic = programs.arithmetic(build).of_program(failure.program)?;
     let ArithmeticSite { kind, ty, place, .. } = *arithmetic.site(failure.pc as usize)?;
+    let program = programs.get(failure.program);
+    let contract = build.contract(program.contract);
+    if contract.is_through_ir() && !contract.is_optimized() && !program.is_in_source(failure.pc) {
+        let (source, span) = caller_of_helper(build, program, failure, (kind, ty))?;
+        return Some(Place::of(build, source, span));
+    }
     if let Some((source, span)) = place {
         return Some(Place::of(build, source, span));
     }
-    if let Some((source, operation)) = called_for(build, programs.get(failure.program), failure, (kind, ty)) {
+    if let Some((source, operation)) = called_for(build, program, failure, (kind, ty)) {
         return Some(Place::of(build, source, operation.span));
     }
-    let contract = build.contract(programs.get(failure.program).contract);
     let functions = programs.definitions(build).with_selector(failure.selector?);
     let own = functions.iter().filter(|(source, _)| !build.source(*source).foreign);
     let (source, function) =

@@ -2,12 +2,22 @@
 //! along the blocks that led there, to the first block whose last instruction lies in a fitting expression. The failing block
 //! itself maps to generated code or to the whole contract, and so may the check in front of it.
 //!
-//! An INVALID maps to the place of its check, so it is handled apart: see `invalid`.
+//! An INVALID maps to the place of its check, so it is handled apart: see `invalid`. Any other place is then moved out of code
+//! that the optimizer has merged: see `merged`.
 
+mod backtrace;
+mod call_graph;
 mod guard;
 mod invalid;
+mod merged;
 mod standing;
 mod syntax;
+mod traced;
+
+pub(crate) use self::{
+    merged::{Located, MergedCode, Path},
+    traced::TracedFrames,
+};
 
 use self::invalid::{FoundPlace, Invalids};
 use super::{
@@ -16,7 +26,7 @@ use super::{
 };
 use crate::{
     code::{BlockId, ProgramId},
-    compile::{Ast, Node, NodeKind, SourceId, SourceRange, Span},
+    compile::{Ast, Jump, Node, NodeKind, SourceRange, Span},
     evm::{Failure, FailureKind},
 };
 use std::collections::BTreeMap;
@@ -26,6 +36,9 @@ type FailureKey = (ProgramId, u32, FailureKind, Option<[u8; 4]>, Vec<u32>);
 
 /// Basic block, opcode and source range.
 type BlockRead = (BlockId, (u8, SourceRange));
+
+/// A place as the source map has it, and the number of blocks that ran after its own.
+type MappedPlace = Option<(Located, usize)>;
 
 /// An expression that is looked for around a failure.
 pub(super) struct Sought<'a> {
@@ -40,7 +53,8 @@ pub(super) struct Sought<'a> {
 /// The places found so far: the same blocks before the same instruction always lead to the same place.
 #[derive(Debug, Default)]
 pub(super) struct Places {
-    known: BTreeMap<FailureKey, FoundPlace>,
+    known: BTreeMap<FailureKey, MappedPlace>,
+    merged: MergedCode,
     /// Made for the first INVALID.
     invalids: Option<Invalids>,
     /// The instructions that read a block value, by program and kind of value.
@@ -103,14 +117,35 @@ impl Places {
     fn find(&mut self, execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> FoundPlace {
         let way = failure.history.iter().rev().take(MAX_WAY_BACK).map(|block| block.0).collect();
         let key = (failure.program, failure.pc, failure.kind.without_accounts(), failure.selector, way);
-        if let Some(known) = self.known.get(&key) {
-            return *known;
-        }
-        let found = locate(execution, failure, sought);
-        if self.known.len() < MAX_KNOWN {
-            self.known.insert(key, found);
-        }
-        found
+        let mapped = self.known.get(&key).copied().unwrap_or_else(|| {
+            let mapped = locate(execution, failure, sought);
+            if self.known.len() < MAX_KNOWN {
+                self.known.insert(key, mapped);
+            }
+            mapped
+        });
+        let (mapped, later) = mapped?;
+        let Located { range: (source, span), kind } = self.original(execution, failure, mapped, later);
+        Some((Place::of(execution.build, source, span), kind))
+    }
+
+    /// The expression that ran, where the source map has `mapped` this many blocks before a failure.
+    pub(super) fn original(
+        &mut self,
+        execution: &Execution<'_>,
+        failure: &Failure,
+        mapped: Located,
+        later: usize,
+    ) -> Located {
+        let path = Path {
+            build: execution.build,
+            programs: execution.programs,
+            visited: &execution.observation().blocks,
+            program: failure.program,
+            selector: failure.selector,
+            blocks: &failure.history[..failure.history.len().saturating_sub(later)],
+        };
+        self.merged.original(&path, mapped)
     }
 }
 
@@ -119,46 +154,66 @@ fn is_through_ir(execution: &Execution<'_>, failure: &Failure) -> bool {
     execution.build.contract(execution.programs.get(failure.program).contract).is_through_ir()
 }
 
-fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> FoundPlace {
+fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> MappedPlace {
     let program = execution.programs.get(failure.program);
     let fits = |node: &Node| (sought.fits)(node.kind);
-    let place = |source: SourceId, span: Span| Place::of(execution.build, source, span);
-    let own = sought.made_by_itself.then_some(failure.pc);
-    let blocks = failure.history.iter().rev().skip(1).take(MAX_WAY_BACK).map(|block| program.block(*block));
+    let own = sought.made_by_itself.then_some((failure.pc, 0));
+    let blocks = failure.history.iter().rev().enumerate().skip(1).take(MAX_WAY_BACK);
     // In each block what decided comes last; the optimizer may have kept only the place of what led to it.
-    let before = blocks.flat_map(|block| program.instructions_of(block).iter().rev().map(|instruction| instruction.pc));
-    let way: Vec<(SourceId, Span)> = own.into_iter().chain(before).filter_map(|pc| program.range(pc)).collect();
-    for (source, span) in &way {
+    let before = blocks.flat_map(|(later, block)| {
+        program.instructions_of(program.block(*block)).iter().rev().map(move |instruction| (instruction.pc, later))
+    });
+    let way: Vec<(SourceRange, usize)> =
+        own.into_iter().chain(before).filter_map(|(pc, later)| Some((program.range(pc)?, later))).collect();
+    for ((source, span), later) in &way {
         let ast = &execution.build.source(*source).ast;
         if let Some(node) = ast.smallest(*span, fits) {
+            if node.kind == NodeKind::Assert && has_passed(execution, failure, (*source, node.span), *later) {
+                let function = ast.function_at(node.span).unwrap_or(node);
+                return Some((Located { range: (*source, function.span), kind: None }, *later));
+            }
             let node = (sought.narrow)(ast, node);
             // Of assembly before 0.6 the tree has the whole block, and the code knows the instruction.
             let text = |span: Span| span.text(&execution.build.source(*source).text);
             let is_instruction = text(node.span).starts_with("assembly") && names_instruction(text(*span));
             let span = if is_instruction { *span } else { node.span };
-            return Some((place(*source, span), Some(node.kind)));
+            return Some((Located { range: (*source, span), kind: Some(node.kind) }, *later));
         }
     }
     // The places that are left name a whole function or contract. If only one expression in the function that was called
     // can fail this way, that is it; else the function is all that is known.
     let called = |node: &Node| node.selector.is_some() && node.selector == failure.selector;
-    for (source, span) in &way {
+    for ((source, span), later) in &way {
         let ast = &execution.build.source(*source).ast;
         let of_contract = ast.contract_at(*span);
         let by_selector =
             || ast.nodes.iter().find(|node| called(node) && of_contract.is_some_and(|of| of.span.contains(node.span)));
         let Some(function) = ast.function_at(*span).or_else(by_selector) else { continue };
         let mut inside = ast.nodes.iter().filter(|node| function.span.contains(node.span) && fits(node));
-        return match (inside.next(), inside.next()) {
-            (Some(node), None) => Some((place(*source, node.span), Some(node.kind))),
-            _ => Some((place(*source, function.span), None)),
+        let (span, kind) = match (inside.next(), inside.next()) {
+            (Some(node), None) => (node.span, Some(node.kind)),
+            _ => (function.span, None),
         };
+        return Some((Located { range: (*source, span), kind }, *later));
     }
     // No syntax tree, or a shape that it does not show: the smallest range on the way, if the text says what it is.
-    let (source, span) = way.iter().min_by_key(|(_, span)| span.len()).copied()?;
+    let (range @ (source, span), later) = way.iter().min_by_key(|((_, span), _)| span.len()).copied()?;
     let text = span.text(&execution.build.source(source).text);
     let kind = text.starts_with("assert").then_some(NodeKind::Assert);
-    Some((place(source, span), kind))
+    Some((Located { range, kind }, later))
+}
+
+/// Whether the helper of an `assert`, called this many blocks before a failure, has returned. Optimized via-IR code keeps no range
+/// of an assertion that always fails, so the last one on the path may be an earlier one.
+fn has_passed(execution: &Execution<'_>, failure: &Failure, assertion: SourceRange, later: usize) -> bool {
+    let program = execution.programs.get(failure.program);
+    let exits = failure.history.iter().rev().take(later + 1).rev().map(|block| program.block(*block).last);
+    let jumps: Vec<_> = exits.filter_map(|pc| Some((program.element(pc)?.jump, program.range(pc)))).collect();
+    let contract = execution.build.contract(program.contract);
+    contract.is_through_ir()
+        && contract.is_optimized()
+        && jumps.first() == Some(&(Jump::In, Some(assertion)))
+        && jumps[1..].iter().find(|(jump, _)| *jump != Jump::Regular).is_some_and(|(jump, _)| *jump == Jump::Out)
 }
 
 /// Whether assembly begins with an instruction that stores, calls, or ends a contract.

@@ -2,7 +2,7 @@
 
 use super::{
     execution::Execution,
-    place::{Places, Sought},
+    place::{Located, Places, Sought},
     triage::block::{self, Mover},
     violation::{Cause, Place, Violation},
 };
@@ -67,6 +67,14 @@ impl<'a> Violations<'a> {
         sought: &Sought<'_>,
     ) -> Option<Place> {
         self.places.expression(execution, &execution.observation().failures[failure], sought)
+    }
+
+    /// The place of the arithmetic that ran, where the source map has `mapped` at the failure with this index.
+    pub(super) fn arithmetic(&mut self, execution: &Execution<'_>, failure: usize, mapped: Place) -> Place {
+        let Some(mapped) = Located::of_arithmetic(execution.build, mapped) else { return mapped };
+        let (source, span) =
+            self.places.original(execution, &execution.observation().failures[failure], mapped, 0).range;
+        Place::of(execution.build, source, span)
     }
 
     /// The place where the transaction reads what the mover changes: a block's hash or randomness, or else its number or time.

@@ -4,12 +4,14 @@
 mod address_flow;
 mod ast;
 mod comments;
+mod comparison;
 mod decisions;
 mod declarations;
 mod definition;
 mod operations;
 mod outline;
 mod placements;
+mod signedness;
 mod slot_expression;
 mod span;
 pub(crate) mod storage_layout;
@@ -23,6 +25,7 @@ pub(crate) use address_flow::indirect::{Indirect, TRANSFERRED_TOKEN, used_indire
 pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
 pub use ast::{Ast, Enum, Node, NodeKind};
 pub use comments::Comments;
+pub(crate) use comparison::{BinaryComparison, arguments};
 pub use decisions::{Decider, Decision};
 pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
 pub(crate) use definition::Definition;
@@ -32,6 +35,7 @@ pub use placements::{
     MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
     StructUse, WrittenHash,
 };
+pub(crate) use signedness::Scope;
 pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
 pub use span::{LineIndex, Span};
 pub use storage_layout::value_bytes;

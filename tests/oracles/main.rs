@@ -17,6 +17,7 @@ mod oracle_pages;
 mod overflow;
 mod paid_again;
 mod payments;
+mod placement;
 mod reentrancy;
 mod releases;
 mod slots;

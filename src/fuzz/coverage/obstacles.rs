@@ -9,7 +9,6 @@ use crate::{
     finding::{Compared, told_call},
     fuzz::session::Session,
     harness::Action,
-    oracle::ComparedWord,
 };
 use std::{
     cmp::Reverse,
@@ -67,10 +66,9 @@ impl Session {
         let guard = guard(program, id, blocks, |block| states.get(block.0 as usize).copied(), state)?;
         let (source, span) = program.range(guard.edge.pc)?;
         let never = self.never(program, guard, (source, span));
-        let text = |span: Span| span.text(&self.harness.build.source(source).text);
         let closest = match never {
             Never::Was(condition, value) if state == BlockState::Open => {
-                self.closest(guard.edge, text(condition), value)
+                self.closest(guard.edge, (source, condition), value)
             }
             _ => None,
         };
@@ -98,7 +96,7 @@ impl Session {
     }
 
     /// The call of the corpus that came closest to an edge, on which a condition has this value.
-    fn closest(&self, edge: Edge, condition: &str, value: bool) -> Option<ClosestCall> {
+    fn closest(&self, edge: Edge, condition: SourceRange, value: bool) -> Option<ClosestCall> {
         let entry = self.shared.closest(edge)?;
         let call = self.harness.call(Action::Call(&entry.transaction), entry.state.snapshot.moment());
         let mut executor = self.harness.executor();
@@ -108,7 +106,7 @@ impl Session {
         let branch = branches.min_by_key(|branch| branch.cost())?;
         Some(ClosestCall {
             call: told_call(&self.harness, &entry.transaction),
-            compared: Compared::of(&self.harness, condition, ComparedWord::of_branch(branch), !value),
+            compared: Compared::of_branch(&self.harness, condition, branch, !value),
         })
     }
 }

@@ -32,8 +32,6 @@ type InvalidKey = (ProgramId, u32, Option<BlockId>, Option<[u8; 4]>, Standing);
 /// Expressions to whose place their check maps.
 const CHECKS: [NodeKind; 5] =
     [NodeKind::Assert, NodeKind::Division, NodeKind::Index, NodeKind::Pop, NodeKind::Conversion];
-/// The text in a contract's settings that shows that no code is shared.
-const UNOPTIMIZED: &str = "\"optimizer\":{\"enabled\":false";
 /// Places that are remembered; chosen by hand.
 const MAX_KNOWN: usize = 4096;
 
@@ -66,7 +64,7 @@ impl Invalids {
             .selected
             .entry((failure.program, failure.selector))
             .or_insert_with(|| self.syntax.selected(build, program, failure.selector));
-        let optimized = !build.contract(program.contract).settings.contains(UNOPTIMIZED);
+        let optimized = build.contract(program.contract).is_optimized();
         let walker = Walker { build, program, syntax: &self.syntax, selected };
         let mut standing = Standing { function: RunningFunction::Outermost, borrowed: None };
         if optimized || place(program, failure.pc).is_none() {

@@ -1,10 +1,13 @@
 //! Checks, run otherwise: with other arguments, and on the state right after the setup.
 
+pub use crate::oracle::operands::ComparedWord;
 use crate::{
     code::{BlockId, Exit, ProgramId},
-    evm::{Branch, Failure, FailureKind, Operator, Outcome, SlotAccess, Snapshot},
+    compile::{Node, SourceRange},
+    evm::{Branch, Failure, FailureKind, Outcome, SlotAccess, Snapshot},
     input::{Field, PropertyKind, Transaction, Type, ValuePart},
     oracle::{
+        operands,
         trial::Trial,
         violation::{Place, Violation},
     },
@@ -23,23 +26,6 @@ const LENGTHS: [u64; 3] = [20, 32, 64];
 /// Who calls, as people write it.
 const SENDERS: [&str; 3] = ["sender", "msgSender", "_msgSender"];
 
-/// A side of a comparison.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ComparedWord {
-    /// The word.
-    pub word: U256,
-    /// Whether it was compared as a signed number.
-    pub signed: bool,
-}
-
-impl ComparedWord {
-    /// Both sides of the comparison that decided a branch.
-    pub fn of_branch(branch: &Branch) -> [Self; 2] {
-        let signed = matches!(branch.operator, Operator::SignedLess | Operator::SignedGreater);
-        [branch.left, branch.right].map(|word| Self { word, signed })
-    }
-}
-
 /// The check that a violation failed at, as the code has it.
 struct FailedCheck {
     program: ProgramId,
@@ -49,6 +35,8 @@ struct FailedCheck {
     reads: BTreeSet<SlotAccess>,
     /// The sides of the comparison that decided.
     sides: Option<[ComparedWord; 2]>,
+    /// The same, if they are the operands of an `assert`.
+    operands: Option<[ComparedWord; 2]>,
 }
 
 /// The property that the last call states, and its outcome, if it shows the violation.
@@ -114,11 +102,8 @@ pub(in crate::oracle) fn other_arguments(trial: &mut Trial<'_>, violation: &Viol
 pub(in crate::oracle) fn sides(trial: &mut Trial<'_>, violation: &Violation) -> Option<[ComparedWord; 2]> {
     let last = trial.last.as_ref()?;
     let (before, transaction) = (last.before.clone(), last.transaction.clone());
-    let condition = asserted_condition(trial, violation)?;
-    let has_any = |marks: [&str; 3]| marks.iter().any(|it| condition.contains(it));
-    let compares = has_any(["<", ">", "="]) && !has_any(["&", "|", "?"]);
-    let check = failed_check(trial, &before, &transaction, violation)?;
-    check.sides.filter(|_| compares)
+    asserted_condition(trial, violation)?;
+    failed_check(trial, &before, &transaction, violation)?.operands
 }
 
 /// The account that comes past an assertion which compares the sender with it, and nothing else.
@@ -169,7 +154,11 @@ fn failed_check(
     let is_own =
         |branch: &&Branch| branch.program == failure.program && (failure.depth == 0 || Some(branch.pc) == deciding);
     let decided = observation.branches.iter().rfind(is_own);
+    let (build, assertion) = (&trial.harness.build, (violation.place.source, violation.place.span));
+    let operands = decided.filter(|_| observation.length == observation.branches.len() as u64);
     Some(FailedCheck {
+        operands: operands
+            .and_then(|branch| operands::of_assertion(build, program, (&failure.history[..], branch), assertion)),
         program: failure.program,
         block: block_of(trial, failure, violation.place),
         reads: observation.reads.iter().copied().collect(),
@@ -180,14 +169,21 @@ fn failed_check(
 /// The last block with code of a place before a failure was decided: whoever comes past the check enters it, too.
 fn block_of(trial: &Trial<'_>, failure: &Failure, place: Place) -> Option<BlockId> {
     let program = trial.harness.programs.get(failure.program);
-    let is_inside = |block: &&BlockId| {
-        let instructions = program.instructions_of(program.block(**block));
-        let mut ranges = instructions.iter().filter_map(|instruction| program.range(instruction.pc));
-        ranges.any(|(source, span)| source == place.source && place.span.contains(span))
+    let last_with = |is_it: &dyn Fn(SourceRange) -> bool| {
+        let has_it = |block: &&BlockId| {
+            let instructions = program.instructions_of(program.block(**block));
+            instructions.iter().filter_map(|instruction| program.range(instruction.pc)).any(is_it)
+        };
+        let decides = |block: &&BlockId| program.block(**block).exit == Exit::Branch;
+        failure.history.iter().rev().skip(1).skip_while(|block| !decides(block)).find(has_it).copied()
     };
-    let decides = |block: &&BlockId| program.block(**block).exit == Exit::Branch;
-    let mut before = failure.history.iter().rev().skip(1).skip_while(|block| !decides(block));
-    before.find(is_inside).copied()
+    let build = &trial.harness.build;
+    last_with(&|(source, span)| source == place.source && place.span.contains(span)).or_else(|| {
+        // Merged code has the range of another expression of the same kind.
+        let own = build.source(place.source).ast.nodes.iter().rfind(|node| node.span == place.span)?;
+        let is_alike = |node: &Node| node.kind == own.kind;
+        last_with(&|(source, span)| build.source(source).ast.smallest(span, is_alike).is_some())
+    })
 }
 
 /// Whether a call comes past the check without failing at any, from the same words of storage: else it only stays away from what
@@ -220,16 +216,16 @@ pub(super) fn others(trial: &Trial<'_>, call: &Transaction, sides: Option<[Compa
     // All fields get their first value before any gets its second.
     for nth in 0..fields.iter().map(|field| field.others.len()).max().unwrap_or(0) {
         for OtherWords { field, word, others: words } in &fields {
+            let Some(value) = words.get(nth).filter(|value| *value != word) else { continue };
             let mut other = call.clone();
-            if let Some(value) = words.get(nth).filter(|value| *value != word)
-                && other.set_word(function, field, *value)
-                && !others.contains(&other)
-            {
+            if other.set_word(function, field, *value) && !others.contains(&other) {
                 others.push(other);
+                if others.len() == MAX_TRIED {
+                    return others;
+                }
             }
         }
     }
-    others.truncate(MAX_TRIED);
     others
 }
 

@@ -1,12 +1,18 @@
-//! The comparison that fails in a property: where it stands, and its two sides. Assertions of forge's revert with the values of both
-//! sides, and those of ds-test log them; what else compares is taken from the instruction.
+//! The comparison that fails in a property, with its operands. Forge's assertions revert with both values and ds-test's log them; any
+//! other comparison is read from its instruction.
 
 use super::checks::ComparedWord;
 use crate::{
-    compile::{SourceRange, Span},
-    evm::{Comparison, Outcome, Status},
-    harness::Action,
-    oracle::trial::Trial,
+    code::{BlockId, Program, ProgramId},
+    compile::{Build, NodeKind, SourceId, SourceRange, Span},
+    evm::{CallTarget, Comparison, MAX_TRACE, Observation, Operator, Outcome, Status},
+    harness::{Action, Harness},
+    oracle::{
+        operands::operands,
+        place::{Located, MergedCode, TracedFrames},
+        trial::Trial,
+    },
+    syntax::{arguments, tokens::tokens},
 };
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Log, keccak256};
@@ -26,87 +32,240 @@ pub struct StatedComparison {
 /// The values of two sides.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StatedSides {
-    /// As the assertion tells them, the left one first.
+    /// As the assertion reports them, the left one first.
     Told([String; 2]),
     /// As they were compared; which is which is not certain.
     Compared([ComparedWord; 2]),
 }
 
-/// What an assertion tells about two values.
+/// The relations in the message of a forge assertion.
 const RELATIONS: [&str; 6] = [" != ", " == ", " >= ", " <= ", " > ", " < "];
-/// The logs of ds-test that name a value.
-const NAMED: [&str; 5] = [
-    "uint(string,uint256)",
-    "int(string,int256)",
-    "address(string,address)",
-    "bytes32(string,bytes32)",
-    "string(string,string)",
+/// The assertions of forge-std that compare their first two arguments.
+const COMPARING: [&str; 6] = ["assertEq", "assertNotEq", "assertLt", "assertLe", "assertGt", "assertGe"];
+/// The events `log_named_NAME(string,TYPE)` of ds-test.
+const NAMED: [(&str, DynSolType); 5] = [
+    ("uint", DynSolType::Uint(256)),
+    ("int", DynSolType::Int(256)),
+    ("address", DynSolType::Address),
+    ("bytes32", DynSolType::FixedBytes(32)),
+    ("string", DynSolType::String),
 ];
-/// What stands in front of a comparison that has to hold.
+/// The tokens that precede a comparison that has to hold.
 const STATES: [&str; 5] = ["require", "assert", "assertTrue", "return", "&&"];
+/// Logs that are examined for a failed assertion, the latest first. Heuristic.
+const MAX_LOGS: usize = 32;
 
-/// The comparison that fails in the last call; `ended` is how that ends.
+/// The comparison that fails in the last call, whose outcome is `ended`.
 pub(in crate::oracle) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Option<StatedComparison> {
     let last = trial.last.as_ref()?;
-    let (source, span) = trial.harness.definition(last.transaction.call)?;
+    let property = trial.harness.definition(last.transaction.call)?;
     let call = trial.harness.call(Action::Call(last.transaction), last.before.moment());
+    let CallTarget::Account(account, _) = &call.target else { return None };
     trial.runner.executor.set_detailed(true);
     trial.runner.executor.run(&last.before, &call);
     trial.runner.executor.set_detailed(false);
-    // What a property calls for its assertions stands in it, or else beside it in its file.
-    let text = &*trial.harness.build.source(source).text;
-    let places = [span, Span::new(0, text.len() as u32)];
-    let values = match ended.status {
-        Status::Revert => told_values(&ended.told(|_| None)),
-        _ => logged_values(&ended.logs),
+    let observation = trial.runner.executor.observation();
+    let run = Run {
+        harness: trial.harness,
+        observation,
+        traced: TracedFrames::of(trial.harness, observation),
+        file: property.0,
     };
-    places.into_iter().find_map(|place| match &values {
-        Some(values) => {
-            let range = asserted(trial, (source, place), text, ended.status == Status::Success)?;
-            Some(StatedComparison { range, sides: StatedSides::Told(values.clone()), holds: false })
+    let told = |(range, values)| StatedComparison { range, sides: StatedSides::Told(values), holds: false };
+    if let Some(values) = told_values(&ended.told(|_| None)).filter(|_| ended.status == Status::Revert) {
+        return run.reverting_assertion(property).map(|range| told((range, values)));
+    }
+    let logs: Vec<&Log> = ended.logs.iter().filter(|log| log.address == *account).collect();
+    // The property's own comparisons come before those of the helpers in its file.
+    let file = Span::new(0, run.build().source(run.file).text.len() as u32);
+    let compared = || [property.1, file].into_iter().find_map(|place| run.compared(place));
+    run.logging_assertion(&logs).map(told).or_else(compared)
+}
+
+/// The detailed run of a failing property.
+struct Run<'a> {
+    harness: &'a Harness,
+    observation: &'a Observation,
+    traced: TracedFrames<'a>,
+    /// The source of the property.
+    file: SourceId,
+}
+
+impl Run<'_> {
+    fn build(&self) -> &Build {
+        &self.harness.build
+    }
+
+    fn text(&self, (source, span): SourceRange) -> &str {
+        span.text(&self.build().source(source).text)
+    }
+
+    fn is_truncated(&self) -> bool {
+        self.observation.trace.len() >= MAX_TRACE
+    }
+
+    /// The program and the blocks of the property's own frame.
+    fn outermost(&self) -> Option<(ProgramId, &[BlockId])> {
+        let (program, blocks) = self.traced.frames.first()?;
+        Some(((*program)?, blocks))
+    }
+
+    /// The name of the function that the call at exactly this range calls.
+    fn callee_name(&self, (source, span): SourceRange) -> Option<&str> {
+        let nodes = &self.build().source(source).ast.nodes;
+        nodes.iter().find(|node| node.span == span && node.kind == NodeKind::Call).map(|node| node.name.as_str())
+    }
+
+    fn is_assertion(&self, call: SourceRange) -> bool {
+        self.callee_name(call).is_some_and(|name| name.starts_with("assert"))
+    }
+
+    /// The call of the assertion in which the property reverted.
+    fn reverting_assertion(&self, property: SourceRange) -> Option<SourceRange> {
+        let (id, blocks) = self.outermost()?;
+        let program = self.harness.programs.get(id);
+        if self.is_truncated() {
+            return self.unfinished_assertion(id, property);
         }
-        None => compared(trial, (source, place), text),
+        let mut merged = MergedCode::default();
+        let mut sites = Vec::new();
+        // The revert of a cheatcode, or of any other external call, is passed on.
+        if let [before @ .., last] = blocks
+            && find(program, *last, &[opcode::RETURNDATACOPY]).is_some()
+            && let Some(call) = before.last().and_then(|id| find(program, *id, &[opcode::CALL, opcode::STATICCALL]))
+            && let Some(range) = program.range(call).filter(|range| self.callee_name(*range).is_some())
+        {
+            let site =
+                merged.original(&self.traced.path(0, before.len() - 1)?, Located { range, kind: Some(NodeKind::Call) });
+            sites.push(Some(site.range).filter(|site| self.is_assertion(*site))?);
+        }
+        let calls = merged.active_calls(&self.traced.path(0, blocks.len().checked_sub(1)?)?);
+        let innermost = calls.iter().position(|call| !sites.is_empty() || self.is_assertion(call.site.range));
+        let calls = &calls[innermost.unwrap_or(calls.len())..];
+        // The assertion that failed may be inlined into a helper that compares other values than its arguments.
+        if sites.is_empty() && !self.assertions_in(calls.first()?.callee).all(|site| self.forwards(site).is_some()) {
+            return None;
+        }
+        sites.extend(calls.iter().map(|call| call.site.range));
+        self.outermost_with_same_arguments(&sites)
+    }
+
+    fn assertions_in(&self, (source, function): SourceRange) -> impl Iterator<Item = SourceRange> {
+        let nodes = self.build().source(source).ast.nodes.iter();
+        let inside = nodes.filter(move |node| function.contains(node.span) && node.kind == NodeKind::Call);
+        inside.filter(|node| node.name.starts_with("assert")).map(move |node| (source, node.span))
+    }
+
+    /// The name of the function around a call, if the call passes on its first two parameters.
+    fn forwards(&self, site: SourceRange) -> Option<&str> {
+        let function = self.build().source(site.0).ast.function_at(site.1)?;
+        let (parameters, arguments) = (parameters(self.text((site.0, function.span)))?, arguments(self.text(site))?);
+        (arguments.get(..2)? == parameters.get(..2)?).then_some(function.name.as_str())
+    }
+
+    /// The last assertion in the property that was entered, if it never returned. This needs no trace.
+    fn unfinished_assertion(&self, id: ProgramId, property: SourceRange) -> Option<SourceRange> {
+        let program = self.harness.programs.get(id);
+        let visited = || self.observation.blocks.iter().filter(|visit| visit.program == id).map(|visit| visit.block);
+        let mut calls = visited().rev().filter_map(|block| program.range(program.block(block).last));
+        let site =
+            calls.find(|site| site.0 == property.0 && property.1.contains(site.1) && self.is_assertion(*site))?;
+        let mut instructions = visited().flat_map(|block| program.instructions_of(program.block(block)));
+        let push = instructions.find(|it| it.immediate > 0 && program.range(it.pc) == Some(site))?;
+        let return_address = program.jump_target(push.pushed(&program.code)?)?;
+        (COMPARING.contains(&self.callee_name(site)?) && visited().all(|block| block != return_address)).then_some(site)
+    }
+
+    /// Of nested calls, the innermost first, the last one that is an assertion of the same two values, if it is in the property's file.
+    fn outermost_with_same_arguments(&self, sites: &[SourceRange]) -> Option<SourceRange> {
+        let is_wrapper =
+            |pair: &&[SourceRange]| self.is_assertion(pair[1]) && self.forwards(pair[0]) == self.callee_name(pair[1]);
+        let wrappers = sites.windows(2).take_while(is_wrapper);
+        // The parameters of an inlined wrapper would say nothing.
+        let is_in_wrapper = |site| self.forwards(site).is_some_and(|name| name.starts_with("assert"));
+        sites.get(wrappers.count()).copied().filter(|site| site.0 == self.file && !is_in_wrapper(*site))
+    }
+
+    /// The call of the last assertion that logged its arguments, and their values.
+    fn logging_assertion(&self, logs: &[&Log]) -> Option<(SourceRange, [String; 2])> {
+        let (id, blocks) = self.outermost()?;
+        if self.is_truncated() || logs.is_empty() {
+            return None;
+        }
+        let (program, mut merged) = (self.harness.programs.get(id), MergedCode::default());
+        let logging = (0..blocks.len()).rev().filter(|at| find(program, blocks[*at], &[opcode::LOG1]).is_some());
+        let (calls, labels) = logging.take(MAX_LOGS).find_map(|at| {
+            let calls = merged.active_calls(&self.traced.path(0, at)?);
+            let innermost = calls.first().filter(|call| self.is_assertion(call.site.range))?;
+            let labels = labels(self.text(innermost.callee))?;
+            Some((calls, labels))
+        })?;
+        let [left, right] = labels.map(|label| logged_value(logs, label));
+        let sites = Vec::from_iter(calls.iter().map(|call| call.site.range));
+        Some((self.outermost_with_same_arguments(&sites)?, [left?, right?]))
+    }
+
+    /// The last comparison in this part of the file, if it made the property fail.
+    fn compared(&self, place: Span) -> Option<StatedComparison> {
+        let (build, text) = (self.build(), &*self.build().source(self.file).text);
+        let (comparison, operator, span) = self.observation.comparisons.iter().rev().find_map(|comparison| {
+            let program = self.harness.programs.get(comparison.program);
+            let operator = operator(program.code[comparison.pc as usize])?;
+            let (source, span) = program.range(comparison.pc)?;
+            let is_there = source == self.file && place.contains(span) && is_comparison(span.text(text));
+            is_there.then_some((comparison, operator, span))
+        })?;
+        let range = self.original(comparison, span)?;
+        let text = &*build.source(range.0).text;
+        let before = text.get(..range.1.start as usize)?.trim_end_matches([' ', '(', '\n', '\t', '\r']);
+        let holds = before.ends_with("if") && returns_false(text.get(range.1.end as usize..)?);
+        if !holds && !STATES.iter().any(|word| before.ends_with(word)) {
+            return None;
+        }
+        let sides = operands(build, range, operator, [comparison.left, comparison.right], holds)?;
+        Some(StatedComparison { range, sides: StatedSides::Compared(sides), holds })
+    }
+
+    /// The comparison that ran, where the source map has `mapped`. In merged code only the condition of a check can be traced.
+    fn original(&self, comparison: &Comparison, mapped: Span) -> Option<SourceRange> {
+        let block = self.harness.programs.get(comparison.program).block_of(comparison.pc)?;
+        let frames = self.traced.frames.iter().enumerate().rev().filter(|(_, it)| it.0 == Some(comparison.program));
+        let mut paths = frames.filter_map(|(frame, (_, blocks))| {
+            self.traced
+                .path(frame, blocks.iter().rposition(|it| *it == block).filter(|_| !self.is_truncated()).unwrap_or(0))
+        });
+        let Some(path) = paths.next() else { return Some((self.file, mapped)) };
+        let ast = &self.build().source(self.file).ast;
+        let check = ast.smallest(mapped, |node| matches!(node.kind, NodeKind::Call | NodeKind::Assert));
+        let at =
+            Located { range: (self.file, check.map_or(mapped, |node| node.span)), kind: check.map(|node| node.kind) };
+        let original = MergedCode::default().original(&path, at);
+        if original == at {
+            return Some((self.file, mapped));
+        }
+        let (source, span) = original.range;
+        Some((source, self.build().source(source).ast.decision_at(span)?.condition))
+    }
+}
+
+/// The offset of the last instruction of a block with one of these opcodes.
+fn find(program: &Program, block: BlockId, opcodes: &[u8]) -> Option<u32> {
+    program.instructions_of(program.block(block)).iter().rfind(|it| opcodes.contains(&it.opcode)).map(|it| it.pc)
+}
+
+fn operator(instruction: u8) -> Option<Operator> {
+    Some(match instruction {
+        opcode::EQ => Operator::Equal,
+        opcode::SUB | opcode::XOR => Operator::Differ,
+        opcode::LT => Operator::Less,
+        opcode::GT => Operator::Greater,
+        opcode::SLT => Operator::SignedLess,
+        opcode::SGT => Operator::SignedGreater,
+        _ => return None,
     })
 }
 
-/// The last call of an assertion that was made in this place. A soft assertion logs its failure, and others follow it.
-fn asserted(trial: &Trial<'_>, (source, place): SourceRange, text: &str, is_soft: bool) -> Option<SourceRange> {
-    let programs = &trial.harness.programs;
-    let entered = trial.runner.executor.observation().entered().into_iter().rev().skip_while(|(program, block)| {
-        let program = programs.get(*program);
-        let logs = || program.instructions_of(program.block(*block)).iter().any(|it| it.opcode == opcode::LOG1);
-        is_soft && !(program.contract == trial.harness.contract && logs())
-    });
-    let mut ranges = entered.filter_map(|(program, block)| {
-        let program = programs.get(program);
-        program.range(program.block(block).last)
-    });
-    ranges.find(|(of, span)| *of == source && place.contains(*span) && span.text(text).starts_with("assert"))
-}
-
-/// The last comparison that was made in this place, if it has to hold there, or must not.
-fn compared(trial: &Trial<'_>, (source, place): SourceRange, text: &str) -> Option<StatedComparison> {
-    let programs = &trial.harness.programs;
-    let comparisons = trial.runner.executor.observation().comparisons.iter().rev();
-    let operator = |comparison: &Comparison| programs.get(comparison.program).code[comparison.pc as usize];
-    let compares = |opcode: u8| {
-        matches!(opcode, opcode::EQ | opcode::LT | opcode::GT | opcode::SLT | opcode::SGT | opcode::SUB | opcode::XOR)
-    };
-    let mut compared = comparisons.filter(|comparison| compares(operator(comparison))).filter_map(|comparison| {
-        let (of, span) = programs.get(comparison.program).range(comparison.pc)?;
-        let is_there = of == source && place.contains(span) && is_comparison(span.text(text));
-        is_there.then_some((comparison, span))
-    });
-    let (comparison, span) = compared.next()?;
-    let before = text[..span.start as usize].trim_end_matches([' ', '(', '\n', '\t', '\r']);
-    let signed = matches!(operator(comparison), opcode::SLT | opcode::SGT);
-    let sides = [comparison.left, comparison.right].map(|word| ComparedWord { word, signed });
-    let holds = before.ends_with("if") && returns_false(&text[span.end as usize..]);
-    let is_stated = holds || STATES.iter().any(|word| before.ends_with(word));
-    is_stated.then_some(StatedComparison { range: (source, span), sides: StatedSides::Compared(sides), holds })
-}
-
-/// Whether an expression compares, and not only something within it.
+/// Whether the outermost operator of an expression is a comparison.
 fn is_comparison(expression: &str) -> bool {
     let mut depth = 0_i32;
     expression.chars().any(|letter| {
@@ -119,7 +278,7 @@ fn is_comparison(expression: &str) -> bool {
     })
 }
 
-/// Whether the condition of an `if` ends here, and what follows returns false.
+/// Whether the condition of an `if` ends here, and its body returns false.
 fn returns_false(after: &str) -> bool {
     let then = after
         .trim_start()
@@ -128,34 +287,47 @@ fn returns_false(after: &str) -> bool {
     then.is_some_and(|then| then.starts_with("return false;"))
 }
 
-/// The two values that an assertion of ds-test logged last, by names that newer and older versions give them.
-fn logged_values(logs: &[Log]) -> Option<[String; 2]> {
-    let mut named = logs.iter().rev().filter_map(named_value);
-    let is = |names: [&'static str; 2]| move |(name, _): &(String, String)| names.contains(&name.as_str());
-    let (_, right) = named.find(is(["Right", "Actual"]))?;
-    let (_, left) = named.next().filter(is(["Left", "Expected"]))?;
-    Some([left, right])
+/// The names of a function's parameters.
+fn parameters(function: &str) -> Option<Vec<&str>> {
+    let declared = arguments(&function[..=function.find(')')?])?;
+    declared.into_iter().map(|parameter| parameter.split_whitespace().next_back()).collect()
 }
 
-/// The name and the value of a log of ds-test, such as `log_named_uint(string,uint256)`.
-fn named_value(log: &Log) -> Option<(String, String)> {
-    let topic = log.topics().first()?;
-    let kind = NAMED.iter().find(|kind| keccak256(format!("log_named_{kind}")) == *topic)?;
-    let ty = DynSolType::parse(kind.split_once('(')?.1.split_once(',')?.1.trim_end_matches(')')).ok()?;
-    let value = DynSolType::Tuple(vec![DynSolType::String, ty]).abi_decode_params(&log.data.data).ok()?;
-    let [DynSolValue::String(name), value] = value.as_tuple()? else { return None };
-    let told = match value {
+/// The labels under which an assertion logs its first two parameters. Libraries disagree on which one is `Expected`.
+fn labels(function: &str) -> Option<[&str; 2]> {
+    let (parameters, words) = (parameters(function)?, tokens(function));
+    let label = |parameter: &str| {
+        let is_logged = |[label, comma, value, next]: [&str; 4]| {
+            label.starts_with(['"', '\'']) && (comma, value) == (",", parameter) && matches!(next, ")" | "," | "?")
+        };
+        let found = words.windows(4).find(|four| is_logged([0, 1, 2, 3].map(|at| four[at].text)))?;
+        Some(found[0].text.trim_matches(['"', '\'']))
+    };
+    Some([label(parameters.first()?)?, label(parameters.get(1)?)?]).filter(|[left, right]| left != right)
+}
+
+/// The value of the last log with this label, if it is an event of ds-test.
+fn logged_value(logs: &[&Log], label: &str) -> Option<String> {
+    let decode = |log: &Log, types: Vec<DynSolType>| match DynSolType::Tuple(types).abi_decode_params(&log.data.data) {
+        Ok(DynSolValue::Tuple(mut values)) => values.pop(),
+        _ => None,
+    };
+    let log =
+        logs.iter().rfind(|log| decode(log, vec![DynSolType::String]).is_some_and(|it| it.as_str() == Some(label)))?;
+    let is_its_event =
+        |(name, ty): &(&str, DynSolType)| log.topics() == [keccak256(format!("log_named_{name}(string,{ty})"))];
+    let (_, ty) = NAMED.into_iter().find(is_its_event)?;
+    Some(match decode(log, vec![DynSolType::String, ty])? {
         DynSolValue::Uint(word, _) => word.to_string(),
         DynSolValue::Int(word, _) => word.to_string(),
         DynSolValue::Address(address) => address.to_string(),
         DynSolValue::FixedBytes(word, _) => word.to_string(),
         DynSolValue::String(text) => format!("{text:?}"),
         _ => return None,
-    };
-    Some((name.trim().to_owned(), told))
+    })
 }
 
-/// The two values at the end of what an assertion says: `assertion failed: 2 != 1`.
+/// The two values at the end of the message of an assertion: `assertion failed: 2 != 1`.
 fn told_values(told: &str) -> Option<[String; 2]> {
     let text = told.strip_prefix("revert \"")?.strip_suffix('"')?;
     let (at, relation) = RELATIONS.iter().filter_map(|relation| Some((text.rfind(relation)?, *relation))).max()?;
