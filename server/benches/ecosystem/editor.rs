@@ -6,6 +6,7 @@ use crate::{
     client::{self, Client, uri, vscode},
     compare::{items, text},
     forge::solc_executable,
+    process::processor_time,
     results::{Column, Measured},
     watch::{Peak, SAMPLE, watch},
 };
@@ -25,10 +26,11 @@ const SOLC: Column = Column::new("solc alone (s)", 1);
 const COLD: Column = Column::new("first transaction (s)", 1);
 const RATIO: Column = Column::new("÷ (2 × solc + 1 s)", 2).at_most(1.0);
 const WARM: Column = Column::new("with cache (s)", 1);
+const CORES: Column = Column::new("cores", 2);
 const MEMORY: Column = Column::new("MiB", 0).at_most(1024.0);
 const ALL_MEMORY: Column = Column::new("MiB with solc", 0).at_most(2048.0);
 
-pub(crate) const COLUMNS: &[Column] = &[SOLC, COLD, RATIO, WARM, MEMORY, ALL_MEMORY];
+pub(crate) const COLUMNS: &[Column] = &[SOLC, COLD, RATIO, WARM, CORES, MEMORY, ALL_MEMORY];
 
 pub(crate) fn measure(subject: &Subject, arguments: &Arguments, measured: &mut Measured) {
     let Some((file, input)) = file_to_open(subject) else {
@@ -46,6 +48,9 @@ pub(crate) fn measure(subject: &Subject, arguments: &Arguments, measured: &mut M
         match session.first_transaction(&file, arguments.timeout()) {
             Ok(time) => {
                 measured.set(&column, time.as_secs_f64());
+                if measured.get(&CORES).is_none() {
+                    measured.set(&CORES, processor_time(session.client.id()).div_duration_f64(time));
+                }
                 session.idle_for(Duration::from_secs(arguments.seconds));
             }
             Err(why) => measured.fail("no transaction", &why),

@@ -46,6 +46,8 @@ pub(crate) fn measure(subject: &Subject, arguments: &Arguments, measured: &mut M
         measured.fail("crash", &format!("{}: {last_line}", run.output.status));
     } else if report.is_none() {
         measured.fail("no report", last_line);
+    } else if measured.get(&STALL).is_none() {
+        measured.fail("no progress", "no progress line gave the times of the run");
     }
     // A line such as `error[assertion] …` announces a finding, which the report has in its final form.
     let is_finding = |line: &str| line.split(' ').next().is_some_and(|word| word.ends_with(']'));
