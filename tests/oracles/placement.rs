@@ -1,20 +1,26 @@
 //! A failure has the same place and the same operands however the code is compiled.
 
-use crate::support::{campaign::fuzz_build, given, sandbox::Sandbox, slow};
+use crate::support::{
+    self,
+    campaign::{self, fuzz_build},
+    counterexamples, given,
+    sandbox::Sandbox,
+    slow,
+};
 use bellwether::{
     code::Programs,
     compile::Build,
-    finding::{self, Finding},
+    finding::{self, Finding, Saved},
     harness::Harness,
     input::{Sequence, Transaction},
-    oracle::{self, OracleSet, Place, PlaceKind},
-    project::Config,
+    oracle::{self, OracleSet, Place, PlaceKind, Violation},
+    project::{Config, Level, Project},
     world::World,
 };
 use expect_test::{Expect, expect};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use std::{fmt::Write, sync::Arc};
+use std::{collections::BTreeSet, fmt::Write, sync::Arc};
 
 const PLAIN: &str = "optimizer = false";
 const OPTIMIZED: &str = "optimizer = true";
@@ -402,4 +408,52 @@ fn failures_in_random_contracts_are_as_exact_as_via_ir_allows() {
             301 exact, 41 at a function, 0 elsewhere"#]]
         .assert_eq(&format!("{}\n{}", agreement(IR), agreement(OPTIMIZED_IR)));
     }
+}
+
+/// Replays the findings of all fixtures on other builds, and lists those whose failure is at another line there.
+fn moved_in_fixtures(optimizer: bool, via_ir: bool) -> String {
+    let (mut moved, mut replayed) = (BTreeSet::new(), 0);
+    for root in support::projects() {
+        let (name, mut project) = (root.file_name().unwrap().to_str().unwrap(), Project::load(&root).unwrap());
+        (project.compiler.optimizer, project.compiler.via_ir) = (Some(false), false);
+        let findings = counterexamples::replay(name, &campaign::build(&project), &project.config, 150).findings;
+        (project.compiler.optimizer, project.compiler.via_ir) = (Some(optimizer), via_ir);
+        let build = campaign::build(&project);
+        let programs = Arc::new(Programs::of(&build));
+        for finding in findings.iter().filter(|it| it.level <= Level::Warning && it.harness.suite().is_none()) {
+            let saved = Saved::read(&finding.to_json(".")).unwrap();
+            let harness =
+                Harness::with_config(build.clone(), programs.clone(), saved.contract(&build).unwrap(), &project.config);
+            let harness = Arc::new(harness.unwrap());
+            let Ok(sequence) = saved.sequence(&harness.calls) else { continue };
+            let mut oracles = OracleSet::of(&harness, oracle::enabled(&project.config));
+            let violations = finding::last_violations(&harness, &mut harness.executor(), &mut oracles, &sequence);
+            let line = |build: &Build, place: Place| {
+                let source = build.source(place.source);
+                format!("{}:{}", source.name, source.lines.line(place.span.start))
+            };
+            let Violation { oracle, place, .. } = finding.violation;
+            let lines =
+                Vec::from_iter(violations.iter().filter(|it| it.oracle == oracle).map(|it| line(&build, it.place)));
+            let expected = line(&finding.harness.build, place);
+            replayed += usize::from(!lines.is_empty());
+            if !lines.is_empty() && !lines.contains(&expected) {
+                moved.insert(format!("{name}: {oracle} at {expected} is at {}\n", lines[0]));
+            }
+        }
+    }
+    assert!(replayed > 100, "only {replayed} findings were replayed");
+    moved.into_iter().collect()
+}
+
+#[test]
+fn the_places_in_all_fixtures_with_the_optimizer() {
+    if !slow::is_asked() {
+        return;
+    }
+    // The optimizer removes `balance - amount >= 0`, so only the subtraction on the next line runs.
+    expect![[r#"
+        overflow: overflow at Locker.sol:27 is at Locker.sol:28
+    "#]]
+    .assert_eq(&moved_in_fixtures(true, false));
 }
