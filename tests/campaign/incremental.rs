@@ -243,3 +243,21 @@ fn a_file_that_needs_via_ir_gets_it_at_once() {
     assert!(!build.has_errors() && build.contracts[0].is_through_ir());
     assert_eq!(editor.compiler.in_background(), None);
 }
+
+#[test]
+fn a_large_project_compiles_the_open_file_and_its_imports_first() {
+    let padding = format!("// {}\n", "long ".repeat(30_000));
+    let mut editor = Editor::open(&format!("{PROJECT}//- src/Large.sol\n{padding}contract Large {{}}\n"));
+    editor.compiler.focus(Some(editor.sandbox.project().root.join("src/Vault.sol")));
+    let first = editor.build();
+    let has = |build: &Build, name: &str| build.contracts.iter().any(|contract| contract.name == name);
+    assert!(has(&first, "Vault") && has(&first, "Fees") && !has(&first, "Large") && !first.has_errors());
+    assert!(first.later.contains("src/Large.sol") && first.later == first.failed, "{:?}", first.failed);
+
+    let complete = editor.complete();
+    assert!(
+        ["Large", "MathWrapper", "DeploysTest"].iter().all(|name| has(&complete, name)) && complete.failed.is_empty()
+    );
+    editor.sandbox.write("src/Large.sol", &format!("{padding}contract Renamed {{}}"));
+    assert!(has(&editor.build(), "Renamed"), "a save waits for a file that was compiled before");
+}
