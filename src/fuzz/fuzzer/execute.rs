@@ -27,9 +27,6 @@ use std::{
 /// The most gas that a run of an experiment is taken to cost. Heuristic.
 const TRIAL_GAS: u64 = 200_000;
 
-/// The inputs that each fuzz test gets before another test of its contract may run long. Heuristic.
-const FIRST_INPUTS: u32 = 4;
-
 /// What came of a transaction.
 pub(super) struct Executed {
     pub(crate) succeeded: bool,
@@ -108,9 +105,7 @@ impl Fuzzer {
         // A unit test or an invariant has no other input to be tried with.
         let has_other_inputs = harness.calls.property(transaction.call).is_none_or(PropertyKind::is_drawn);
         let may_cap = !self.is_replaying && call.scripted.is_none() && has_other_inputs;
-        // An input that makes a fuzz test loop waits until the other fuzz tests of its contract have had their first inputs.
-        let others_wait = || self.starved_tests.iter().any(|(_, runs, rejects)| runs + rejects < FIRST_INPUTS);
-        let cap = self.cost.cap(transaction.call).or_else(|| others_wait().then(|| self.cost.heavy_above()));
+        let cap = self.cost.cap(transaction.call).or_else(|| self.has_untried_tests().then(|| self.cost.heavy_above()));
         let cap = cap.filter(|_| may_cap);
         let outcome = match cap {
             Some(cap) => executor.run_with_gas(state, &call, cap),

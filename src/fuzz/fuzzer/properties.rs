@@ -12,7 +12,15 @@ use crate::{
 
 use std::sync::Arc;
 
+/// The inputs that each fuzz test gets before another test of its contract may run long. Heuristic.
+const FIRST_INPUTS: u32 = 4;
+
 impl Fuzzer {
+    /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
+    pub(super) fn has_untried_tests(&self) -> bool {
+        self.starved_tests.iter().any(|(_, runs, rejects)| runs + rejects < FIRST_INPUTS)
+    }
+
     /// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
     /// long replaces the last one.
     pub(super) fn start_of(

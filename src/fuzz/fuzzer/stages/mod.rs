@@ -132,11 +132,11 @@ impl Fuzzer {
         if !self.unrun_properties.is_empty() {
             return self.check_all_properties(executor, &self.roots[0].clone(), budget);
         }
+        if !self.slow_properties.is_empty() && !self.has_untried_tests() {
+            return self.check_slow_property(executor, budget);
+        }
         if self.starved_tests.front().is_some_and(|(_, runs, rejects)| runs + rejects == 0 || self.rng.random()) {
             return self.first_runs(executor, budget);
-        }
-        if self.starved_tests.is_empty() && !self.slow_properties.is_empty() {
-            return self.check_slow_property(executor, budget);
         }
         if self.run_rehearsed(executor, budget) {
             return;
