@@ -8,6 +8,7 @@ mod model;
 mod oversize;
 mod planning;
 mod rebase;
+mod seed_sources;
 mod upgrades;
 
 pub use model::Campaign;

@@ -12,6 +12,7 @@ use super::{
     model::Campaign,
     oversize::oversize,
     planning::{Planned, Planning},
+    seed_sources::SeedSources,
 };
 use crate::{
     budget::{QUICK_BLOCKS, within},
@@ -584,37 +585,6 @@ fn targets(options: &Options, before: &Session, harness: &Harness, change: &Code
     let still = still.filter(|(id, block)| change.old(*id, *block).is_some_and(|old| waiting.contains(&old)));
     let targets = Targets::of_blocks(harness, changed.chain(still));
     if targets.is_empty() { options.targets_of(harness) } else { targets }
-}
-
-/// Sessions whose corpus can seed others, by the signatures of functions that can change state.
-struct SeedSources {
-    sessions: Vec<Arc<Session>>,
-    with: HashMap<String, Vec<usize>>,
-}
-
-impl SeedSources {
-    fn of(sessions: Vec<Arc<Session>>) -> Self {
-        let mut with: HashMap<String, Vec<usize>> = HashMap::new();
-        for (at, session) in sessions.iter().enumerate() {
-            for function in session.harness.interface().functions.iter().filter(|function| function.can_change_state())
-            {
-                with.entry(function.signature.clone()).or_default().push(at);
-            }
-        }
-        Self { sessions, with }
-    }
-
-    /// The session that shares most functions that can change state with a contract, if any does; the first of several.
-    fn best_for(&self, harness: &Harness) -> Option<&Arc<Session>> {
-        let mut shared: BTreeMap<usize, usize> = BTreeMap::new();
-        for function in &harness.interface().functions {
-            for at in self.with.get(&function.signature).into_iter().flatten() {
-                *shared.entry(*at).or_default() += 1;
-            }
-        }
-        let best = shared.into_iter().rev().max_by_key(|(_, count)| *count)?;
-        self.sessions.get(best.0)
-    }
 }
 
 /// Orders tasks so that one fuzzer of each session comes first: with few workers every contract gets its turn.
