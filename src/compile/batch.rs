@@ -523,5 +523,5 @@ fn source_ids(output: &Value) -> HashMap<String, u32> {
 }
 
 fn line_of(file: &File, offset: u32) -> usize {
-    1 + file.text.bytes().take(offset as usize).filter(|byte| *byte == b'\n').count()
+    crate::syntax::LineIndex::new(&file.text).line(offset) as usize
 }
