@@ -112,9 +112,9 @@ pub(crate) fn is_exhausted() -> bool {
     CURRENT.with_borrow(Budget::is_exhausted)
 }
 
-/// The blocks that were drawn on the current budget.
-pub(crate) fn used() -> u64 {
-    CURRENT.with_borrow(|budget| budget.used)
+/// Whether the work under a [`Budget::until`] has taken long, and should end where it can. Other work has nothing to make way for.
+pub(crate) fn has_taken_long() -> bool {
+    CURRENT.with_borrow(|budget| budget.stop.is_some() && budget.used > QUICK_BLOCKS)
 }
 
 /// Unwinds if the current budget has run out.
@@ -178,7 +178,7 @@ mod tests {
         let blocks = FIRST_YIELD + 2 * YIELD_INTERVAL;
         let spent = budget.run(|| {
             (0..blocks >> 10).for_each(|_| assert!(!spend(1 << 10)));
-            used()
+            CURRENT.with_borrow(|budget| budget.used)
         });
         assert_eq!((spent, turns.get()), (Ok(blocks), 3));
     }

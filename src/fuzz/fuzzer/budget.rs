@@ -1,18 +1,16 @@
 //! A [`TransactionBudget`] is the number of transactions that may still be run, with a condition that stops it early.
 
-use crate::budget::{self, QUICK_BLOCKS};
+use crate::budget;
 
 /// The number of transactions that may still be run.
 pub(super) struct TransactionBudget<'a> {
     left: u64,
-    /// The count of blocks at which a step of expensive transactions is broken off.
-    last_block: u64,
     stop: &'a dyn Fn() -> bool,
 }
 
 impl<'a> TransactionBudget<'a> {
     pub(super) fn new(transactions: u64, stop: &'a dyn Fn() -> bool) -> Self {
-        Self { left: transactions, last_block: budget::used() + QUICK_BLOCKS, stop }
+        Self { left: transactions, stop }
     }
 
     /// Transactions that are left.
@@ -20,9 +18,9 @@ impl<'a> TransactionBudget<'a> {
         self.left
     }
 
-    /// Whether none are left, `stop` holds, or the transactions so far were expensive.
+    /// Whether none are left, `stop` holds, or this is a slice of a pool that has taken long.
     pub(super) fn is_spent(&self) -> bool {
-        self.is_over() || budget::used() > self.last_block
+        self.is_over() || budget::has_taken_long()
     }
 
     /// Whether none are left, or `stop` holds. It is for work that would have to start again from its beginning.
