@@ -62,6 +62,12 @@ impl Budget {
         Self { others: Some((FIRST_YIELD, Box::new(others))), ..self }
     }
 
+    /// The same budget, which also runs out after this many blocks.
+    #[must_use]
+    pub(crate) fn limited_to(self, blocks: Option<u64>) -> Self {
+        Self { limit: blocks, ..self }
+    }
+
     /// Runs `work` under this budget, in place of the thread's current one.
     pub(crate) fn run<T>(self, work: impl FnOnce() -> T) -> Result<T, Interrupted> {
         let _outer = Restore(CURRENT.replace(self));

@@ -110,7 +110,7 @@ impl Dispatcher {
                 state.threads -= 1;
                 return None;
             }
-            if let Some(slice) = state.pop() {
+            if let Some(slice) = state.pop(true) {
                 return Some(slice);
             }
             rest(&|id, generation| {
@@ -120,9 +120,9 @@ impl Dispatcher {
         }
     }
 
-    /// The next slice, if one is waiting.
+    /// The next slice for a thread whose own slice has yielded, if one is waiting.
     pub(super) fn try_take(&self) -> Option<Slice> {
-        self.lock().pop()
+        self.lock().pop(false)
     }
 
     /// Ends a slice and takes its tasks back. `spent` is passed once for a slice: its rank, its maximum number of transactions,
@@ -246,20 +246,20 @@ impl State {
     pub(crate) fn push(&mut self, id: MemberId, task: Task) {
         let Some(member) = self.members.get_mut(&id) else { return };
         let rank = member.waiting.rank(&task);
-        if member.waiting.next(rank).is_none() {
+        if member.waiting.next(rank, true).is_none() {
             let spent = &mut member.spent[rank as usize];
             *spent = (*spent).max(self.floor[rank as usize]);
         }
         member.waiting.push(rank, task);
     }
 
-    fn pop(&mut self) -> Option<Slice> {
+    fn pop(&mut self, is_free: bool) -> Option<Slice> {
         let members = &mut self.members;
-        let turns = |rank| members.values().filter_map(move |member| member.waiting.next(rank));
+        let turns = |rank| members.values().filter_map(move |member| member.waiting.next(rank, is_free));
         let rank = self.round.next(|rank| turns(rank).map(|turn| turn.rounds).min())?;
-        let waiting = members.iter_mut().filter(|(_, member)| member.waiting.next(rank).is_some());
+        let waiting = members.iter_mut().filter(|(_, member)| member.waiting.next(rank, is_free).is_some());
         let (_, member) = waiting.min_by_key(|(id, member)| (member.spent[rank as usize], **id))?;
-        let (task, most) = member.waiting.take(rank)?;
+        let (task, most) = member.waiting.take(rank, is_free)?;
         self.floor[rank as usize] = member.spent[rank as usize];
         member.spent[rank as usize] += SLICE;
         Some(Slice { membership: member.membership.clone(), task, most, rank })

@@ -37,6 +37,8 @@ pub(crate) struct Task {
     pub(crate) rank: Cell<Option<(u64, Rank)>>,
     /// How many slices of gas its last slice took. It waits as many turns.
     overdraft: u64,
+    /// Whether its last slice was too long to run on top of another. Its next one waits for a free thread.
+    pub(super) needs_thread: bool,
 }
 
 /// The cost of a slice.
@@ -53,16 +55,20 @@ pub(crate) struct Spent {
 }
 
 impl Task {
+    fn new(work: Work, index: usize, generation: u64) -> Self {
+        Self { work, index, generation, rank: Cell::new(None), overdraft: 0, needs_thread: false }
+    }
+
     pub(super) fn fuzz(fuzzer: Fuzzer, index: usize, generation: u64) -> Self {
-        Self { work: Work::Fuzz(Box::new(fuzzer)), index, generation, rank: Cell::new(None), overdraft: 0 }
+        Self::new(Work::Fuzz(Box::new(fuzzer)), index, generation)
     }
 
     pub(crate) fn shrink(shrinks: Shrinks, generation: u64) -> Self {
-        Self { work: Work::Shrink(Box::new(shrinks)), index: 0, generation, rank: Cell::new(None), overdraft: 0 }
+        Self::new(Work::Shrink(Box::new(shrinks)), 0, generation)
     }
 
     pub(crate) fn diff(differ: Differ, generation: u64) -> Self {
-        Self { work: Work::Diff(Box::new(differ)), index: 0, generation, rank: Cell::new(None), overdraft: 0 }
+        Self::new(Work::Diff(Box::new(differ)), 0, generation)
     }
 
     pub(crate) fn session(&self) -> &Arc<Session> {

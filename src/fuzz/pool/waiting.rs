@@ -53,21 +53,22 @@ impl Waiting {
         self.ended || self.budget == Some(0)
     }
 
-    /// The turn of the task of this rank that may run next.
-    pub(crate) fn next(&self, rank: Rank) -> Option<Turn> {
-        self.left(rank).filter(|_| !self.paused)
+    /// The turn of the task of this rank that may run next, on a thread that `is_free` or else has yielded.
+    pub(crate) fn next(&self, rank: Rank, is_free: bool) -> Option<Turn> {
+        self.left(rank, is_free).filter(|_| !self.paused)
     }
 
-    fn left(&self, rank: Rank) -> Option<Turn> {
+    fn left(&self, rank: Rank, is_free: bool) -> Option<Turn> {
+        let fits = |task: &Task| is_free || !task.needs_thread;
         match self.is_spent() {
-            false => self.tasks.first(rank, |_| true),
-            true => self.tasks.first(rank, |task| !task.fuzzes()).filter(|_| self.last_gas > 0),
+            false => self.tasks.first(rank, fits),
+            true => self.tasks.first(rank, |task| fits(task) && !task.fuzzes()).filter(|_| self.last_gas > 0),
         }
     }
 
     /// The next task of a rank, and the maximum number of transactions of the loop that it may run.
-    pub(crate) fn take(&mut self, rank: Rank) -> Option<(Task, u64)> {
-        let task = self.left(rank).and_then(|turn| self.tasks.take(rank, turn))?;
+    pub(crate) fn take(&mut self, rank: Rank, is_free: bool) -> Option<(Task, u64)> {
+        let task = self.left(rank, is_free).and_then(|turn| self.tasks.take(rank, turn))?;
         let most = self.budget.map_or(SLICE + OVERTIME, |left| left.min(SLICE + OVERTIME));
         let most = if task.fuzzes() { most } else { 0 };
         if let Some(left) = &mut self.budget {
@@ -96,7 +97,7 @@ impl Waiting {
 
     /// Whether no work is left and the campaign becomes quiet now: true once for each time.
     pub(super) fn rests(&mut self) -> bool {
-        let done = self.running == 0 && !Rank::ALL.into_iter().any(|rank| self.left(rank).is_some());
+        let done = self.running == 0 && !Rank::ALL.into_iter().any(|rank| self.left(rank, true).is_some());
         let rests = done && !self.quiet && !self.turning && !self.expects_more;
         self.quiet |= rests;
         rests

@@ -3,7 +3,8 @@
 //! next build; all other sessions and campaigns continue.
 //!
 //! A slice that takes long yields: the thread runs slices of other tasks on top of it, and then resumes it. The points at which it
-//! yields are counted in basic blocks, so one worker stays deterministic.
+//! yields are counted in basic blocks, so one worker stays deterministic. A slice on top of another is interrupted if it takes long
+//! too, and its task waits for a free thread.
 
 use super::{
     dispatcher::{Dispatcher, Slice},
@@ -11,7 +12,7 @@ use super::{
     task::{self, Spent, Task, Work},
 };
 use crate::{
-    budget::{Budget, Stop},
+    budget::{Budget, QUICK_BLOCKS, Stop, is_exhausted},
     code::Programs,
     evm::Executor,
     fuzz::{event::Event, fuzzer::Fuzzer, session::shrinks::Shrinks},
@@ -30,6 +31,8 @@ const MAX_EXECUTORS: usize = 16;
 
 /// Slices that may be on a thread's stack at once. The topmost no longer yields. Heuristic.
 const MAX_DEPTH: usize = 6;
+/// The blocks of a slice that runs on top of another, which cannot go on meanwhile. Heuristic.
+const NESTED_BLOCKS: u64 = 2 * QUICK_BLOCKS;
 /// Slices of other tasks that run each time a long slice yields. Heuristic.
 const SLICES_PER_YIELD: usize = 8;
 /// The stack of a thread, in bytes, with room for [`MAX_DEPTH`] slices.
@@ -134,7 +137,7 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
     let (member, outer) = (membership.clone(), below.map(|below| below.stop.clone()));
     let stop: Stop = Arc::new(move || member.halts(generation, fuzzes) || outer.as_ref().is_some_and(|stop| stop()));
     let suspended = Suspended { depth: below.map_or(1, |below| below.depth + 1), stop: stop.clone() };
-    let mut budget = Budget::until(stop.clone());
+    let mut budget = Budget::until(stop.clone()).limited_to(below.map(|_| NESTED_BLOCKS));
     if suspended.depth < MAX_DEPTH {
         let (dispatcher, mut executors) = (dispatcher.clone(), Executors::default());
         budget = budget.yielding_to(move || {
@@ -146,11 +149,13 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
     }
     let ran = catch_unwind(AssertUnwindSafe(|| {
         let executor = executors.of(membership.id, generation, &session.harness);
-        let spent = budget.run(|| task.run(executor, most, &*stop));
-        if spent.is_err() {
+        let ended = budget.run(|| (task.run(executor, most, &*stop), is_exhausted()));
+        let (spent, was_interrupted) = ended.unwrap_or((Spent::default(), true));
+        if was_interrupted {
             *executor = session.harness.executor();
         }
-        spent.unwrap_or_default()
+        task.needs_thread = was_interrupted;
+        spent
     }));
     let (task, spent) = match ran {
         Ok(spent) => (Some(task).filter(|_| !spent.done), spent),
