@@ -245,6 +245,17 @@ fn a_file_that_needs_via_ir_gets_it_at_once() {
 }
 
 #[test]
+fn a_small_file_with_large_dependencies_does_not_delay_the_open_file() {
+    let dependency = format!("//- lib/Big.sol\n// {}\ncontract Big {{}}\n", "long ".repeat(70_000));
+    let small = "//- src/Small.sol\nimport '../lib/Big.sol';\ncontract Small is Big {}\n";
+    let mut editor = Editor::open(&format!("{PROJECT}{dependency}{small}"));
+    editor.compiler.focus(Some(editor.sandbox.project().root.join("src/Vault.sol")));
+    let later = editor.build().later.clone();
+    assert!(later.contains("src/Small.sol") && !later.contains("src/Vault.sol"), "{later:?}");
+    assert!(editor.complete().failed.is_empty());
+}
+
+#[test]
 fn a_large_project_compiles_the_open_file_and_its_imports_first() {
     let padding = format!("// {}\n", "long ".repeat(30_000));
     let mut editor = Editor::open(&format!("{PROJECT}//- src/Large.sol\n{padding}contract Large {{}}\n"));

@@ -11,6 +11,8 @@ use std::{collections::BTreeSet, path::Path};
 
 /// Bytes of new source that are compiled at once all the same: a second solc process would take as long to start. Heuristic.
 const SMALL: usize = 100_000;
+/// The same together with dependencies, of which less becomes code.
+const SMALL_WITH_IMPORTS: usize = 300_000;
 
 /// The `production` files that may be compiled later. They were not `built` before, and neither such a file nor the `open` one imports
 /// them.
@@ -24,6 +26,12 @@ pub(super) fn deferrable(
     let awaited = graph.files.keys().filter(|name| built.contains(*name) || is_open(name));
     let needed = graph.closures.union(awaited.filter_map(|name| graph.closures.id(name)));
     let rest: BTreeSet<FileId> = production.iter().map(|unit| unit.id).filter(|id| !needed.contains(*id)).collect();
-    let written = rest.iter().filter(|id| !is_wrapper(graph.closures.name(**id)));
-    if written.map(|id| graph.file(*id).text.len()).sum::<usize>() > SMALL { rest } else { BTreeSet::new() }
+    let bytes = |files: &mut dyn Iterator<Item = FileId>| -> usize {
+        let written = files.filter(|id| !is_wrapper(graph.closures.name(*id)));
+        written.map(|id| graph.file(id).text.len()).sum()
+    };
+    let imported = graph.closures.union(rest.iter().copied());
+    let is_large =
+        bytes(&mut rest.iter().copied()) > SMALL || bytes(&mut imported.difference(&needed)) > SMALL_WITH_IMPORTS;
+    if is_large { rest } else { BTreeSet::new() }
 }
