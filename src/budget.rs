@@ -113,6 +113,11 @@ pub(crate) fn spend(blocks: u64) -> bool {
     is_exhausted()
 }
 
+/// The blocks that were drawn from the current budget.
+pub(crate) fn used() -> u64 {
+    CURRENT.with_borrow(|budget| budget.used)
+}
+
 /// Whether the current budget has run out.
 pub(crate) fn is_exhausted() -> bool {
     CURRENT.with_borrow(Budget::is_exhausted)

@@ -1,23 +1,21 @@
 //! An [`Executor`] runs calls on snapshots, one at a time. The observation of a call is available until the next one.
 
 use super::{
-    call_tree::{CallKind, CallNode},
-    cheatcodes::{self, Ending, MissingCheatcode, Opened},
+    cheatcodes,
     cheats::Artifacts,
     creation::Substitute,
     hooks::{Hooks, Machine},
     instrument,
     instruments::Instruments,
     moment::{Moment, START},
-    observation::{FailureKind, MAX_BRANCHES, Observation, TraceStep},
+    observation::{FailureKind, MAX_BRANCHES, Observation},
+    observed::Observed,
     outcome::{Outcome, Status},
-    recorder::{FrameEnd, Recorder},
+    recorder::Recorder,
     scripted::Scripted,
-    snapshot::Snapshot,
-};
-use super::{
     shadow::Shadow,
-    signatures::{ECRECOVER, Signature, Signatures, has_placeholder},
+    signatures::{Signature, Signatures, has_placeholder},
+    snapshot::Snapshot,
 };
 use crate::{
     budget,
@@ -26,7 +24,6 @@ use crate::{
 };
 use alloy_primitives::{Address, Bytes, TxKind, U256};
 use foundry_compilers::artifacts::EvmVersion;
-use revm::interpreter::{CallOutcome, Gas, InterpreterResult};
 use revm::{
     Context,
     bytecode::opcode,
@@ -34,16 +31,8 @@ use revm::{
         BlockEnv, CfgEnv, Evm, FrameStack, JournalTr, TxEnv,
         result::{EVMError, ExecutionResult, InvalidTransaction},
     },
-    context_interface::{context::ContextError, journaled_state::JournalCheckpoint},
-    handler::{
-        EthFrame, EthPrecompiles, EvmTr, FrameInitOrResult, FrameResult, FrameTr, Handler, ItemOrResult,
-        MainnetHandler, evm::FrameInitResult, instructions::EthInstructions,
-    },
-    interpreter::interpreter_types::Jumps,
-    interpreter::{
-        CallScheme, CreateInputs, CreateScheme, FrameInput, Instruction, InstructionResult,
-        interpreter::EthInterpreter, interpreter_action::FrameInit,
-    },
+    handler::{EthPrecompiles, Handler, MainnetHandler, instructions::EthInstructions},
+    interpreter::Instruction,
     primitives::hardfork::SpecId,
     state::{Account, EvmState},
 };
@@ -53,8 +42,6 @@ use std::{cell::OnceCell, convert::Infallible, sync::Arc};
 pub(crate) const CALL_GAS: u64 = 10_000_000;
 /// The gas limit with which a call is repeated if it runs out of [`CALL_GAS`]: more than a mainnet transaction may use (EIP-7825).
 const RETRY_GAS: u64 = 30_000_000;
-/// The price of `ecrecover`.
-const ECRECOVER_GAS: u64 = 3_000;
 /// The gas of a constructor whose arguments are drawn at random. A drawn count may keep it looping for a second. Heuristic.
 pub(crate) const DRAWN_CONSTRUCTOR_GAS: u64 = 3_000_000;
 /// The price of a byte of init code: its calldata and its deposit.
@@ -91,7 +78,6 @@ pub struct Call {
     pub scripted: Option<Box<Scripted>>,
 }
 
-type Inner = Evm<Machine, (), EthInstructions<EthInterpreter, Machine>, EthPrecompiles, EthFrame<EthInterpreter>>;
 type Error = EVMError<Infallible, InvalidTransaction>;
 
 /// Runs calls.
@@ -472,262 +458,5 @@ fn spec(version: EvmVersion) -> SpecId {
             SpecId::BYZANTIUM
         }
         _ => SpecId::OSAKA,
-    }
-}
-
-/// The EVM, with hooks where frames begin and end.
-struct Observed {
-    inner: Inner,
-    substitute: Option<Substitute>,
-    shadow: Option<Box<Shadow>>,
-    signatures: Signatures,
-    instruments: bool,
-    /// The address at which a transaction that creates a contract creates it.
-    creates_at: Address,
-}
-
-impl Observed {
-    /// Switches to the rules of a hard fork. The handler updates the journal and the precompiles.
-    fn set_spec(&mut self, spec: SpecId) {
-        if self.inner.ctx.cfg.spec != spec {
-            self.inner.ctx.cfg.set_spec_and_mainnet_gas_params(spec);
-            let mainnet = EthInstructions::<EthInterpreter, Machine>::new_mainnet_with_spec(spec);
-            *self.inner.instruction.gas_table_mut() = *mainnet.gas_table();
-        }
-    }
-
-    /// A frame would open. Returns the end of the call, if there is none.
-    fn open(&mut self, init: &mut FrameInit) -> Option<FrameResult> {
-        match cheatcodes::open(&mut self.inner.ctx, init) {
-            Opened::Frame => None,
-            Opened::Answer(result) => Some(result),
-            Opened::Missing(result, missing) => {
-                if init.depth > 0 {
-                    self.note_missing(missing);
-                }
-                Some(result)
-            }
-        }
-    }
-
-    /// Answers a call of `ecrecover` for a signature that the executor made.
-    fn recover(&mut self, input: &FrameInput) -> Option<FrameResult> {
-        let FrameInput::Call(call) = input else { return None };
-        if call.bytecode_address != ECRECOVER || call.transfers_value() {
-            return None;
-        }
-        let signer = self.signatures.recover(&call.input.as_bytes(&self.inner.ctx))?;
-        let mut gas = Gas::new(call.gas_limit);
-        gas.record_regular_cost(ECRECOVER_GAS).then(|| {
-            let result = InterpreterResult::new(InstructionResult::Return, signer.into_word().into(), gas);
-            FrameResult::Call(CallOutcome::new(result, call.return_memory_offset.clone()))
-        })
-    }
-
-    /// The running frame called a cheatcode that is not there.
-    fn note_missing(&mut self, MissingCheatcode { name, selector }: MissingCheatcode) {
-        let caller = &self.inner.frame_stack.get().interpreter;
-        // The instruction pointer has already moved on by one.
-        let (pc, own) = (caller.bytecode.pc().saturating_sub(1), instrument::selector_of(caller));
-        self.inner.ctx.chain.recorder.fail(FailureKind::Cheatcode { name, selector }, pc, own);
-    }
-
-    /// Opens a frame, unless its call has an answer. A call without a frame ends at once.
-    fn start(
-        &mut self,
-        init: FrameInit,
-        answer: Option<FrameResult>,
-        ending: Option<Ending>,
-    ) -> Result<FrameInitResult<'_, EthFrame<EthInterpreter>>, ContextError<Infallible>> {
-        let depth = init.depth;
-        let started = match answer {
-            Some(result) => Some(result),
-            None => match self.inner.frame_init(init)? {
-                ItemOrResult::Item(_) => None,
-                ItemOrResult::Result(result) => Some(result),
-            },
-        };
-        match started {
-            Some(mut result) => {
-                if let Some(ending) = ending {
-                    self.close(ending, None, &mut result);
-                }
-                Ok(ItemOrResult::Result(result))
-            }
-            None => {
-                if let Some(cheats) = &mut self.inner.ctx.chain.cheats {
-                    cheatcodes::enter(cheats, depth);
-                }
-                Ok(ItemOrResult::Item(self.inner.frame_stack.get()))
-            }
-        }
-    }
-
-    /// A frame or a call without one ends. Cheatcodes may change its end.
-    fn close(&mut self, ending: Ending, checkpoint: Option<JournalCheckpoint>, result: &mut FrameResult) {
-        let succeeded = result.interpreter_result().result.is_ok();
-        cheatcodes::close(&mut self.inner.ctx, ending, result);
-        if let Some(checkpoint) = checkpoint
-            && succeeded
-            && !result.interpreter_result().result.is_ok()
-        {
-            // The transaction's own call fails after all.
-            self.inner.ctx.journaled_state.checkpoint_revert(checkpoint);
-        }
-    }
-}
-
-impl EvmTr for Observed {
-    type Context = Machine;
-    type Instructions = EthInstructions<EthInterpreter, Machine>;
-    type Precompiles = EthPrecompiles;
-    type Frame = EthFrame<EthInterpreter>;
-
-    fn all(&self) -> (&Self::Context, &Self::Instructions, &Self::Precompiles, &FrameStack<Self::Frame>) {
-        self.inner.all()
-    }
-
-    fn all_mut(
-        &mut self,
-    ) -> (&mut Self::Context, &mut Self::Instructions, &mut Self::Precompiles, &mut FrameStack<Self::Frame>) {
-        self.inner.all_mut()
-    }
-
-    fn frame_init(
-        &mut self,
-        mut init: FrameInit,
-    ) -> Result<FrameInitResult<'_, Self::Frame>, ContextError<Infallible>> {
-        if let FrameInput::Create(create) = &mut init.frame_input
-            && init.depth == 0
-        {
-            let scheme = CreateScheme::Custom { address: self.creates_at };
-            let code = create.init_code().clone();
-            let (caller, value, gas, reservoir) =
-                (create.caller(), create.value(), create.gas_limit(), create.reservoir());
-            **create = CreateInputs::new(caller, scheme, value, code, gas, reservoir);
-        }
-        if let FrameInput::Create(create) = &mut init.frame_input
-            && let Some(code) = self.inner.ctx.chain.recorder.programs.expand_stub(create.init_code())
-        {
-            create.set_init_code(code);
-        }
-        let cheats = self.inner.ctx.chain.cheats.is_some();
-        let answer = if cheats { self.open(&mut init) } else { None };
-        let answer = answer.or_else(|| self.recover(&init.frame_input));
-        // After a prank has set the creator.
-        if let (FrameInput::Create(create), Some(substitute)) = (&mut init.frame_input, &self.substitute) {
-            substitute(create.init_code()).apply(create);
-        }
-        let ending = cheats.then(|| Ending::of(&init.frame_input, init.depth));
-        if !self.instruments {
-            return self.start(init, answer, ending);
-        }
-        let (kind, depth) = (kind(&init.frame_input), init.depth as u32);
-        let machine = &self.inner.ctx;
-        let call = machine.chain.recorder.keeps_calls().then(|| opened(&init.frame_input, depth, machine)).flatten();
-        let started = match self.start(init, answer, ending)? {
-            ItemOrResult::Item(_) => None,
-            ItemOrResult::Result(result) => Some(result),
-        };
-        let recorder = &mut self.inner.ctx.chain.recorder;
-        if let (Some(result), Some(_)) = (&started, kind) {
-            let success = result.interpreter_result().result.is_ok();
-            recorder.trace(TraceStep::CallWithoutFrame(success));
-            if let Some(call) = call {
-                let output = &result.interpreter_result().output;
-                let index = recorder.open_call(call);
-                index.into_iter().for_each(|index| recorder.observation.calls.close(index, success, output));
-            }
-        } else if let Some(kind) = kind {
-            let frame = self.inner.frame_stack.get();
-            let (hash, code) = match &frame.input {
-                FrameInput::Call(call) => (call.known_bytecode.0, call.known_bytecode.1.original_bytes()),
-                FrameInput::Create(create) => (create.init_code_hash(), create.init_code().clone()),
-                FrameInput::Empty => Default::default(),
-            };
-            let account = frame.interpreter.input.target_address;
-            let call = call.and_then(|call| match kind {
-                // The address is known only now.
-                CallKind::Create => recorder.open_call(CallNode { target: account, code: account, ..call }),
-                _ => recorder.open_call(call),
-            });
-            recorder.enter(kind, depth, hash, &code, call);
-        }
-        match started {
-            Some(result) => Ok(ItemOrResult::Result(result)),
-            None => Ok(ItemOrResult::Item(self.inner.frame_stack.get())),
-        }
-    }
-
-    fn frame_run(&mut self) -> Result<FrameInitOrResult<Self::Frame>, ContextError<Infallible>> {
-        let watches = self.inner.ctx.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions());
-        let shadow = self.shadow.as_mut().filter(|shadow| !watches && !shadow.is_full());
-        if !watches && shadow.is_none() {
-            return self.inner.frame_run();
-        }
-        let (machine, frame) = (&mut self.inner.ctx, self.inner.frame_stack.get());
-        let action = match shadow {
-            Some(shadow) => shadow.run(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth),
-            None => cheatcodes::run_stepwise(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth + 1),
-        };
-        let next = frame.process_next_action::<_, ContextError<Infallible>>(machine, action)?;
-        frame.set_finished(next.is_result());
-        Ok(next)
-    }
-
-    fn frame_return_result(
-        &mut self,
-        mut result: <Self::Frame as FrameTr>::FrameResult,
-    ) -> Result<Option<FrameResult>, ContextError<Infallible>> {
-        let frame = self.inner.frame_stack.get();
-        if frame.is_finished() {
-            if self.instruments {
-                let ended = result.interpreter_result();
-                let end = match ended.result {
-                    result if result.is_ok() => FrameEnd::Success,
-                    InstructionResult::Revert => FrameEnd::Revert,
-                    _ => FrameEnd::Halt,
-                };
-                self.inner.ctx.chain.recorder.leave(end, &ended.output);
-            }
-            if self.inner.ctx.chain.cheats.is_some() {
-                let ending = Ending::of(&frame.input, frame.depth);
-                let checkpoint = (frame.depth == 0).then_some(frame.checkpoint);
-                self.close(ending, checkpoint, &mut result);
-            }
-        }
-        self.inner.frame_return_result(result)
-    }
-}
-
-/// A call that begins, as the call tree keeps it.
-fn opened(input: &FrameInput, depth: u32, machine: &Machine) -> Option<CallNode> {
-    let kind = kind(input)?;
-    let (caller, target, code, value, input) = match input {
-        FrameInput::Call(call) => {
-            let input = call.input.as_bytes(machine);
-            let has_room = machine.chain.recorder.observation.calls.has_room_for(input.len());
-            let input = if has_room { input.to_vec().into() } else { Bytes::new() };
-            (call.caller, call.target_address, call.bytecode_address, call.value.get(), input)
-        }
-        FrameInput::Create(create) => (create.caller(), Address::ZERO, Address::ZERO, create.value(), Bytes::new()),
-        FrameInput::Empty => return None,
-    };
-    let (success, storage, logs) = Default::default();
-    let output = Bytes::new();
-    Some(CallNode { parent: None, depth, kind, caller, target, code, value, input, success, output, storage, logs })
-}
-
-/// How a frame is called; none for a frame of nothing.
-fn kind(input: &FrameInput) -> Option<CallKind> {
-    match input {
-        FrameInput::Call(call) => Some(match call.scheme {
-            CallScheme::Call => CallKind::Call,
-            CallScheme::CallCode => CallKind::CallCode,
-            CallScheme::DelegateCall => CallKind::Delegate,
-            CallScheme::StaticCall => CallKind::Static,
-        }),
-        FrameInput::Create(_) => Some(CallKind::Create),
-        FrameInput::Empty => None,
     }
 }

@@ -18,3 +18,16 @@ pub(super) struct Hooks {
     /// The blocks that may run before the budget is drawn on again. It stays 0 once the budget has run out, so that every frame halts.
     pub(super) credit: u16,
 }
+
+impl Hooks {
+    /// Pays for work that takes as long as this many blocks. If the budget runs out, the next block halts.
+    pub(super) fn draw(&mut self, blocks: u64) {
+        self.credit = match u64::from(self.credit).checked_sub(blocks) {
+            Some(left) => left as u16,
+            None => {
+                crate::budget::spend(blocks);
+                0
+            }
+        };
+    }
+}

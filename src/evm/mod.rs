@@ -18,6 +18,7 @@ mod instrument;
 mod instruments;
 mod moment;
 mod observation;
+mod observed;
 mod outcome;
 mod panic;
 mod placed_write;

@@ -64,6 +64,20 @@ fn an_endless_test_starves_no_other_test_and_ends_at_a_signal() {
 }
 
 #[test]
+fn a_loop_of_precompiles_starves_no_other_contract() {
+    let tests = "pragma solidity ^0.8.20;
+        contract ATest {
+            function test_a() public view {
+                bytes memory input = abi.encode(1, 2, type(uint256).max);
+                while (true) { (bool ok,) = address(7).staticcall(input); require(ok); }
+            }
+            function test_z() public pure { revert(); }
+        }";
+    let project = Project::files(&[ENDLESS_GAS, DIAL, ("test/A.t.sol", tests)]);
+    assert_eq!(interrupted_after(&project, &["turn(77)", "test_z()"], "INT").0, Some(130));
+}
+
+#[test]
 fn an_endless_setup_ends_with_the_run_and_is_named() {
     let test = "pragma solidity ^0.8.20;
         contract StuckTest { function setUp() public pure { while (true) {} } function test_it() public pure {} }";

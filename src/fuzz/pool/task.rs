@@ -3,6 +3,7 @@
 
 use super::{differ::Differ, turns::Rank};
 use crate::{
+    budget,
     evm::Executor,
     fuzz::{
         fuzzer::Fuzzer,
@@ -16,6 +17,8 @@ use std::{cell::Cell, sync::Arc};
 pub(super) const SLICE: u64 = 64;
 /// Gas in one slice, so that expensive contracts and tests get no more time than others. Heuristic.
 const SLICE_GAS: u64 = 8_000_000;
+/// The same in blocks, which also count precompiles and the replays that confirm a finding. Heuristic.
+const SLICE_BLOCKS: u64 = 1 << 19;
 /// The most turns that a task waits for an expensive slice. Heuristic.
 const MAX_OVERDRAFT: u64 = 128;
 /// Transactions by which a slice may run over to finish the step that has begun. Chosen by hand.
@@ -35,7 +38,7 @@ pub(crate) struct Task {
     pub(crate) generation: u64,
     /// Its rank, with the number of the focus for which it was computed.
     pub(crate) rank: Cell<Option<(u64, Rank)>>,
-    /// How many slices of gas its last slice took. It waits as many turns.
+    /// How many ordinary slices its last one cost. It waits as many turns.
     overdraft: u64,
     /// Whether its last slice was too long to run on top of another. Its next one waits for a free thread.
     pub(super) needs_thread: bool,
@@ -101,9 +104,9 @@ impl Task {
         match &mut self.work {
             Work::Fuzz(fuzzer) => {
                 let slice = (SLICE_GAS / (fuzzer.gas() / fuzzer.clock.max(1)).max(1)).clamp(1, SLICE);
-                let before = fuzzer.gas();
+                let (gas, blocks) = (fuzzer.gas(), budget::used());
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
-                self.overdraft = (fuzzer.gas() - before) / SLICE_GAS;
+                self.overdraft = ((fuzzer.gas() - gas) / SLICE_GAS).max((budget::used() - blocks) / SLICE_BLOCKS);
                 Spent { transactions, all: transactions, ..Spent::default() }
             }
             Work::Diff(differ) => {
