@@ -384,7 +384,9 @@ fn loose(program: &Program, operations: &Operations<'_>, build: &Build) -> Found
         for (index, instruction) in instructions.iter().enumerate() {
             let fits = match kind {
                 OperationKind::Add => instruction.opcode == opcode::ADD,
-                OperationKind::Subtract => instruction.opcode == opcode::SUB,
+                OperationKind::Subtract => {
+                    instruction.opcode == opcode::SUB && !is_comparison(&instructions[index + 1..])
+                }
                 _ => instruction.opcode == opcode::MUL,
             };
             // The optimizer subtracts a constant by adding what it lacks to zero.
@@ -393,10 +395,17 @@ fn loose(program: &Program, operations: &Operations<'_>, build: &Build) -> Found
             let negates = |before: &Instruction| {
                 before.opcode == opcode::NOT || before.pushed(&program.code).is_some_and(is_negative)
             };
-            if fits && !(kind == OperationKind::Add && before.iter().any(negates)) {
+            let is_foreign = || program.range(instruction.pc).is_some_and(|(source, _)| build.source(source).foreign);
+            if fits && !(kind == OperationKind::Add && before.iter().any(negates)) && !is_foreign() {
                 found.insert(index, ArithmeticSite { kind, ty, from: ty, place: None });
             }
         }
     }
     found
+}
+
+/// Whether the instructions after a `SUB` only test its result for zero: the optimizer turns `a != b` into `a - b`.
+fn is_comparison(after: &[Instruction]) -> bool {
+    let opcodes = [0, 1].map(|at| after.get(at).map(|instruction| instruction.opcode));
+    matches!(opcodes, [Some(opcode::ISZERO), _] | [Some(opcode::PUSH1..=opcode::PUSH4), Some(opcode::JUMPI)])
 }

@@ -381,6 +381,20 @@ fn the_operation_is_known_through_the_ir() {
 }
 
 #[test]
+fn a_comparison_that_the_optimizer_turns_into_a_subtraction_is_no_overflow() {
+    let mut sandbox = Sandbox::new("");
+    sandbox.write("foundry.toml", "[profile.default]\noptimizer = true\nvia_ir = true\n");
+    sandbox.write(
+        "src/A.sol",
+        "pragma solidity ^0.8.20;
+        contract A { uint256 public total; uint256 public round;
+            function next(uint256 goal) external { if (round == goal) total += 1; else total += 5; }
+            function take(uint256 amount) external { require(amount <= total); unchecked { total -= amount; } } }",
+    );
+    assert_eq!(told::findings(&mut sandbox), "");
+}
+
+#[test]
 fn counters_of_which_only_differences_count() {
     check(
         "contract A { struct Tick { uint256 outside; uint32 last; } mapping(uint256 => Tick) public ticks; uint256 public total;
