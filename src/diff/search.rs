@@ -9,6 +9,7 @@ use super::{
     report::Diff,
 };
 use crate::{
+    budget::{catch, check},
     corpus::{Entry, Shared},
     evm::Branch,
     finding::Shrinker,
@@ -124,8 +125,12 @@ impl DiffSearch {
         let scale = if is_eager { EAGER } else { 1 };
         let is_over =
             |lockstep: &Lockstep<'_>| lockstep.runs() >= TURN.0 * scale || lockstep.gas >= TURN.1 * scale || stop();
-        if let Some(next) = self.shrinking.pop_front() {
-            self.shrink(lockstep, next, &is_over);
+        if let Some(mut next) = self.shrinking.pop_front() {
+            let is_done = catch(|| self.shrink(lockstep, &mut next, &is_over));
+            if is_done != Ok(true) {
+                self.shrinking.push_front(next);
+            }
+            is_done.unwrap_or_else(|interrupted| interrupted.resume());
         } else {
             for _ in 0..TURN.0 {
                 if is_over(lockstep) || self.is_shrinking() {
@@ -140,11 +145,11 @@ impl DiffSearch {
 
     fn step(&mut self, lockstep: &mut Lockstep<'_>, stop: &dyn Fn() -> bool) {
         if let Some(sequence) = self.seeds.pop_front() {
-            self.compare(lockstep, &sequence);
+            self.compare_or_keep(lockstep, sequence);
         } else if let Some(entry) = self.entries.pop_front_if(|_| self.rng.random_ratio(7, 8)) {
             if let Some(entry) = entry.upgrade().filter(|it| lockstep.runs_an_edit(&it.state.snapshot, &it.transaction))
             {
-                self.compare(lockstep, &entry.state.sequence_with(&entry.transaction));
+                self.compare_or_keep(lockstep, entry.state.sequence_with(&entry.transaction));
             }
         } else if let Some(sequence) = self.pool.choose(&mut self.rng).cloned() {
             for _ in 0..BURST {
@@ -153,6 +158,14 @@ impl DiffSearch {
                 }
             }
             self.approach_boundary(lockstep, sequence, stop);
+        }
+    }
+
+    /// Compares a sequence of the backlog. If that is interrupted, the sequence is the last seed.
+    fn compare_or_keep(&mut self, lockstep: &mut Lockstep<'_>, sequence: Sequence) {
+        if let Err(interrupted) = catch(|| self.compare(lockstep, &sequence)) {
+            self.seeds.push_back(sequence);
+            interrupted.resume();
         }
     }
 
@@ -200,12 +213,13 @@ impl DiffSearch {
         }
     }
 
+    /// Shrinks the example of a change, and returns whether that is done.
     fn shrink(
         &mut self,
         lockstep: &mut Lockstep<'_>,
-        (group, mut shrinker): (Group, Shrinker),
+        (group, shrinker): &mut (Group, Shrinker),
         is_over: &dyn Fn(&Lockstep<'_>) -> bool,
-    ) {
+    ) -> bool {
         let setup = shrinker.best().setup.clone();
 
         let is_done = shrinker.run(&self.harness, |candidate| {
@@ -218,13 +232,14 @@ impl DiffSearch {
                 group.shown_by(lockstep, candidate, &steps).is_some()
             };
             // The last call must differ by itself, and also after the earlier calls' own differences.
-            Some(shows(&mut self.separate) && (group.kind == ChangeKind::AssetGain || shows(&mut self.realigned)))
+            let is_gain = group.kind == ChangeKind::AssetGain;
+            catch(|| shows(&mut self.separate) && (is_gain || shows(&mut self.realigned))).ok()
         });
-        if !is_done {
-            self.shrinking.push_front((group, shrinker));
-        } else if let Some(change) = confirm(lockstep, &group, shrinker.best()) {
-            self.diff.publish(group, change);
+        check();
+        if is_done && let Some(change) = confirm(lockstep, group, shrinker.best()) {
+            self.diff.publish(group.clone(), change);
         }
+        is_done
     }
 
     fn mutate(&mut self, mut sequence: Sequence) -> Option<Sequence> {

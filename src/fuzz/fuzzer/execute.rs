@@ -156,12 +156,9 @@ impl Fuzzer {
             }
             let way = || way(state, transaction, path, &session.harness.calls);
             let before = self.oracles.runs();
-            if session.claim(violation, Some(transaction), way) {
-                self.confirming = Some(violation);
-                if session.confirm_call(&mut self.oracles, state, transaction, violation) {
-                    session.refresh();
-                }
-                self.confirming = None;
+            let confirm = || session.confirm_call(&mut self.oracles, state, transaction, violation);
+            if session.claim(violation, Some(transaction), way, confirm) {
+                session.refresh();
             }
             let runs = self.oracles.runs() - before;
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);

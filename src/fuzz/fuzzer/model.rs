@@ -14,7 +14,7 @@ use crate::{
     fuzz::session::{Session, call_records::CallRecords, seeds::Seeds},
     harness::{Checkpoints, Harness, HarnessKind},
     input::{CallId, Dictionary, Generator, InstanceId, PropertyKind, Sequence, Setup, Transaction},
-    oracle::{OracleSet, Violation},
+    oracle::OracleSet,
     search::{PackedSlots, Search},
     tuning::Tuning,
     world::{INITIAL_BALANCE, STRANGERS_CONTRACT, World},
@@ -83,8 +83,6 @@ pub struct Fuzzer {
     pub(super) unrun_properties: Vec<(CallId, usize)>,
     /// Those of them that take long, and wait for the other tests.
     pub(super) slow_properties: VecDeque<(CallId, usize)>,
-    /// The violation that it has claimed and is confirming.
-    pub(super) confirming: Option<Violation>,
     /// The fuzz tests that have had too few inputs, with the numbers of accepted and rejected ones.
     pub(super) starved_tests: VecDeque<(CallId, u32, u32)>,
     pub(super) cost: Cost,
@@ -152,7 +150,6 @@ impl Fuzzer {
                 .collect(),
             starved_tests: fuzz_tests.map(|test| (test.call, 0, 0)).collect(),
             slow_properties: VecDeque::new(),
-            confirming: None,
             cost: Cost::of(harness.kind()),
             sampling: Sampling::default(),
             is_replaying: false,

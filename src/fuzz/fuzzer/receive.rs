@@ -53,8 +53,9 @@ impl Fuzzer {
     fn confirm_sampled(&mut self, sequence: &Sequence) {
         let harness = &self.session.harness;
         for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
-            if SAMPLED.contains(&violation.oracle) && self.session.claim(violation, None, || 0) {
-                self.session.confirm(&mut self.oracles, sequence, violation);
+            if SAMPLED.contains(&violation.oracle) {
+                let confirm = || self.session.confirm(&mut self.oracles, sequence, violation);
+                self.session.claim(violation, None, || 0, confirm);
             }
         }
     }

@@ -3,7 +3,7 @@
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
-    budget::{Interrupted, QUICK_BLOCKS, within},
+    budget::{Interrupted, QUICK_BLOCKS, catch, within},
     compile::{Build, ContractId, SourceRange},
     corpus::State,
     finding::{self, Discovery, Finding, MockCalls, Shrinker, Unproven},
@@ -183,11 +183,21 @@ impl Session {
         shown_by.filter(|_| !code.any(is_in_product))
     }
 
-    /// Claims a violation that came about in this `way`: true for the first fuzzer that sees it, and never for an oracle that was switched
-    /// off meanwhile.
-    pub(crate) fn claim(&self, violation: Violation, last: Option<&Transaction>, way: impl FnOnce() -> u64) -> bool {
+    /// Claims a violation that came about in this `way`, and runs `confirm` if that succeeds: for the first fuzzer that sees it, and
+    /// never for an oracle that was switched off meanwhile. An interruption releases the claim. Returns what `confirm` does, or false.
+    pub(crate) fn claim(
+        &self,
+        violation: Violation,
+        last: Option<&Transaction>,
+        way: impl FnOnce() -> u64,
+        confirm: impl FnOnce() -> bool,
+    ) -> bool {
         let runs = FREE_TRIAL_RUNS + self.executions() / EXECUTIONS_PER_TRIAL_RUN;
         self.findings.claim(violation, || self.level(&violation) != Level::Off, runs, last.map(Entrance::of), way)
+            && catch(confirm).unwrap_or_else(|interrupted| {
+                self.findings.release(violation);
+                interrupted.resume()
+            })
     }
 
     /// Confirms a claimed violation of a transaction on a state. Most claims are weighed many times before one of them is proved, so the

@@ -135,7 +135,7 @@ impl Findings {
     }
 
     /// Gives up a claim whose confirmation was interrupted, so that the violation can be claimed again.
-    pub(crate) fn release(&self, violation: Violation) {
+    pub(super) fn release(&self, violation: Violation) {
         if let Entry::Occupied(claim) = self.lock().entry(violation)
             && claim.get().finding().is_none()
         {

@@ -7,7 +7,6 @@ use super::{
     store_handle::StoreHandle,
 };
 use crate::{
-    budget::catch,
     code::{CodeChange, Stage},
     corpus::{Coverage, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
     evm::Observation,
@@ -187,11 +186,7 @@ impl Session {
             failed.is_some_and(|(length, violation)| {
                 let prefix =
                     Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
-                let confirm = || self.claim(violation, None, || 0) && self.confirm(&mut oracles, &prefix, violation);
-                catch(confirm).unwrap_or_else(|interrupted| {
-                    self.findings.release(violation);
-                    interrupted.resume()
-                })
+                self.claim(violation, None, || 0, || self.confirm(&mut oracles, &prefix, violation))
             })
         })
     }

@@ -203,12 +203,8 @@ impl Fuzzer {
             // A finding is shown by the last step of its sequence.
             let judged = if step.left == 0 { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {
-                if session.claim(violation, None, || path) {
-                    let sequence = Sequence { setup: setup.clone(), transactions: Vec::new() };
-                    self.confirming = Some(violation);
-                    session.confirm(&mut self.oracles, &sequence, violation);
-                    self.confirming = None;
-                }
+                let sequence = || Sequence { setup: setup.clone(), transactions: Vec::new() };
+                session.claim(violation, None, || path, || session.confirm(&mut self.oracles, &sequence(), violation));
             }
         });
         self.first_setup = first;

@@ -81,9 +81,6 @@ impl Fuzzer {
         *executor = self.session.harness.executor();
         executor.set_instruments(self.oracles.instruments());
         self.is_replaying = false;
-        if let Some(violation) = self.confirming.take() {
-            self.session.findings.release(violation);
-        }
     }
 
     /// Adds the entries and states that other fuzzers of the session shared since the last poll.
