@@ -11,7 +11,7 @@ use bellwether::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::Arc,
 };
 
@@ -71,16 +71,17 @@ impl Baseline {
         self.texts.iter().filter(|(path, _)| project.role(path) == FileRole::Contract && !path.exists())
     }
 
-    /// The files that only one version has, and the edited files that are not production code, in words.
-    pub(crate) fn other_files(&self, project: &Project, build: &Build) -> Vec<String> {
-        let added =
-            build.sources.iter().filter(|it| !it.foreign && is_written(it) && !self.texts.contains_key(&it.path));
+    /// The files that only one version has, and the edited files that are not production code, in words. With `only`, no other file.
+    pub(crate) fn other_files(&self, project: &Project, build: &Build, only: Option<&Path>) -> Vec<String> {
+        let is_asked = |path: &Path| only.is_none_or(|only| only == path);
+        let sources = || build.sources.iter().filter(|source| is_asked(&source.path));
+        let added = sources().filter(|it| !it.foreign && is_written(it) && !self.texts.contains_key(&it.path));
         let added = added.map(|source| format!("{} is new, except for contracts that moved there", source.name));
-        let vendored = build.sources.iter().filter(|it| it.foreign && !it.is_test && self.differs(it));
+        let vendored = sources().filter(|it| it.foreign && !it.is_test && self.differs(it));
         let vendored =
             vendored.map(|source| format!("{} was edited, but is not among the project's sources", source.name));
-        let removed =
-            self.removed(project).map(|(path, _)| format!("{} was removed or renamed", project.relative(path)));
+        let removed = self.removed(project).filter(|(path, _)| is_asked(path));
+        let removed = removed.map(|(path, _)| format!("{} was removed or renamed", project.relative(path)));
         added.chain(vendored).chain(removed).collect()
     }
 

@@ -114,9 +114,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         None if build.failed.is_empty() => DiffReport::default(),
         None => bail!("the project does not compile: {}; fix that first", first_error(&project, &build)),
     };
-    let is_asked =
-        |note: &String| file.as_ref().is_none_or(|file| note.starts_with(&format!("{} ", project.relative(file))));
-    report.not_compared.extend(baseline.other_files(&project, &build).into_iter().filter(is_asked));
+    report.not_compared.extend(baseline.other_files(&project, &build, file.as_deref()));
     for (of, version) in before.iter().map(|it| (it, " in the baseline")).chain([(&build, "")]) {
         report.not_compared.extend(of.failed.iter().map(|file| format!("{file} does not compile{version}")));
     }
@@ -151,12 +149,14 @@ fn has_deployable(build: &Build, file: &Path) -> bool {
     build.source_at(file).is_some_and(|source| build.contracts_in(source).any(|contract| contract.is_deployable()))
 }
 
-/// Whether the contract `FILE:NAME` is compared for a file: it is in that file, or else imports a file without a deployable contract.
-fn is_compared_for(build: &Build, file: &Path, contract: &str) -> bool {
-    let declaring = contract.rsplit_once(':').and_then(|(name, _)| build.sources.iter().position(|it| it.name == name));
-    build.source_at(file).zip(declaring).is_some_and(|(asked, declaring)| {
-        if has_deployable(build, file) { asked.0 as usize == declaring } else { build.dependents_of(asked)[declaring] }
-    })
+/// The files whose contracts are compared for a file: itself, or those that import it if it has no deployable contract.
+fn compared_for<'a>(build: &'a Build, file: &Path) -> Vec<&'a str> {
+    let Some(asked) = build.source_at(file) else { return Vec::new() };
+    if has_deployable(build, file) {
+        return vec![&build.source(asked).name];
+    }
+    let importing = build.sources.iter().zip(build.dependents_of(asked)).filter(|(_, imports)| *imports);
+    importing.map(|(source, _)| source.name.as_str()).collect()
 }
 
 fn compare(
@@ -168,7 +168,9 @@ fn compare(
     interrupted: &Arc<AtomicBool>,
 ) -> Result<DiffReport> {
     let (mut contracts, lines) = focus_on_edits(before, build);
-    contracts.retain(|contract| file.is_none_or(|file| is_compared_for(build, file, contract)));
+    if let Some(files) = file.map(|file| compared_for(build, file)) {
+        contracts.retain(|contract| contract.rsplit_once(':').is_some_and(|(file, _)| files.contains(&file)));
+    }
     let options = Options {
         workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
         seed,
@@ -188,11 +190,11 @@ fn compare(
     let is_counted = arguments.executions.is_some() || arguments.until_quiet.is_some();
     let seconds = arguments.seconds.or((!is_counted).then_some(60)).filter(|seconds| *seconds > 0);
     let mut deadline = Deadline::new(seconds.map(Duration::from_secs), interrupted);
+    deadline.start_if(true);
     campaign.rebase_until(build, &project.config, 1, deadline.stop());
     campaign.compare(before.clone(), build, || ());
     campaign.set_paused(false);
 
-    deadline.start_if(true);
     let mut problems = Vec::new();
     while !deadline.is_final() {
         match events.recv_timeout(TICK) {

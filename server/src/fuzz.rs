@@ -24,7 +24,6 @@ use anyhow::{Context, Result, bail};
 use arguments::Format;
 use bellwether::{
     compile::{Timeouts, Toolchain},
-    corpus::store::CorpusStore,
     finding::Finding,
     fuzz::Options,
     report::{Report, ReportedFinding},
@@ -66,11 +65,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let toolchain = Toolchain::waiting(Timeouts::default());
     let interrupted = on_interrupt(&toolchain)?;
 
-    if let Some(folder) = &arguments.corpus {
-        CorpusStore::check_folder(folder).with_context(|| {
-            format!("--corpus {}: cannot be written; give a folder that can be written or created", folder.display())
-        })?;
-    }
     let baseline = Baseline::read(arguments)?;
     let seed = arguments.seed.unwrap_or_else(any_seed);
     let mut joined = join(arguments, seed, start)?;

@@ -4,7 +4,8 @@
 use crate::output;
 use anyhow::Result;
 use bellwether::{
-    compile::programs_in,
+    compile::{cache_folder, programs_in},
+    corpus::store::CorpusStore,
     project::{Project, ProjectWarning},
 };
 use std::path::Path;
@@ -29,9 +30,16 @@ pub(crate) fn open(path: &Path, trusted: bool) -> Result<Project> {
     Ok(project)
 }
 
-/// Tells what is wrong with a project's configuration, and what of it is not followed.
+/// Warns of mistakes in a project's configuration, of settings that are not followed, and of a cache that cannot be written.
 pub(crate) fn tell_warnings(project: &Project) {
     project.warnings.iter().for_each(tell_warning);
+    let cache = cache_folder(project);
+    if let Err(error) = CorpusStore::check_folder(&cache) {
+        output::note(&format!(
+            "warning: the cache {} cannot be written ({error}), so the next run compiles everything again; make it writable",
+            cache.display()
+        ));
+    }
 }
 
 /// Says what is wrong with a configuration.

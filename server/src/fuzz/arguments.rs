@@ -205,10 +205,11 @@ impl Arguments {
             }
             user_file::check_output(option, file)?;
         }
-        if let Some(folder) = &self.findings {
+        for (option, folder) in [("--findings", &self.findings), ("--corpus", &self.corpus)] {
+            let Some(folder) = folder else { continue };
             CorpusStore::check_folder(folder).with_context(|| {
                 format!(
-                    "--findings {}: cannot be written; give a folder that can be written or created",
+                    "{option} {}: cannot be written; give a folder that can be written or created",
                     folder.display()
                 )
             })?;

@@ -126,3 +126,17 @@ fn an_unwritable_output_is_refused_before_anything_is_compiled() {
         );
     }
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_unwritable_cache_is_named_and_the_run_goes_on() {
+    let project = Project::files(&[DIAL]);
+    let cache = bellwether::compile::project_folder(&bellwether::compile::default_cache(), &project.root());
+    std::fs::create_dir_all(cache.parent().unwrap()).unwrap();
+    std::os::unix::fs::symlink("/proc/none", &cache).unwrap();
+    let output = command(&project, "--executions 2000").output().unwrap();
+    std::fs::remove_file(&cache).unwrap();
+    assert_eq!(result(&output), (Some(1), "assertion can fail: turn(77)".to_owned()));
+    let text = String::from_utf8(output.stderr).unwrap();
+    assert!(text.contains(&format!("the cache {} cannot be written", cache.display())), "{text}");
+}
