@@ -1,6 +1,6 @@
 //! Contracts that runs create: they are recognised by their code, called, and named in arguments from then on.
 
-use super::model::Fuzzer;
+use super::context::Context;
 use crate::{
     corpus::State,
     evm::Snapshot,
@@ -12,7 +12,7 @@ use rand::{RngExt, seq::IndexedRandom};
 /// The accounts beyond which unrecognised contracts are no longer added. A heuristic.
 const MAX_ACCOUNTS: usize = 64;
 
-impl Fuzzer {
+impl Context {
     /// Directs a call of a created contract at one that the state has. Where it has none, it becomes a call of the main instance.
     pub(super) fn direct(&mut self, state: &State, transaction: &mut Transaction) {
         if !self.session.harness.calls.is_created(transaction.call.target) {

@@ -1,6 +1,6 @@
 //! In a harness, the delay before a call passes even if the call reverts or is a view, so delays add up beyond the configured limit.
 
-use super::model::Fuzzer;
+use super::context::Context;
 use crate::{
     corpus::{Keys, State},
     evm::Executor,
@@ -8,7 +8,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-impl Fuzzer {
+impl Context {
     /// The state after a transaction that `executor` just ran and that changed only the time. `None` if no code can tell, or if
     /// the contract is no harness: there, one delay can be of any length.
     pub(super) fn after_delay(

@@ -2,7 +2,7 @@
 
 use super::{
     budget::TransactionBudget,
-    model::{Fuzzer, InFlight},
+    context::{Context, InFlight},
     sampling::SampleGroup,
     steer::distance_to_target,
 };
@@ -28,13 +28,16 @@ use std::{
 const TRIAL_GAS: u64 = 200_000;
 
 /// What came of a transaction.
+#[derive(Default)]
 pub(super) struct Executed {
     pub(crate) succeeded: bool,
+    /// Whether it hit a gas cap, and was not judged.
+    pub(crate) is_capped: bool,
     /// The state after it, if it succeeded, its function can change state, and that state was asked for, or is on a new path.
     pub(crate) next: Option<Arc<State>>,
 }
 
-impl Fuzzer {
+impl Context {
     /// The open objectives that a run came close to, each with its distance: edges, except those of the dispatcher, which are
     /// taken by calling another function, and the write goals of oracles.
     fn missed_objectives(&self, executor: &Executor, outcome: &Outcome) -> Vec<(Objective, U256)> {
@@ -104,8 +107,8 @@ impl Fuzzer {
         let call = harness.call(Action::Call(transaction), state.moment());
         // A unit test or an invariant has no other input to be tried with.
         let has_other_inputs = harness.calls.property(transaction.call).is_none_or(PropertyKind::is_drawn);
-        let may_cap = !self.is_replaying && call.scripted.is_none() && has_other_inputs;
-        let cap = self.cost.cap(transaction.call).or_else(|| self.has_untried_tests().then(|| self.cost.heavy_above()));
+        let may_cap = !self.is_uncapped && call.scripted.is_none() && has_other_inputs;
+        let cap = self.cost.cap(transaction.call).or(self.has_untried_tests.then(|| self.cost.heavy_above()));
         let cap = cap.filter(|_| may_cap);
         let outcome = match cap {
             Some(cap) => executor.run_with_gas(state, &call, cap),
@@ -184,14 +187,14 @@ impl Fuzzer {
         }
         self.direct(state, &mut transaction);
         if !self.session.harness.calls.restrict(&mut transaction) {
-            return Executed { succeeded: false, next: None };
+            return Executed::default();
         }
         let state = &self.start_of(executor, state, &transaction);
         let session = self.session.clone();
         let harness = &session.harness;
         let outcome = self.run_and_judge(executor, state, &transaction);
         if outcome.status == Status::Refused && outcome.gas > 0 {
-            return Executed { succeeded: false, next: None };
+            return Executed { is_capped: true, ..Executed::default() };
         }
         self.record(executor, state, &transaction, &outcome);
         let observation = executor.observation();
@@ -263,6 +266,7 @@ impl Fuzzer {
             let waits = !changes && keep != KeepState::IfNewPath && outcome.status != Status::Refused;
             return Executed {
                 succeeded,
+                is_capped: false,
                 next: waits.then(|| self.after_delay(executor, state, transaction)).flatten(),
             };
         }
@@ -306,7 +310,23 @@ impl Fuzzer {
             // Called after this step: the search still looks at what was observed.
             self.unchecked.push((next.clone(), writes));
         }
-        Executed { succeeded, next: is_asked.then_some(next) }
+        Executed { succeeded, is_capped: false, next: is_asked.then_some(next) }
+    }
+
+    /// Runs a call in detail, which counts but leaves no trace except the observation.
+    pub(super) fn peek_in_detail(
+        &mut self,
+        executor: &mut Executor,
+        snapshot: &Snapshot,
+        transaction: &Transaction,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Option<Outcome> {
+        budget.spend();
+        self.session.count();
+        executor.set_detailed(true);
+        let outcome = self.run_capped(executor, snapshot, transaction);
+        executor.set_detailed(false);
+        outcome
     }
 
     /// Runs a test for the state that it leads to. Its own session judges it.
@@ -316,7 +336,7 @@ impl Fuzzer {
         let outcome = executor.run(&root.snapshot, &session.harness.call(Action::Call(&test), root.snapshot.moment()));
         let succeeded = outcome.status == Status::Success;
         let after = || Arc::new(State::after(&root, test, Keys::default(), executor.commit(), &session.meter));
-        Executed { succeeded, next: succeeded.then(after) }
+        Executed { succeeded, is_capped: false, next: succeeded.then(after) }
     }
 
     /// What later calls can name of a transaction by the hashes that it computes, which takes another run.

@@ -20,8 +20,6 @@ pub(super) struct Guidance {
     pub(super) version: Option<u64>,
     /// The number of removals from the corpus that the schedule has already followed.
     pub(super) departures: u64,
-    /// The transactions that aiming has spent.
-    pub(super) aimed: u64,
 }
 
 impl Guidance {
@@ -34,7 +32,6 @@ impl Guidance {
             looks: 0,
             version: None,
             departures: 0,
-            aimed: 0,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Accounts that stand in the code as literals, such as a hard-coded owner. One becomes a sender once a call has compared
 //! its sender with it.
 
-use super::model::Fuzzer;
+use super::context::Context;
 use crate::{
     code::Stage,
     evm::{Branch, Operator},
@@ -13,7 +13,7 @@ use alloy_primitives::{Address, U256};
 /// The most senders of a world, once literals are added. Heuristic.
 const MAX_SENDERS: usize = 7;
 
-impl Fuzzer {
+impl Context {
     /// Adds the literal that a call compared its sender with.
     pub(super) fn learn_sender(&mut self, call: &Transaction, branches: &[Branch]) {
         let sender: U256 = call.sender.into_word().into();

@@ -1,9 +1,11 @@
 //! One worker's fuzzing loop and its stages.
 
 mod budget;
+mod context;
 mod cost;
 mod created;
 mod delay;
+mod deployments;
 mod execute;
 mod guidance;
 mod literal_senders;
@@ -17,6 +19,7 @@ mod rerun;
 mod reuse;
 mod sampling;
 mod share;
+mod small_numbers;
 mod stages;
 mod steer;
 mod unanswered;
@@ -24,5 +27,5 @@ mod unpaid;
 mod wanted_keys;
 mod withdrawals;
 
+pub(super) use context::dictionary;
 pub use model::Fuzzer;
-pub(super) use model::dictionary;

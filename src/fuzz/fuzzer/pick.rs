@@ -1,6 +1,6 @@
 //! Picking: the entry to mutate, the state to start from, and calls that are worth a try.
 
-use super::{budget::TransactionBudget, model::Fuzzer};
+use super::{budget::TransactionBudget, context::Context};
 use crate::{
     corpus::{Entry, State},
     evm::Executor,
@@ -17,7 +17,7 @@ const ALL_GAS_INTERVAL: u32 = 64;
 /// three times as long as one.
 const CALL_BACK_INTERVAL: u32 = 4;
 
-impl Fuzzer {
+impl Context {
     /// A call to be made again, mutated or elsewhere: who uses up all gas refuses instead, and who calls back has no code, now and then
     /// excepted.
     pub(super) fn again(&mut self, mut transaction: Transaction) -> Transaction {

@@ -1,8 +1,7 @@
 //! Properties: functions that state something about the world are called where that may have changed, and unit tests once.
 
-use super::{budget::TransactionBudget, model::Fuzzer};
+use super::{budget::TransactionBudget, context::Context};
 use crate::{
-    budget::{QUICK_BLOCKS, check, within},
     corpus::{Keys, State},
     evm::{Executor, Outcome, SlotWrite},
     harness::Action,
@@ -12,15 +11,7 @@ use crate::{
 
 use std::sync::Arc;
 
-/// The inputs that each fuzz test gets before another test of its contract may run long. Heuristic.
-const FIRST_INPUTS: u32 = 4;
-
-impl Fuzzer {
-    /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
-    pub(super) fn has_untried_tests(&self) -> bool {
-        self.starved_tests.iter().any(|(_, runs, rejects)| runs + rejects < FIRST_INPUTS)
-    }
-
+impl Context {
     /// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
     /// long replaces the last one.
     pub(super) fn start_of(
@@ -83,33 +74,8 @@ impl Fuzzer {
         }
     }
 
-    /// Calls the properties without arguments that were not called yet, in the state right after a setup.
-    pub(super) fn check_all_properties(
-        &mut self,
-        executor: &mut Executor,
-        root: &Arc<State>,
-        budget: &mut TransactionBudget<'_>,
-    ) {
-        while !budget.is_spent()
-            && let Some(property) = self.unrun_properties.pop()
-        {
-            if within(QUICK_BLOCKS, || self.call_property(executor, root, property, budget)).is_err() {
-                self.slow_properties.push_back(property);
-                self.recover(executor);
-                check();
-            }
-        }
-    }
-
-    /// Calls the next property that was too slow for [`check_all_properties`](Self::check_all_properties).
-    pub(super) fn check_slow_property(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if let Some(&property) = self.slow_properties.front() {
-            self.call_property(executor, &self.roots[0].clone(), property, budget);
-            self.slow_properties.pop_front();
-        }
-    }
-
-    fn call_property(
+    /// Calls a property with a row of its table, or with drawn arguments.
+    pub(super) fn call_property(
         &mut self,
         executor: &mut Executor,
         state: &Arc<State>,

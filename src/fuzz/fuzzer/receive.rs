@@ -1,7 +1,7 @@
 //! Receiving: records of other machines become sequences to be replayed. They are only sequences: one that no fuzzer of this session
 //! could have made is refused, and all are judged like those of an earlier day. Nothing else that a record says counts.
 
-use super::{literal_senders::is_literal, model::Fuzzer};
+use super::{context::Context, literal_senders::is_literal};
 use crate::{
     corpus::exchange::Refusal,
     finding::last_violations,
@@ -15,9 +15,9 @@ use crate::{
 const SETUP_TIMES: usize = 2;
 const SETUP_MORE: usize = 8;
 
-impl Fuzzer {
+impl Context {
     /// Queues what other machines shared since the last time. Sequences that show a finding which is not known here come first.
-    pub(crate) fn receive(&mut self) {
+    pub(super) fn receive(&mut self) {
         let session = self.session.clone();
         let Some(handle) = &session.exchange else { return };
         self.falls_elsewhere = handle.falls_elsewhere();

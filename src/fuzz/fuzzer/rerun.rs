@@ -28,6 +28,10 @@ impl<T> Rerun<T> {
         }
     }
 
+    pub(super) fn is_waiting(&self) -> bool {
+        self.next.is_some()
+    }
+
     /// The call to run again, which is then forgotten.
     pub(super) fn take(&mut self) -> Option<T> {
         self.next.take()

@@ -1,6 +1,6 @@
 //! Reusing: a call is related to those before it by its sender, by its arguments, and by what those are known by.
 
-use super::model::Fuzzer;
+use super::context::Context;
 use crate::{
     corpus::State,
     input::{Parameter, Transaction, Type, Value},
@@ -14,7 +14,7 @@ const NUMBERS: u32 = 32;
 /// How many words of a struct make a key by themselves.
 const SEVERAL: usize = 2;
 
-impl Fuzzer {
+impl Context {
     /// Relates a call to those before it: gives it the last sender or one that the last call named, the arguments of an earlier call that hashed them together, or
     /// for one argument the value of an argument of the same type, a sender, an amount of ether or a key of this or an earlier
     /// call.

@@ -1,7 +1,7 @@
 //! Steering a fuzzer to its targets: while targets are open, entries are picked by the [`Schedule`](crate::fuzz::schedule::Schedule),
 //! and objectives from which no target can be reached are searched for later.
 
-use super::{budget::TransactionBudget, model::Fuzzer};
+use super::{budget::TransactionBudget, context::Context};
 use crate::{
     code::{BlockId, ProgramId},
     corpus::{Entry, LookaheadResult, MemoryCharge, Objective},
@@ -14,7 +14,7 @@ use crate::{
 use rand::RngExt;
 use std::sync::{Arc, PoisonError};
 
-impl Fuzzer {
+impl Context {
     /// Keeps an entry, and adds its path to the schedule.
     pub(super) fn keep_entry(&mut self, entry: Arc<Entry>) {
         if self.guidance.is_on {

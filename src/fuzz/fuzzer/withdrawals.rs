@@ -114,6 +114,10 @@ impl Withdrawals {
         }
     }
 
+    pub(super) fn is_waiting(&self) -> bool {
+        self.next.is_some()
+    }
+
     /// The state from which something is withdrawn next, which is then forgotten.
     pub(super) fn take(&mut self) -> Option<Arc<State>> {
         self.next.take()

@@ -103,7 +103,7 @@ impl Task {
     pub(crate) fn run(&mut self, executor: &mut Executor, most: u64, stop: &dyn Fn() -> bool) -> Spent {
         match &mut self.work {
             Work::Fuzz(fuzzer) => {
-                let slice = (SLICE_GAS / (fuzzer.gas() / fuzzer.clock.max(1)).max(1)).clamp(1, SLICE);
+                let slice = (SLICE_GAS / (fuzzer.gas() / fuzzer.transactions().max(1)).max(1)).clamp(1, SLICE);
                 let (gas, blocks) = (fuzzer.gas(), budget::used());
                 let transactions = fuzzer.run(executor, slice.min(most), most, stop);
                 self.overdraft = ((fuzzer.gas() - gas) / SLICE_GAS).max((budget::used() - blocks) / SLICE_BLOCKS);

@@ -1,10 +1,11 @@
 //! Looks for the state that a missed branch on the way to a target needs. Lookahead ends with the transaction, so without this stage
 //! the calls before it would be drawn as if there were no target.
 
+use super::stage::Stage;
 use crate::{
     corpus::Entry,
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::Transaction,
     search::KeepState,
 };
@@ -18,60 +19,67 @@ const LEAST: u64 = 8;
 /// The last reads of a call whose writers are tried. Heuristic.
 const MAX_READS: usize = 16;
 
-impl Fuzzer {
+#[derive(Default)]
+pub(super) struct Aim {
+    /// The transactions that it has spent.
+    spent: u64,
+}
+
+impl Stage for Aim {
     /// The first attempt at a branch near a target comes before this stage: most need no other state.
-    pub(super) fn is_aim_due(&self) -> bool {
-        let share = (self.clock + 3 * self.clock.min(EARLY)) / 8;
-        self.guidance.is_on
-            && self.session.techniques.orders_objectives()
-            && self.guidance.aimed < share
-            && !self.search.queue.is_near_target()
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        cx.turn_to_targets();
+        let share = (cx.clock + 3 * cx.clock.min(EARLY)) / 8;
+        cx.guidance.is_on
+            && cx.session.techniques.orders_objectives()
+            && self.spent < share
+            && !cx.search.queue.is_near_target()
     }
 
-    pub(super) fn aim(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let (entry, before) = (self.search.queue.entry_on_way(&self.session.coverage, &mut self.rng), budget.left());
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let (entry, before) = (cx.search.queue.entry_on_way(&cx.session.coverage, &mut cx.rng), budget.left());
         if let Some(entry) = entry {
-            self.try_other_states(executor, &entry, budget);
+            try_other_states(cx, executor, &entry, budget);
         }
-        self.guidance.aimed += (before - budget.left()).max(LEAST);
+        self.spent += (before - budget.left()).max(LEAST);
     }
+}
 
-    /// A walk of calls that write what the entry's call reads. That call is tried after each of them.
-    fn try_other_states(&mut self, executor: &mut Executor, entry: &Entry, budget: &mut TransactionBudget<'_>) {
-        let mut state = if self.rng.random_ratio(1, 4) { self.pick_state() } else { entry.state.clone() };
-        let mut last = entry.transaction.clone();
-        for _ in 0..self.tuning.max_walk {
-            if budget.is_spent() {
-                return;
-            }
-            let probe = self.again(last);
-            self.execute(executor, &state, probe, KeepState::IfNewPath, budget);
-            if budget.is_spent() || state.depth >= self.max_depth {
-                return;
-            }
-            let reads = executor.observation().reads.iter().rev().take(MAX_READS);
-            let reads: Vec<_> = reads.map(|read| (read.address, read.slot)).collect();
-            let Some(mut writer) = self.writer_of(&reads).or_else(|| self.state_changing()) else { return };
-            self.reuse_arguments(&state, &mut writer);
-            if self.rng.random_ratio(1, 3) {
-                writer.sender = entry.transaction.sender;
-            }
-            state = self.execute(executor, &state, writer, KeepState::Yes, budget).next.unwrap_or(state);
-            last = entry.transaction.clone();
-            if self.rng.random() {
-                self.generator.mutate_transaction(&mut self.rng, &mut last);
-            }
+/// A walk of calls that write what the entry's call reads. That call is tried after each of them.
+fn try_other_states(cx: &mut Context, executor: &mut Executor, entry: &Entry, budget: &mut TransactionBudget<'_>) {
+    let mut state = if cx.rng.random_ratio(1, 4) { cx.pick_state() } else { entry.state.clone() };
+    let mut last = entry.transaction.clone();
+    for _ in 0..cx.tuning.max_walk {
+        if budget.is_spent() {
+            return;
+        }
+        let probe = cx.again(last);
+        cx.execute(executor, &state, probe, KeepState::IfNewPath, budget);
+        if budget.is_spent() || state.depth >= cx.max_depth {
+            return;
+        }
+        let reads = executor.observation().reads.iter().rev().take(MAX_READS);
+        let reads: Vec<_> = reads.map(|read| (read.address, read.slot)).collect();
+        let Some(mut writer) = writer_of(cx, &reads).or_else(|| cx.state_changing()) else { return };
+        cx.reuse_arguments(&state, &mut writer);
+        if cx.rng.random_ratio(1, 3) {
+            writer.sender = entry.transaction.sender;
+        }
+        state = cx.execute(executor, &state, writer, KeepState::Yes, budget).next.unwrap_or(state);
+        last = entry.transaction.clone();
+        if cx.rng.random() {
+            cx.generator.mutate_transaction(&mut cx.rng, &mut last);
         }
     }
+}
 
-    /// A call that changed one of these slots, often mutated.
-    fn writer_of(&mut self, slots: &[(Address, U256)]) -> Option<Transaction> {
-        let writers = self.search.writers.of(slots.choose(&mut self.rng)?);
-        let writer = writers.choose(&mut self.rng)?.transaction().clone();
-        let mut writer = self.again(writer);
-        if self.rng.random_ratio(3, 4) {
-            self.generator.mutate_transaction(&mut self.rng, &mut writer);
-        }
-        Some(writer)
+/// A call that changed one of these slots, often mutated.
+fn writer_of(cx: &mut Context, slots: &[(Address, U256)]) -> Option<Transaction> {
+    let writers = cx.search.writers.of(slots.choose(&mut cx.rng)?);
+    let writer = writers.choose(&mut cx.rng)?.transaction().clone();
+    let mut writer = cx.again(writer);
+    if cx.rng.random_ratio(3, 4) {
+        cx.generator.mutate_transaction(&mut cx.rng, &mut writer);
     }
+    Some(writer)
 }

@@ -1,14 +1,15 @@
 //! Runs a call again in which somebody without code is paid, called or asked for code: as a contract that accepts, with the answer that
 //! the call goes on with, as one that makes the call of it fail, and as one that calls back.
 
+use super::{repay::repay, stage::Stage};
 use crate::{
     corpus::State,
-    evm::{Executor, Failure, FailureKind, Observation, Status},
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer, unanswered::Unanswered},
+    evm::{Executor, Observation, Status},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context, unanswered::Unanswered},
     input::{Deed, Reaction, Transaction},
     oracle::OpenCall,
     search::KeepState,
-    world::{is_actor, is_deployer, users},
+    world::{is_deployer, users},
 };
 use alloy_primitives::{Address, U256};
 use std::sync::Arc;
@@ -28,203 +29,183 @@ const MAX_FOLLOWED: usize = 8;
 /// Answers that are tried for one call at most; chosen by hand: what is answered is checked for its type, and then compared.
 const MAX_ANSWERS: usize = 4;
 
-impl Fuzzer {
-    /// Notes a call in which a person has no code.
-    pub(in crate::fuzz) fn note_codeless(
-        &mut self,
-        observation: &Observation,
-        state: &Arc<State>,
-        transaction: &Transaction,
-        new_path: bool,
-    ) {
-        let is_person = |account: &&Address| is_actor(**account);
-        let asked = observation.codeless.iter().find(is_person).copied();
-        let called = |failure: &Failure| match failure.kind {
-            FailureKind::CallOut { to, pays, may_act, .. } if pays || may_act => Some(to).filter(|to| is_person(&to)),
-            _ => None,
-        };
-        let Some(person) = asked.or_else(|| observation.failures.iter().find_map(called)) else { return };
-        // Nobody in a test is somebody else than its author says.
-        let is_free = !self.session.harness.calls.has_handlers() && transaction.reaction.is_none();
-        self.unanswered.note(transaction.call, new_path, |times| {
-            is_free.then(|| {
-                let (state, transaction) = (state.clone(), transaction.clone());
-                Unanswered { state, transaction, person, wants_code: asked.is_some(), times }
-            })
-        });
+pub(super) struct Answer;
+
+impl Stage for Answer {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        cx.unanswered.is_waiting()
     }
 
-    /// Runs such a call again with a user in that place who is a contract: one that accepts, some that fail, and one that calls back.
-    pub(super) fn answer(
-        &mut self,
-        executor: &mut Executor,
-        unanswered: Unanswered,
-        budget: &mut TransactionBudget<'_>,
-    ) {
-        let Unanswered { state, mut transaction, person: asked, wants_code, times } = unanswered;
-        // What the deployer does is no attack.
-        let person = if is_deployer(asked) { users().next().unwrap_or(asked) } else { asked };
-        let session = self.session.clone();
-        transaction.put_in_place(asked, person, &session.harness.calls);
-        let follows = person != asked && times <= ALL_WAYS;
-        let state = if follows { self.follow(executor, state, [asked, person], budget) } else { state };
-        let open = OpenCall {
-            harness: &session.harness,
-            outer: &transaction,
-            before: Some(&state.snapshot),
-            person,
-            accomplice: users().rfind(|user| *user != person).unwrap_or(person),
-            paid_in: transaction.value,
-            held: &[],
-            made: self.oracles.made(),
-        };
-        let calls: Vec<Transaction> =
-            open.paying_calls_back().into_iter().chain(open.calls_back()).take(MAX_CALLS).collect();
-        // Who asks for a call back may want to be paid by it.
-        let contract = session.harness.calls.instance(transaction.call.target).address;
-        let payments = OpenCall { accomplice: transaction.at.unwrap_or(contract), ..open }.calls_back().into_iter();
-        let payments: Vec<Transaction> = payments.filter(|call| !calls.contains(call)).take(MAX_CALLS).collect();
-        let (answer, mut goes_on) = match wants_code {
-            true => self.accept(executor, &state, &transaction, person, budget),
-            false => (None, false),
-        };
-        for deed in FAILING {
-            if budget.is_spent() {
-                return;
-            }
-            let reaction = Some(Box::new(Reaction::new(person, deed)));
-            let failed = Transaction { reaction, ..transaction.clone() };
-            // Where the contract goes on without them is a state of its own.
-            let is_handled = self.execute(executor, &state, failed, KeepState::IfNewPath, budget).succeeded;
-            // A call that fails if one refuses fails as well if one takes its gas, which costs milliseconds.
-            if !is_handled && times > ALL_WAYS {
-                break;
-            }
-        }
-        let call_back = |deed: Deed| {
-            let reaction = Some(Box::new(Reaction { account: person, deed, answer }));
-            Transaction { reaction, ..transaction.clone() }
-        };
-        let is_loan = wants_code && !goes_on;
-        goes_on |= self.call_back(executor, &state, call_back(Deed::Repeat), budget);
-        let mut repaid = None;
-        for (at, call) in calls.iter().chain(&payments).enumerate() {
-            if goes_on && at >= calls.len() {
-                break;
-            }
-            let attempt = call_back(Deed::Call(Box::new(call.clone())));
-            if self.call_back(executor, &state, attempt.clone(), budget) {
-                goes_on = true;
-                repaid = Some(attempt).filter(|_| is_loan);
-            }
-        }
-        if !goes_on && is_loan {
-            repaid = self.repay(executor, &state, &call_back(Deed::Answer), budget);
-        }
-        // Uses the loan before repaying it.
-        let Some(repaid) = repaid else { return };
-        for call in calls {
-            let both = Vec::from_iter(std::iter::once(call).chain(repaid.callback_calls().cloned()));
-            self.call_back(executor, &state, repaid.with_callback_calls(both.into_iter()), budget);
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if let Some(call) = cx.unanswered.take() {
+            answer(cx, executor, call, budget);
         }
     }
+}
 
-    /// The state after a user has repeated the deployer's last calls, which may be what leads to the callback.
-    fn follow(
-        &mut self,
-        executor: &mut Executor,
-        start: Arc<State>,
-        [deployer, user]: [Address; 2],
-        budget: &mut TransactionBudget<'_>,
-    ) -> Arc<State> {
-        let mut state = start.clone();
-        for call in
-            start.last_calls(MAX_FOLLOWED).into_iter().filter(|it| it.sender == deployer && it.reaction.is_none())
-        {
-            if budget.is_spent() || self.session.harness.is_test_call(call.call) {
-                break;
-            }
-            let mut call = call.clone();
-            call.put_in_place(deployer, user, &self.session.harness.calls);
-            state = self.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
-        }
-        state
-    }
-
-    /// Runs a call in which somebody calls back. Returns whether it succeeds.
-    fn call_back(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        transaction: Transaction,
-        budget: &mut TransactionBudget<'_>,
-    ) -> bool {
+/// Runs such a call again with a user in that place who is a contract: one that accepts, some that fail, and one that calls back.
+fn answer(cx: &mut Context, executor: &mut Executor, unanswered: Unanswered, budget: &mut TransactionBudget<'_>) {
+    let Unanswered { state, mut transaction, person: asked, wants_code, times } = unanswered;
+    // What the deployer does is no attack.
+    let person = if is_deployer(asked) { users().next().unwrap_or(asked) } else { asked };
+    let session = cx.session.clone();
+    transaction.put_in_place(asked, person, &session.harness.calls);
+    let follows = person != asked && times <= ALL_WAYS;
+    let state = if follows { follow(cx, executor, state, [asked, person], budget) } else { state };
+    let open = OpenCall {
+        harness: &session.harness,
+        outer: &transaction,
+        before: Some(&state.snapshot),
+        person,
+        accomplice: users().rfind(|user| *user != person).unwrap_or(person),
+        paid_in: transaction.value,
+        held: &[],
+        made: cx.oracles.made(),
+    };
+    let calls: Vec<Transaction> =
+        open.paying_calls_back().into_iter().chain(open.calls_back()).take(MAX_CALLS).collect();
+    // Who asks for a call back may want to be paid by it.
+    let contract = session.harness.calls.instance(transaction.call.target).address;
+    let payments = OpenCall { accomplice: transaction.at.unwrap_or(contract), ..open }.calls_back().into_iter();
+    let payments: Vec<Transaction> = payments.filter(|call| !calls.contains(call)).take(MAX_CALLS).collect();
+    let (answer, mut goes_on) = match wants_code {
+        true => accept(cx, executor, &state, &transaction, person, budget),
+        false => (None, false),
+    };
+    for deed in FAILING {
         if budget.is_spent() {
-            return false;
+            return;
         }
+        let reaction = Some(Box::new(Reaction::new(person, deed)));
+        let failed = Transaction { reaction, ..transaction.clone() };
+        // Where the contract goes on without them is a state of its own.
+        let is_handled = cx.execute(executor, &state, failed, KeepState::IfNewPath, budget).succeeded;
+        // A call that fails if one refuses fails as well if one takes its gas, which costs milliseconds.
+        if !is_handled && times > ALL_WAYS {
+            break;
+        }
+    }
+    let reacting = |deed: Deed| {
+        let reaction = Some(Box::new(Reaction { account: person, deed, answer }));
+        Transaction { reaction, ..transaction.clone() }
+    };
+    let is_loan = wants_code && !goes_on;
+    goes_on |= call_back(cx, executor, &state, reacting(Deed::Repeat), budget);
+    let mut repaid = None;
+    for (at, call) in calls.iter().chain(&payments).enumerate() {
+        if goes_on && at >= calls.len() {
+            break;
+        }
+        let attempt = reacting(Deed::Call(Box::new(call.clone())));
+        if call_back(cx, executor, &state, attempt.clone(), budget) {
+            goes_on = true;
+            repaid = Some(attempt).filter(|_| is_loan);
+        }
+    }
+    if !goes_on && is_loan {
+        repaid = repay(cx, executor, &state, &reacting(Deed::Answer), budget);
+    }
+    // Uses the loan before repaying it.
+    let Some(repaid) = repaid else { return };
+    for call in calls {
+        let both = Vec::from_iter(std::iter::once(call).chain(repaid.callback_calls().cloned()));
+        call_back(cx, executor, &state, repaid.with_callback_calls(both.into_iter()), budget);
+    }
+}
+
+/// The state after a user has repeated the deployer's last calls, which may be what leads to the callback.
+fn follow(
+    cx: &mut Context,
+    executor: &mut Executor,
+    start: Arc<State>,
+    [deployer, user]: [Address; 2],
+    budget: &mut TransactionBudget<'_>,
+) -> Arc<State> {
+    let mut state = start.clone();
+    for call in start.last_calls(MAX_FOLLOWED).into_iter().filter(|it| it.sender == deployer && it.reaction.is_none()) {
+        if budget.is_spent() || cx.session.harness.is_test_call(call.call) {
+            break;
+        }
+        let mut call = call.clone();
+        call.put_in_place(deployer, user, &cx.session.harness.calls);
+        state = cx.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
+    }
+    state
+}
+
+/// Runs a call in which somebody calls back. Returns whether it succeeds.
+fn call_back(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    transaction: Transaction,
+    budget: &mut TransactionBudget<'_>,
+) -> bool {
+    if budget.is_spent() {
+        return false;
+    }
+    budget.spend();
+    let outcome = cx.run_and_judge(executor, state, &transaction);
+    cx.record(executor, state, &transaction, &outcome);
+    // What is called back may owe more than there is.
+    cx.note_unpaid(executor.observation().unpaid, state, &transaction, false);
+    if cx.session.coverage.would_grow(executor.observation()) {
+        search_call_back(cx, executor, state, transaction, budget);
+    }
+    outcome.status == Status::Success
+}
+
+/// Keeps a call in which somebody calls back as an entry, if it reaches what only they can reach: then the words that they pass are
+/// searched like others. What the same call reaches that is made while no other one is open is covered that way.
+fn search_call_back(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    transaction: Transaction,
+    budget: &mut TransactionBudget<'_>,
+) {
+    if let Some(alone) = transaction.call_back().filter(|_| !budget.is_spent()).cloned() {
+        cx.execute(executor, state, Transaction { reaction: None, ..alone }, KeepState::IfNewPath, budget);
+    }
+    if !budget.is_spent() {
         budget.spend();
-        let outcome = self.run_and_judge(executor, state, &transaction);
-        self.record(executor, state, &transaction, &outcome);
-        // What is called back may owe more than there is.
-        self.note_unpaid(executor.observation().unpaid, state, &transaction, false);
-        if self.session.coverage.would_grow(executor.observation()) {
-            self.search_call_back(executor, state, transaction, budget);
+        cx.run_and_judge(executor, state, &transaction);
+        if cx.session.coverage.would_grow(executor.observation()) && !budget.is_spent() {
+            cx.execute(executor, state, transaction, KeepState::IfNewPath, budget);
         }
-        outcome.status == Status::Success
     }
+}
 
-    /// Keeps a call in which somebody calls back as an entry, if it reaches what only they can reach: then the words that they pass are
-    /// searched like others. What the same call reaches that is made while no other one is open is covered that way.
-    fn search_call_back(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        transaction: Transaction,
-        budget: &mut TransactionBudget<'_>,
-    ) {
-        if let Some(alone) = transaction.call_back().filter(|_| !budget.is_spent()).cloned() {
-            self.execute(executor, state, Transaction { reaction: None, ..alone }, KeepState::IfNewPath, budget);
+/// Runs the call with a person who accepts, and as long as it fails because of what they answer, with what that is compared with.
+/// Returns the last answer, and whether it succeeds with that.
+fn accept(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    transaction: &Transaction,
+    person: Address,
+    budget: &mut TransactionBudget<'_>,
+) -> (Option<U256>, bool) {
+    let mut answer = None;
+    for _ in 0..MAX_ANSWERS {
+        if budget.is_spent() {
+            break;
         }
-        if !budget.is_spent() {
-            budget.spend();
-            self.run_and_judge(executor, state, &transaction);
-            if self.session.coverage.would_grow(executor.observation()) && !budget.is_spent() {
-                self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
+        let reaction = Some(Box::new(Reaction { account: person, deed: Deed::Answer, answer }));
+        let accepted = Transaction { reaction, ..transaction.clone() };
+        budget.spend();
+        if cx.run_and_judge(executor, state, &accepted).status == Status::Success {
+            // A contract of the world may have taken the same path, but the state with the attacker's contract is another one.
+            // A try that fails is no entry to mutate, so it is not executed.
+            if !budget.is_spent() {
+                cx.execute(executor, state, accepted, KeepState::Yes, budget);
             }
+            return (answer, true);
         }
+        let Some(wanted) = wanted(executor.observation(), answer) else { break };
+        answer = Some(wanted);
     }
-
-    /// Runs the call with a person who accepts, and as long as it fails because of what they answer, with what that is compared with.
-    /// Returns the last answer, and whether it succeeds with that.
-    fn accept(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        transaction: &Transaction,
-        person: Address,
-        budget: &mut TransactionBudget<'_>,
-    ) -> (Option<U256>, bool) {
-        let mut answer = None;
-        for _ in 0..MAX_ANSWERS {
-            if budget.is_spent() {
-                break;
-            }
-            let reaction = Some(Box::new(Reaction { account: person, deed: Deed::Answer, answer }));
-            let accepted = Transaction { reaction, ..transaction.clone() };
-            budget.spend();
-            if self.run_and_judge(executor, state, &accepted).status == Status::Success {
-                // A contract of the world may have taken the same path, but the state with the attacker's contract is another one.
-                // A try that fails is no entry to mutate, so it is not executed.
-                if !budget.is_spent() {
-                    self.execute(executor, state, accepted, KeepState::Yes, budget);
-                }
-                return (answer, true);
-            }
-            let Some(wanted) = wanted(executor.observation(), answer) else { break };
-            answer = Some(wanted);
-        }
-        (answer, false)
-    }
+    (answer, false)
 }
 
 /// What an answer was last compared with, if that is another word. An answer that was not chosen is a selector.

@@ -3,32 +3,34 @@
 use super::stage::Stage;
 use crate::{
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{Deed, EnvStep, Reaction, Transaction},
     search::KeepState,
     world::users,
 };
 use rand::RngExt;
 
-pub(super) const STAGE: Stage =
-    Stage { weight: |tuning| tuning.call_from_state_weight, needs_entry: false, run: Fuzzer::call_from_state };
+pub(super) struct CallFromState;
 
-impl Fuzzer {
-    /// One call of any function, from a state.
-    fn call_from_state(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let state = self.pick_state();
-        if let Some(mut transaction) = self.generator.any_transaction(&mut self.rng) {
-            self.reuse_arguments(&state, &mut transaction);
-            let harness = &self.session.harness;
-            harness.calls.draw_fixtures(&mut self.rng, &mut transaction);
+impl Stage for CallFromState {
+    fn weight(&self, cx: &Context) -> u32 {
+        cx.tuning.call_from_state_weight
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let state = cx.pick_state();
+        if let Some(mut transaction) = cx.generator.any_transaction(&mut cx.rng) {
+            cx.reuse_arguments(&state, &mut transaction);
+            let harness = &cx.session.harness;
+            harness.calls.draw_fixtures(&mut cx.rng, &mut transaction);
             if harness.reads_origin()
                 && !harness.has_fixed_setup()
                 && !harness.calls.is_created(transaction.call.target)
-                && self.rng.random_ratio(1, 8)
+                && cx.rng.random_ratio(1, 8)
             {
                 transaction = through_contract(transaction);
             }
-            self.execute(executor, &state, transaction, KeepState::IfNewPath, budget);
+            cx.execute(executor, &state, transaction, KeepState::IfNewPath, budget);
         }
     }
 }

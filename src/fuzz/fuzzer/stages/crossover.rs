@@ -4,13 +4,10 @@
 use super::stage::Stage;
 use crate::{
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     search::KeepState,
 };
 use rand::RngExt;
-
-pub(super) const STAGE: Stage =
-    Stage { weight: |tuning| tuning.mutate_sequence_weight, needs_entry: true, run: Fuzzer::crossover };
 
 /// States that are considered as the head. Heuristic.
 const HEADS: usize = 8;
@@ -19,26 +16,31 @@ const MAX_TAIL: usize = 4;
 /// Reads that are compared at most. Heuristic.
 const MAX_READS: usize = 32;
 
-impl Fuzzer {
-    fn crossover(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if !self.uses("crossover") || self.corpus.states.is_empty() {
+pub(super) struct Crossover;
+
+impl Stage for Crossover {
+    fn weight(&self, cx: &Context) -> u32 {
+        if cx.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_sequence_weight }
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if cx.corpus.states.is_empty() {
             return;
         }
-        let Some(entry) = self.next_entry(executor, budget).filter(|_| !budget.is_spent()) else { return };
-        let last = self.again(entry.transaction.clone());
-        self.execute(executor, &entry.state, last, KeepState::IfNewPath, budget);
+        let Some(entry) = cx.next_entry(executor, budget).filter(|_| !budget.is_spent()) else { return };
+        let last = cx.again(entry.transaction.clone());
+        cx.execute(executor, &entry.state, last, KeepState::IfNewPath, budget);
         let reads = || executor.observation().reads.iter().rev().take(MAX_READS).map(|it| (it.address, it.slot));
-        let head = (0..HEADS).map(|_| self.pick_state()).find(|head| {
+        let head = (0..HEADS).map(|_| cx.pick_state()).find(|head| {
             head.from.as_ref().is_some_and(|(before, _)| before.snapshot.differs_at(&head.snapshot, reads()))
         });
         let Some(mut state) = head else { return };
-        for call in entry.state.last_calls(self.rng.random_range(0..=MAX_TAIL)).into_iter().chain([&entry.transaction])
-        {
+        for call in entry.state.last_calls(cx.rng.random_range(0..=MAX_TAIL)).into_iter().chain([&entry.transaction]) {
             if budget.is_spent() {
                 return;
             }
-            let call = self.again(call.clone());
-            state = self.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
+            let call = cx.again(call.clone());
+            state = cx.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
         }
     }
 }

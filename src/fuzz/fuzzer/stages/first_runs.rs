@@ -1,11 +1,17 @@
 //! Runs the fuzz tests in turn until each has had every value of its fixtures, and some inputs that it accepts.
 
+use super::{invert::invert, stage::Stage};
 use crate::{
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    input::{CallId, CallTable},
     search::KeepState,
 };
+use rand::RngExt;
+use std::collections::VecDeque;
 
+/// The inputs that each fuzz test gets before another test of its contract may run long. A heuristic.
+const FIRST_INPUTS: u32 = 4;
 /// The accepted inputs that each test gets. A heuristic.
 const RUNS: u32 = 8;
 /// The rejected inputs after which a test is left to the other stages: forge's `max_test_rejects`.
@@ -17,39 +23,85 @@ const BATCH: usize = 8;
 /// One in this many rejected inputs is solved for its assumption. A heuristic.
 const INVERSION_INTERVAL: u32 = 8;
 
-impl Fuzzer {
-    pub(super) fn first_runs(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let (root, calls) = (self.roots[0].clone(), self.session.harness.calls.clone());
+/// The fuzz tests that have had too few inputs.
+pub(super) struct FirstRuns(VecDeque<Inputs>);
+
+/// The inputs that a fuzz test has had.
+#[derive(Clone, Copy)]
+struct Inputs {
+    test: CallId,
+    accepted: u32,
+    rejected: u32,
+    /// Those that hit the gas cap, and were not judged.
+    capped: u32,
+}
+
+impl Inputs {
+    fn count(self) -> u32 {
+        self.accepted + self.rejected + self.capped
+    }
+}
+
+impl FirstRuns {
+    pub(super) fn of(calls: &CallTable) -> Self {
+        let tests = calls.rules().properties.iter().filter(|it| it.kind.is_drawn());
+        Self(tests.map(|it| Inputs { test: it.call, accepted: 0, rejected: 0, capped: 0 }).collect())
+    }
+}
+
+impl Stage for FirstRuns {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        self.0.front().is_some_and(|inputs| inputs.count() == 0 || cx.rng.random())
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         for _ in 0..BATCH {
-            if budget.is_spent() {
-                return;
-            }
-            let Some((test, mut runs, mut rejects)) = self.starved_tests.pop_front() else { return };
-            let mut transaction = self.generator.transaction(&mut self.rng, test);
-            let (row, rows) = ((runs + rejects) as usize, calls.fixture_rows(test));
-            if row < rows {
-                calls.set_fixture_row(&mut transaction, row);
-            } else {
-                calls.draw_fixtures(&mut self.rng, &mut transaction);
-            }
-            let before = self.records.rejected(test);
-            let executed = self.execute(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
-            let is_stuck = rejects % INVERSION_INTERVAL == INVERSION_INTERVAL - 1;
-            let is_symbolic = calls.is_symbolic_test(test);
-            let is_rejected = if self.records.rejected(test) > before {
-                !(is_stuck && self.invert(executor, (&root, &transaction), (None, 0), budget))
-            } else {
-                is_symbolic && !executed.succeeded
-            };
-            if is_rejected {
-                rejects += 1;
-            } else {
-                runs += 1;
-            }
-            let max_rejects = if is_symbolic { MAX_SYMBOLIC_REJECTS } else { MAX_REJECTS };
-            if row + 1 < rows || runs < RUNS && rejects < max_rejects {
-                self.starved_tests.push_back((test, runs, rejects));
-            }
+            let Some(inputs) = self.0.front_mut().filter(|_| !budget.is_spent()) else { return };
+            // An input that is interrupted counts as capped, and its test goes to the back.
+            let before = *inputs;
+            inputs.capped += 1;
+            self.0.rotate_left(1);
+            let after = run_next(cx, executor, before, budget);
+            self.0.pop_back();
+            self.0.extend(after);
+            cx.has_untried_tests = self.0.iter().any(|inputs| inputs.count() < FIRST_INPUTS);
         }
     }
+}
+
+/// Runs a test on one more input. Returns its counts, unless it has had enough.
+fn run_next(
+    cx: &mut Context,
+    executor: &mut Executor,
+    mut inputs: Inputs,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Inputs> {
+    let (root, calls, test) = (cx.roots[0].clone(), cx.session.harness.calls.clone(), inputs.test);
+    let mut transaction = cx.generator.transaction(&mut cx.rng, test);
+    let (row, rows) = ((inputs.accepted + inputs.rejected) as usize, calls.fixture_rows(test));
+    if row < rows {
+        calls.set_fixture_row(&mut transaction, row);
+    } else {
+        calls.draw_fixtures(&mut cx.rng, &mut transaction);
+    }
+    let rejected = cx.records.rejected(test);
+    // The author chose a fixture's value, so it is judged whatever it costs.
+    cx.is_uncapped = row < rows && !cx.has_untried_tests;
+    let executed = cx.execute(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
+    cx.is_uncapped = false;
+    let is_symbolic = calls.is_symbolic_test(test);
+    let is_rejected = if cx.records.rejected(test) > rejected {
+        let is_stuck = inputs.rejected % INVERSION_INTERVAL == INVERSION_INTERVAL - 1;
+        !(is_stuck && invert(cx, executor, (&root, &transaction), (None, 0), budget))
+    } else {
+        is_symbolic && !executed.succeeded
+    };
+    match () {
+        () if executed.is_capped => inputs.capped += 1,
+        () if is_rejected => inputs.rejected += 1,
+        () => inputs.accepted += 1,
+    }
+    let max_rejects = if is_symbolic { MAX_SYMBOLIC_REJECTS } else { MAX_REJECTS };
+    let has_rows = ((inputs.accepted + inputs.rejected) as usize) < rows;
+    (has_rows || inputs.accepted + inputs.capped < RUNS && inputs.rejected < max_rejects).then_some(inputs)
 }

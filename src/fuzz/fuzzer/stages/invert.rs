@@ -3,7 +3,7 @@
 use crate::{
     corpus::State,
     evm::{Edge, Executor},
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     harness::Action,
     input::{Field, InstanceId, SetupStep, Transaction},
     search::{KeepState, Trace},
@@ -15,62 +15,60 @@ const EARLIER_CALLS: usize = 3;
 /// Nodes that the solver evaluates at the first attempt. Later ones get more. Heuristic.
 const WORK: usize = 16_000;
 
-impl Fuzzer {
-    /// Traces a call and runs the solution for `edge`, or for a failed `vm.assume`. Returns whether that call succeeded.
-    pub(super) fn invert(
-        &mut self,
-        executor: &mut Executor,
-        (state, last): (&Arc<State>, &Transaction),
-        (edge, attempt): (Option<Edge>, u32),
-        budget: &mut TransactionBudget<'_>,
-    ) -> bool {
-        let harness = self.session.harness.clone();
-        let looks_back = self.session.techniques.demand_driven;
-        let takes_numbers = looks_back && state.setup.main().is_some_and(|main| !main.arguments.is_empty());
-        let redeploys = attempt == 3 && takes_numbers && !harness.has_fixed_setup() && state.depth <= EARLIER_CALLS;
-        let earlier = if looks_back && attempt % 2 == 1 { state.depth.min(EARLIER_CALLS) } else { 0 };
-        let setup = if redeploys { state.setup.steps() } else { &[] };
-        let mut calls = if redeploys { state.setup.as_calls() } else { Vec::new() };
-        calls.extend(state.last_calls(earlier).into_iter().chain([last]).cloned());
-        if !self.session.techniques.prediction || !self.uses("inversion") || budget.left() < 2 * calls.len() as u64 {
-            return false;
-        }
-
-        let (mut trace, mut start) = (Trace::default(), state.ancestor(state.depth - earlier));
-        let mut snapshot = if redeploys { &harness.world.genesis } else { &start.snapshot }.clone();
-        for (at, call) in calls.iter().enumerate() {
-            budget.spend();
-            self.session.count();
-            let step = setup.get(at);
-            let is_free = step.is_none_or(|it| matches!(it, SetupStep::Deploy(it) if it.instance == InstanceId::MAIN));
-            trace.run(
-                &harness,
-                executor,
-                &snapshot,
-                step.map_or(Action::Call(call), Action::of),
-                is_free.then_some((at, call)),
-            );
-            snapshot = executor.commit();
-        }
-        let work = WORK << (attempt / 2).min(3);
-        let Some(words) = trace.solve(&executor.observation().branches, edge, &mut self.rng, work) else {
-            return false;
-        };
-        for (at, field, word) in words {
-            let word = if *field == Field::Value { word.min(self.generator.max_value) } else { word };
-            self.generator.set_word(&mut calls[at], field, word);
-        }
-
-        let transactions = calls.split_off(setup.len());
-        if redeploys {
-            let solved = state.setup.with_words_of(&calls);
-            let Some(snapshot) = self.try_setup(executor, &solved).1 else { return false };
-            start = Arc::new(State::root(snapshot, solved, &self.session.meter));
-        }
-        transactions.into_iter().all(|transaction| {
-            let executed = self.execute(executor, &start, transaction, KeepState::Yes, budget);
-            start = executed.next.unwrap_or_else(|| start.clone());
-            executed.succeeded
-        })
+/// Traces a call and runs the solution for `edge`, or for a failed `vm.assume`. Returns whether that call succeeded.
+pub(super) fn invert(
+    cx: &mut Context,
+    executor: &mut Executor,
+    (state, last): (&Arc<State>, &Transaction),
+    (edge, attempt): (Option<Edge>, u32),
+    budget: &mut TransactionBudget<'_>,
+) -> bool {
+    let harness = cx.session.harness.clone();
+    let looks_back = cx.session.techniques.demand_driven;
+    let takes_numbers = looks_back && state.setup.main().is_some_and(|main| !main.arguments.is_empty());
+    let redeploys = attempt == 3 && takes_numbers && !harness.has_fixed_setup() && state.depth <= EARLIER_CALLS;
+    let earlier = if looks_back && attempt % 2 == 1 { state.depth.min(EARLIER_CALLS) } else { 0 };
+    let setup = if redeploys { state.setup.steps() } else { &[] };
+    let mut calls = if redeploys { state.setup.as_calls() } else { Vec::new() };
+    calls.extend(state.last_calls(earlier).into_iter().chain([last]).cloned());
+    if !cx.session.techniques.prediction || !cx.uses("inversion") || budget.left() < 2 * calls.len() as u64 {
+        return false;
     }
+
+    let (mut trace, mut start) = (Trace::default(), state.ancestor(state.depth - earlier));
+    let mut snapshot = if redeploys { &harness.world.genesis } else { &start.snapshot }.clone();
+    for (at, call) in calls.iter().enumerate() {
+        budget.spend();
+        cx.session.count();
+        let step = setup.get(at);
+        let is_free = step.is_none_or(|it| matches!(it, SetupStep::Deploy(it) if it.instance == InstanceId::MAIN));
+        trace.run(
+            &harness,
+            executor,
+            &snapshot,
+            step.map_or(Action::Call(call), Action::of),
+            is_free.then_some((at, call)),
+        );
+        snapshot = executor.commit();
+    }
+    let work = WORK << (attempt / 2).min(3);
+    let Some(words) = trace.solve(&executor.observation().branches, edge, &mut cx.rng, work) else {
+        return false;
+    };
+    for (at, field, word) in words {
+        let word = if *field == Field::Value { word.min(cx.generator.max_value) } else { word };
+        cx.generator.set_word(&mut calls[at], field, word);
+    }
+
+    let transactions = calls.split_off(setup.len());
+    if redeploys {
+        let solved = state.setup.with_words_of(&calls);
+        let Some(snapshot) = cx.try_setup(executor, &solved).1 else { return false };
+        start = Arc::new(State::root(snapshot, solved, &cx.session.meter));
+    }
+    transactions.into_iter().all(|transaction| {
+        let executed = cx.execute(executor, &start, transaction, KeepState::Yes, budget);
+        start = executed.next.unwrap_or_else(|| start.clone());
+        executed.succeeded
+    })
 }

@@ -1,35 +1,37 @@
 //! Mutates the last transaction of an entry, from the state before it.
 
-use super::stage::Stage;
+use super::{mutate_sequence::mutate_sequence_of, stage::Stage};
 use crate::{
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     search::KeepState,
 };
 use rand::RngExt;
 
-pub(super) const STAGE: Stage =
-    Stage { weight: |tuning| tuning.mutate_last_weight, needs_entry: true, run: Fuzzer::mutate_last };
+pub(super) struct MutateLast;
 
-impl Fuzzer {
-    /// Mutates the last transaction of an entry, from the state before it.
-    fn mutate_last(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+impl Stage for MutateLast {
+    fn weight(&self, cx: &Context) -> u32 {
+        if cx.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_last_weight }
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let mut entry = None;
-        for _ in 0..self.tuning.mutations_per_entry {
-            if self.guidance.is_on || entry.is_none() {
-                entry = self.next_entry(executor, budget);
+        for _ in 0..cx.tuning.mutations_per_entry {
+            if cx.guidance.is_on || entry.is_none() {
+                entry = cx.next_entry(executor, budget);
             }
             let Some(entry) = entry.clone().filter(|_| !budget.is_spent()) else { return };
-            if self.session.harness.calls.property(entry.transaction.call).is_some_and(|kind| !kind.is_drawn()) {
+            if cx.session.harness.calls.property(entry.transaction.call).is_some_and(|kind| !kind.is_drawn()) {
                 // It has no words: what it says depends on the calls before.
-                self.mutate_sequence_of(executor, &entry, budget);
+                mutate_sequence_of(cx, executor, &entry, budget);
                 continue;
             }
-            let mut transaction = self.again(entry.transaction.clone());
-            for _ in 0..=self.rng.random_range(0..4_u32) / 3 {
-                self.generator.mutate_transaction(&mut self.rng, &mut transaction);
+            let mut transaction = cx.again(entry.transaction.clone());
+            for _ in 0..=cx.rng.random_range(0..4_u32) / 3 {
+                cx.generator.mutate_transaction(&mut cx.rng, &mut transaction);
             }
-            self.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+            cx.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
         }
     }
 }

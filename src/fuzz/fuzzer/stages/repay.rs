@@ -3,7 +3,7 @@
 use crate::{
     corpus::State,
     evm::{CallNode, Executor, selectors::BALANCE_OF},
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{CallId, Transaction, Value},
     search::KeepState,
 };
@@ -15,45 +15,43 @@ const MAX_TOKENS: usize = 3;
 /// Wider words are taken for addresses, hashes or negative numbers.
 const AMOUNT_BITS: usize = 128;
 
-impl Fuzzer {
-    /// Takes a call that fails although its callback accepts. Returns the same call with payments, if that succeeds.
-    pub(super) fn repay(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        unpaid: &Transaction,
-        budget: &mut TransactionBudget<'_>,
-    ) -> Option<Transaction> {
-        let payer = unpaid.reaction.as_ref().filter(|_| !budget.is_spent() && self.uses("repayment"))?.account;
-        let outcome = self.peek_in_detail(executor, &state.snapshot, unpaid, budget);
-        let (table, nodes) = (self.generator.calls.clone(), outcome.map(|_| executor.observation().calls.nodes())?);
-        let callback = nodes.iter().find(|it| it.depth > 0 && it.target == payer)?;
-        let creditor = callback.caller;
-        let tokens: BTreeSet<Address> =
-            nodes.iter().filter(|it| asks_own_balance(it, creditor)).map(|it| it.target).collect();
-        let transfers = tokens.into_iter().filter_map(|token| {
-            let target = table.at(token)?;
-            Some(CallId {
-                target,
-                function: table.instance(target).interface.by_signature("transfer(address,uint256)")?.id,
-            })
-        });
-        let transfers = Some(Vec::from_iter(transfers.take(MAX_TOKENS))).filter(|it| !it.is_empty())?;
-
-        // The callback is told what is owed, or only the fee on top of an amount in the call.
-        let told = largest(callback.input.get(4..)?.chunks_exact(32).map(U256::from_be_slice));
-        let lent = largest(unpaid.words(&table).into_iter().map(|(_, word)| word));
-        BTreeSet::from([told, told + lent]).into_iter().find_map(|amount| {
-            let arguments = vec![Value::Address(creditor), Value::Uint(amount, 256)];
-            let pay = |call: &CallId| Transaction {
-                arguments: arguments.clone(),
-                ..Transaction::with_nothing(*call, payer, &table)
-            };
-            let paid = unpaid.with_callback_calls(transfers.iter().map(pay));
-            (!budget.is_spent() && self.execute(executor, state, paid.clone(), KeepState::Yes, budget).succeeded)
-                .then_some(paid)
+/// Takes a call that fails although its callback accepts. Returns the same call with payments, if that succeeds.
+pub(super) fn repay(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    unpaid: &Transaction,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Transaction> {
+    let payer = unpaid.reaction.as_ref().filter(|_| !budget.is_spent() && cx.uses("repayment"))?.account;
+    let outcome = cx.peek_in_detail(executor, &state.snapshot, unpaid, budget);
+    let (table, nodes) = (cx.generator.calls.clone(), outcome.map(|_| executor.observation().calls.nodes())?);
+    let callback = nodes.iter().find(|it| it.depth > 0 && it.target == payer)?;
+    let creditor = callback.caller;
+    let tokens: BTreeSet<Address> =
+        nodes.iter().filter(|it| asks_own_balance(it, creditor)).map(|it| it.target).collect();
+    let transfers = tokens.into_iter().filter_map(|token| {
+        let target = table.at(token)?;
+        Some(CallId {
+            target,
+            function: table.instance(target).interface.by_signature("transfer(address,uint256)")?.id,
         })
-    }
+    });
+    let transfers = Some(Vec::from_iter(transfers.take(MAX_TOKENS))).filter(|it| !it.is_empty())?;
+
+    // The callback is told what is owed, or only the fee on top of an amount in the call.
+    let told = largest(callback.input.get(4..)?.chunks_exact(32).map(U256::from_be_slice));
+    let lent = largest(unpaid.words(&table).into_iter().map(|(_, word)| word));
+    BTreeSet::from([told, told + lent]).into_iter().find_map(|amount| {
+        let arguments = vec![Value::Address(creditor), Value::Uint(amount, 256)];
+        let pay = |call: &CallId| Transaction {
+            arguments: arguments.clone(),
+            ..Transaction::with_nothing(*call, payer, &table)
+        };
+        let paid = unpaid.with_callback_calls(transfers.iter().map(pay));
+        (!budget.is_spent() && cx.execute(executor, state, paid.clone(), KeepState::Yes, budget).succeeded)
+            .then_some(paid)
+    })
 }
 
 fn asks_own_balance(call: &CallNode, account: Address) -> bool {

@@ -1,60 +1,90 @@
 //! Replaying: the corpus of other code, from an earlier build or an earlier process, is run on this build.
 
+use super::stage::Stage;
 use crate::{
+    budget::catch,
     corpus::{PrefixHash, State},
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{Sequence, Setup},
     search::KeepState,
 };
 use std::sync::Arc;
 
-impl Fuzzer {
-    /// Runs a sequence of an earlier build, starting after the longest prefix that was replayed before.
-    pub(super) fn replay(&mut self, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
-        let session = self.session.clone();
-        let sequence = session.harness.calls.conform(sequence);
-        let rerun = &session.shared.replays;
-        let mut way = PrefixHash::of(&sequence.setup);
-        let Some(mut state) = rerun.state(way).or_else(|| self.deploy_again(executor, &sequence.setup, budget)) else {
-            return;
-        };
-        rerun.note(way, &state);
-        self.know_instances();
-        if self.roots.len() < self.tuning.roots && !self.roots.iter().any(|root| root.setup == state.setup) {
-            self.roots.push(state.clone());
-        }
-        for transaction in &sequence.transactions {
-            way = way.then(transaction);
-            if let Some(known) = rerun.state(way) {
-                state = known;
-                continue;
-            }
-            if budget.is_over() {
-                return rerun.put_back(sequence);
-            }
-            rerun.count();
-            if let Some(next) = self.execute(executor, &state, transaction.clone(), KeepState::Yes, budget).next {
-                state = next;
-            }
-            rerun.note(way, &state);
-        }
+#[derive(Default)]
+pub(super) struct Replay {
+    /// Whether the last step was its turn.
+    had_turn: bool,
+    next: Option<Sequence>,
+}
+
+impl Stage for Replay {
+    /// After the first ones, replayed sequences alternate with all other stages.
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        let (replays, only) = (&cx.session.shared.replays, cx.session.replays_only);
+        self.had_turn = only || !self.had_turn || !replays.may_wait() || cx.roots.is_empty();
+        self.next = if self.had_turn { replays.next() } else { None };
+        self.next.is_some() || only
     }
 
-    /// The state after a setup of an earlier build, or after another setup if a constructor fails with that one now.
-    fn deploy_again(
-        &mut self,
-        executor: &mut Executor,
-        setup: &Setup,
-        budget: &mut TransactionBudget<'_>,
-    ) -> Option<Arc<State>> {
-        if let (_, Some(snapshot)) = self.set_up(executor, setup) {
-            self.know_created(&snapshot);
-            return Some(Arc::new(State::root(snapshot, setup.clone(), &self.session.meter)));
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let Some(sequence) = self.next.take() else { return cx.session.finish() };
+        cx.is_uncapped = true;
+        if let Err(interrupted) = catch(|| replay(cx, executor, sequence.clone(), budget)) {
+            cx.session.shared.replays.put_back(sequence);
+            interrupted.resume();
         }
-        if self.roots.is_empty() {
-            self.first_deployments(executor, budget);
+        cx.is_uncapped = false;
+        if cx.session.shared.replays.is_done() {
+            cx.session.prune_unconfirmed(!cx.roots.is_empty());
         }
-        self.roots.first().cloned()
     }
+}
+
+/// Runs a sequence of an earlier build, starting after the longest prefix that was replayed before.
+fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
+    let session = cx.session.clone();
+    let sequence = session.harness.calls.conform(sequence);
+    let rerun = &session.shared.replays;
+    let mut way = PrefixHash::of(&sequence.setup);
+    let Some(mut state) = rerun.state(way).or_else(|| deploy_again(cx, executor, &sequence.setup, budget)) else {
+        return;
+    };
+    rerun.note(way, &state);
+    cx.know_instances();
+    if cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
+        cx.roots.push(state.clone());
+    }
+    for transaction in &sequence.transactions {
+        way = way.then(transaction);
+        if let Some(known) = rerun.state(way) {
+            state = known;
+            continue;
+        }
+        if budget.is_over() {
+            return rerun.put_back(sequence);
+        }
+        rerun.count();
+        if let Some(next) = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget).next {
+            state = next;
+        }
+        rerun.note(way, &state);
+    }
+}
+
+/// The state after a setup of an earlier build, or after another setup if a constructor fails with that one now.
+fn deploy_again(
+    cx: &mut Context,
+    executor: &mut Executor,
+    setup: &Setup,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Arc<State>> {
+    if let (_, Some(snapshot)) = cx.set_up(executor, setup) {
+        cx.know_created(&snapshot);
+        return Some(Arc::new(State::root(snapshot, setup.clone(), &cx.session.meter)));
+    }
+    if cx.roots.is_empty() {
+        cx.first_deployments(executor, budget);
+    }
+    cx.roots.first().cloned()
 }

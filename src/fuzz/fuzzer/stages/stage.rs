@@ -1,17 +1,31 @@
-//! A [`Stage`] is one way to spend transactions.
+//! A [`Stage`] is one way to spend transactions. It owns its state, and gets the rest from the [`Context`].
 
 use crate::{
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
-    tuning::Tuning,
+    fuzz::{
+        fuzzer::{budget::TransactionBudget, context::Context},
+        session::Session,
+    },
 };
 
-/// One way to spend transactions, drawn by its weight.
-pub(in crate::fuzz) struct Stage {
-    /// The number of steps, out of 100, in which it is drawn.
-    pub(super) weight: fn(&Tuning) -> u32,
-    /// Whether it starts from an entry of the corpus, so that it runs only once there is one.
-    pub(super) needs_entry: bool,
-    /// Spends transactions.
-    pub(super) run: fn(&mut Fuzzer, &mut Executor, &mut TransactionBudget<'_>),
+/// One way to spend transactions. It either says when it is due, or has a weight.
+pub(super) trait Stage: Send + Sync {
+    /// Whether it takes this step. It is asked once in each step that no earlier stage of the table takes.
+    fn is_due(&mut self, _: &mut Context) -> bool {
+        false
+    }
+
+    /// Its weight in the draw for a step in which no stage is due.
+    fn weight(&self, _: &Context) -> u32 {
+        0
+    }
+
+    /// Takes a step. Any transaction may be interrupted.
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>);
+
+    /// Learns the transactions of a step, whichever stage took it.
+    fn count(&mut self, _transactions: u64) {}
+
+    /// Learns its session: the first one, and that of each later build with the same code.
+    fn join(&mut self, _: &Session) {}
 }

@@ -1,10 +1,11 @@
 //! Tries the state before the planned setup calls an initializer: a user calls it first, and then each function.
 
+use super::stage::Stage;
 use crate::{
     corpus::State,
     evm::Executor,
     experiment::map_accounts,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{InstanceId, Setup, SetupStep, Transaction, Value},
     search::KeepState,
     world::{is_actor, is_called_initializer, users},
@@ -12,45 +13,55 @@ use crate::{
 use alloy_primitives::U256;
 use std::sync::Arc;
 
-impl Fuzzer {
-    pub(super) fn take_over_uninitialized(
-        &mut self,
-        executor: &mut Executor,
-        budget: &mut TransactionBudget<'_>,
-    ) -> Option<()> {
-        let harness = self.session.harness.clone();
-        let (table, steps) = (&harness.calls, harness.setup.steps());
-        let is_initializer = |call: &Transaction| {
-            call.call.target == InstanceId::MAIN && is_called_initializer(&table.function(call.call).name)
-        };
-        let at = steps.iter().position(|step| matches!(step, SetupStep::Call(call) if is_initializer(call)))?;
-        let mut initialize =
-            harness.setup.call(at).filter(|_| !harness.has_fixed_setup() && harness.configured_calls == 0)?.clone();
-        let attacker = users().find(|user| !initialize.names(*user, table))?;
-        map_accounts(table, &mut initialize, &|it| if is_actor(it) { attacker } else { it });
-        // A threshold of one lets the attacker act alone.
-        let mut alone = initialize.clone();
-        alone.arguments.iter_mut().for_each(|it| {
-            if let Value::Uint(number, _) = it {
-                *number = U256::ONE;
-            }
-        });
-        let setup = Setup::new(steps[..at].to_vec())?;
-        let root = Arc::new(State::root(self.set_up(executor, &setup).1?, setup, &self.session.meter));
-        let state = [alone, initialize].into_iter().find_map(|call| {
-            (!budget.is_spent()).then(|| self.execute(executor, &root, call, KeepState::Yes, budget).next)?
-        })?;
-        for call in table.of_main(table.state_changing()) {
-            let mut call = Transaction::with_nothing(*call, attacker, table);
-            call.arguments
-                .iter_mut()
-                .filter(|it| it.as_address().is_some())
-                .for_each(|it| *it = Value::Address(attacker));
-            (!budget.is_spent()).then_some(())?;
-            self.sampling.takes_all = true;
-            self.execute(executor, &state, call, KeepState::IfNewPath, budget);
-            self.sampling.takes_all = false;
-        }
-        Some(())
+#[derive(Default)]
+pub(super) struct Uninitialized {
+    was_tried: bool,
+}
+
+impl Stage for Uninitialized {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        !std::mem::replace(&mut self.was_tried, true) && cx.index == 0 && cx.max_depth > 0
     }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        take_over_uninitialized(cx, executor, budget);
+    }
+}
+
+fn take_over_uninitialized(
+    cx: &mut Context,
+    executor: &mut Executor,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<()> {
+    let harness = cx.session.harness.clone();
+    let (table, steps) = (&harness.calls, harness.setup.steps());
+    let is_initializer = |call: &Transaction| {
+        call.call.target == InstanceId::MAIN && is_called_initializer(&table.function(call.call).name)
+    };
+    let at = steps.iter().position(|step| matches!(step, SetupStep::Call(call) if is_initializer(call)))?;
+    let mut initialize =
+        harness.setup.call(at).filter(|_| !harness.has_fixed_setup() && harness.configured_calls == 0)?.clone();
+    let attacker = users().find(|user| !initialize.names(*user, table))?;
+    map_accounts(table, &mut initialize, &|it| if is_actor(it) { attacker } else { it });
+    // A threshold of one lets the attacker act alone.
+    let mut alone = initialize.clone();
+    alone.arguments.iter_mut().for_each(|it| {
+        if let Value::Uint(number, _) = it {
+            *number = U256::ONE;
+        }
+    });
+    let setup = Setup::new(steps[..at].to_vec())?;
+    let root = Arc::new(State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter));
+    let state = [alone, initialize].into_iter().find_map(|call| {
+        (!budget.is_spent()).then(|| cx.execute(executor, &root, call, KeepState::Yes, budget).next)?
+    })?;
+    for call in table.of_main(table.state_changing()) {
+        let mut call = Transaction::with_nothing(*call, attacker, table);
+        call.arguments.iter_mut().filter(|it| it.as_address().is_some()).for_each(|it| *it = Value::Address(attacker));
+        (!budget.is_spent()).then_some(())?;
+        cx.sampling.takes_all = true;
+        cx.execute(executor, &state, call, KeepState::IfNewPath, budget);
+        cx.sampling.takes_all = false;
+    }
+    Some(())
 }

@@ -1,12 +1,13 @@
 //! Has a user whose call led to a state withdraw what it stored, in the ways in which users were paid before: a contract that notes more than
 //! it got pays it out, or has too little for that.
 
+use super::stage::Stage;
 use crate::{
     corpus::State,
     evm::Executor,
     fuzz::fuzzer::{
         budget::TransactionBudget,
-        model::Fuzzer,
+        context::Context,
         withdrawals::{Withdrawal, passed_words},
     },
     input::Transaction,
@@ -24,87 +25,106 @@ const MAX_AMOUNTS: usize = 3;
 /// Withdrawals in a row at most; chosen by hand.
 const MAX_IN_TURN: usize = 3;
 
-impl Fuzzer {
-    /// Withdraws what the call stored that led to a state, if a user made it.
-    pub(super) fn withdraw(&mut self, executor: &mut Executor, state: &Arc<State>, budget: &mut TransactionBudget<'_>) {
-        let Some((before, made)) = &state.from else { return };
-        if !users().any(|user| user == made.sender) || state.depth >= self.max_depth {
-            return;
-        }
-        let stored = before.snapshot.changes(&state.snapshot).into_iter().filter(|(.., is)| !is.is_zero());
-        let words: BTreeSet<U256> = stored.map(|(.., word)| word).collect();
-        let words: Vec<U256> = words.into_iter().rev().take(MAX_AMOUNTS).collect();
-        let known: Vec<Withdrawal> = self.withdrawals.known().take(MAX_FUNCTIONS).cloned().collect();
-        for withdrawal in known {
-            for mut transaction in withdrawal.by(made.sender, &words, &self.session.harness.calls) {
-                if budget.is_spent() {
-                    return;
-                }
-                if self.rng.random() {
-                    self.reuse_arguments(state, &mut transaction);
-                }
-                self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
-            }
-            self.withdraw_in_turn(executor, state, made, &withdrawal, budget);
+pub(super) enum Withdraw {
+    /// From a state on a new path.
+    AtOnce,
+    /// From any kept state.
+    NowAndThen,
+}
+
+impl Stage for Withdraw {
+    fn is_due(&mut self, cx: &mut Context) -> bool {
+        match self {
+            Self::AtOnce => cx.withdrawals.is_waiting(),
+            Self::NowAndThen => !cx.withdrawals.is_empty() && cx.rng.random_range(0..cx.tuning.withdraw_interval) == 0,
         }
     }
 
-    /// Withdraws several times in a row what a call paid for, where the withdrawal does not say how much: by each of several words that the
-    /// call passed, as whoever buys several things at once gives them back, or else in the same way. What was bought is paid with as little
-    /// as possible.
-    fn withdraw_in_turn(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        made: &Transaction,
-        withdrawal: &Withdrawal,
-        budget: &mut TransactionBudget<'_>,
-    ) {
-        if made.value.is_zero() {
-            return;
-        }
-        let calls = self.session.harness.calls.clone();
-        let mut passed: Vec<U256> = Vec::new();
-        for (_, word) in passed_words(made, &calls) {
-            if !passed.contains(&word) && passed.len() < MAX_IN_TURN {
-                passed.push(word);
-            }
-        }
-        let attempts = withdrawal.in_turn(made.sender, &passed, MAX_IN_TURN, &calls);
-        if attempts.is_empty() || budget.is_spent() {
-            return;
-        }
-        let mut state = self.more_for_less(executor, state, budget).unwrap_or_else(|| state.clone());
-        for transaction in attempts {
-            if budget.is_spent() || state.depth >= self.max_depth {
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let state = cx.withdrawals.take().unwrap_or_else(|| cx.pick_state());
+        withdraw(cx, executor, &state, budget);
+    }
+}
+
+/// Withdraws what the call stored that led to a state, if a user made it.
+fn withdraw(cx: &mut Context, executor: &mut Executor, state: &Arc<State>, budget: &mut TransactionBudget<'_>) {
+    let Some((before, made)) = &state.from else { return };
+    if !users().any(|user| user == made.sender) || state.depth >= cx.max_depth {
+        return;
+    }
+    let stored = before.snapshot.changes(&state.snapshot).into_iter().filter(|(.., is)| !is.is_zero());
+    let words: BTreeSet<U256> = stored.map(|(.., word)| word).collect();
+    let words: Vec<U256> = words.into_iter().rev().take(MAX_AMOUNTS).collect();
+    let known: Vec<Withdrawal> = cx.withdrawals.known().take(MAX_FUNCTIONS).cloned().collect();
+    for withdrawal in known {
+        for mut transaction in withdrawal.by(made.sender, &words, &cx.session.harness.calls) {
+            if budget.is_spent() {
                 return;
             }
-            if let Some(next) = self.execute(executor, &state, transaction, KeepState::Transient, budget).next {
-                state = next;
+            if cx.rng.random() {
+                cx.reuse_arguments(state, &mut transaction);
             }
+            cx.execute(executor, state, transaction, KeepState::IfNewPath, budget);
         }
+        withdraw_in_turn(cx, executor, state, made, &withdrawal, budget);
     }
+}
 
-    /// The state that the same call leads to where it is paid with as little as any call of its function was, for as much or for more: one
-    /// of its numbers may be the next one. None if it is not made for that.
-    fn more_for_less(
-        &mut self,
-        executor: &mut Executor,
-        state: &State,
-        budget: &mut TransactionBudget<'_>,
-    ) -> Option<Arc<State>> {
-        let (before, made) = state.from.as_ref()?;
-        let calls = self.session.harness.calls.clone();
-        let mut other = made.clone();
-        other.value = other.value.min(self.withdrawals.least(made.call)?);
-        if self.rng.random()
-            && let Some((field, word)) = passed_words(made, &calls).choose(&mut self.rng)
-        {
-            other.set_word(calls.function(made.call), field, word.wrapping_add(U256::ONE));
-        }
-        if other == *made {
-            return None;
-        }
-        self.execute(executor, before, other, KeepState::Transient, budget).next
+/// Withdraws several times in a row what a call paid for, where the withdrawal does not say how much: by each of several words that the
+/// call passed, as whoever buys several things at once gives them back, or else in the same way. What was bought is paid with as little
+/// as possible.
+fn withdraw_in_turn(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    made: &Transaction,
+    withdrawal: &Withdrawal,
+    budget: &mut TransactionBudget<'_>,
+) {
+    if made.value.is_zero() {
+        return;
     }
+    let calls = cx.session.harness.calls.clone();
+    let mut passed: Vec<U256> = Vec::new();
+    for (_, word) in passed_words(made, &calls) {
+        if !passed.contains(&word) && passed.len() < MAX_IN_TURN {
+            passed.push(word);
+        }
+    }
+    let attempts = withdrawal.in_turn(made.sender, &passed, MAX_IN_TURN, &calls);
+    if attempts.is_empty() || budget.is_spent() {
+        return;
+    }
+    let mut state = more_for_less(cx, executor, state, budget).unwrap_or_else(|| state.clone());
+    for transaction in attempts {
+        if budget.is_spent() || state.depth >= cx.max_depth {
+            return;
+        }
+        if let Some(next) = cx.execute(executor, &state, transaction, KeepState::Transient, budget).next {
+            state = next;
+        }
+    }
+}
+
+/// The state that the same call leads to where it is paid with as little as any call of its function was, for as much or for more: one
+/// of its numbers may be the next one. None if it is not made for that.
+fn more_for_less(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &State,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Arc<State>> {
+    let (before, made) = state.from.as_ref()?;
+    let calls = cx.session.harness.calls.clone();
+    let mut other = made.clone();
+    other.value = other.value.min(cx.withdrawals.least(made.call)?);
+    if cx.rng.random()
+        && let Some((field, word)) = passed_words(made, &calls).choose(&mut cx.rng)
+    {
+        other.set_word(calls.function(made.call), field, word.wrapping_add(U256::ONE));
+    }
+    if other == *made {
+        return None;
+    }
+    cx.execute(executor, before, other, KeepState::Transient, budget).next
 }

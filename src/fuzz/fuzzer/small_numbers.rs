@@ -4,7 +4,7 @@
 use crate::{
     corpus::State,
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, model::Fuzzer},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{Field, InstanceId, SetupStep, Type},
 };
 use alloy_primitives::U256;
@@ -15,7 +15,7 @@ const MAX_SMALL: u64 = 3;
 /// Steps of setups that are run for it; chosen by hand.
 const MAX_STEPS: usize = 128;
 
-impl Fuzzer {
+impl Context {
     /// Adds the world in which each number that the main instance is deployed with is the smallest that its constructor accepts. Zero is
     /// tried, but not kept: it often means that there is none of something.
     pub(super) fn deploy_with_small_numbers(&mut self, executor: &mut Executor, budget: &TransactionBudget<'_>) {
