@@ -1,6 +1,7 @@
 //! An [`Executor`] runs calls on snapshots, one at a time. The observation of a call is available until the next one.
 
 use super::{
+    changes::{Changes, ReadSet},
     cheatcodes,
     cheats::Artifacts,
     creation::Substitute,
@@ -244,6 +245,11 @@ impl Executor {
         recorder.observation.calls.keep_events(detailed);
     }
 
+    /// Makes runs keep their hashes, as detailed runs do, or no longer.
+    pub(crate) fn keep_preimages(&mut self, keeps: bool) {
+        self.evm.inner.ctx.chain.recorder.keeps_preimages = keeps;
+    }
+
     /// Records every call from now on, with the state that it runs on, so that the same calls can be run again elsewhere.
     pub fn start_tape(&mut self) {
         self.tape = Some(Vec::new());
@@ -411,6 +417,20 @@ impl Executor {
             None if change.is_some_and(Account::is_selfdestructed) => Err(self.after()),
             None => Ok(change.filter(|change| change.is_touched())),
         }
+    }
+
+    /// What the last call changed. It must not be committed yet.
+    pub(crate) fn changes(&self) -> Changes {
+        let (machine, before) = (&self.evm.inner.ctx, self.before());
+        let cheats = machine.chain.cheats.as_deref().filter(|_| self.succeeded);
+        let moment = cheats.map(|_| cheatcodes::moment(machine)).or(self.call.as_ref().map(|call| call.moment));
+        let keeps_other = cheats.is_some_and(|cheats| !before.has_cheats(cheats.kept().as_ref()));
+        Changes::of(before, &machine.journaled_state.state, moment != Some(before.moment()), keeps_other)
+    }
+
+    /// Adds the accounts and slots that the last call loaded. It must not be committed yet.
+    pub(crate) fn add_reads(&self, reads: &mut ReadSet) {
+        reads.add(&self.evm.inner.ctx.journaled_state.state);
     }
 
     /// The state before the last call.

@@ -5,6 +5,7 @@ mod account_code;
 mod account_state;
 mod block_history;
 mod call_tree;
+mod changes;
 mod cheatcodes;
 mod cheats;
 mod creation;
@@ -36,6 +37,7 @@ pub use crate::deprecated::evm::*;
 pub use account_code::AccountCode;
 pub use account_state::AccountState;
 pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};
+pub(crate) use changes::{Changes, ReadSet};
 pub use cheatcodes::{
     CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, Support, all as cheatcodes, document as cheatcode_document,
     interface as cheatcode_interface,

@@ -187,6 +187,8 @@ pub struct Recorder {
     pub(super) observation: Observation,
     /// Whether this is a detailed run, which keeps hashes, the trace, and what any instrument keeps.
     pub(super) detailed: bool,
+    /// Whether hashes are kept in a run that is not detailed.
+    pub(super) keeps_preimages: bool,
     /// Whether an `AssertionFailed` event outlasts a revert.
     pub(super) keeps_reverted_events: bool,
     /// The instruments that were asked for.
@@ -227,6 +229,7 @@ impl Recorder {
         Self {
             observation: Observation::default(),
             detailed: false,
+            keeps_preimages: false,
             keeps_reverted_events: false,
             instruments: Instruments::default(),
             programs,
@@ -444,7 +447,7 @@ impl Recorder {
     /// Whether the hashes that the running frame computes are kept.
     #[inline]
     pub(super) fn keeps_hashes(&self) -> bool {
-        self.detailed || self.watch.is_some() || !self.instruments.delegated_writes.is_empty()
+        self.detailed || self.keeps_preimages || self.watch.is_some() || !self.instruments.delegated_writes.is_empty()
     }
 
     /// Whether results are looked at in the running frame.
@@ -743,7 +746,7 @@ impl Recorder {
                 by_hand: self.watch.as_ref().is_some_and(|watch| watch.is_by_hand(pc)),
             });
         }
-        if self.detailed && self.observation.preimages.len() < MAX_SLOT_ACCESSES {
+        if (self.detailed || self.keeps_preimages) && self.observation.preimages.len() < MAX_SLOT_ACCESSES {
             self.observation.preimages.push(Preimage { hash, bytes });
         }
     }

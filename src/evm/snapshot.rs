@@ -283,6 +283,11 @@ impl Snapshot {
         self
     }
 
+    /// Whether it shares what cheatcodes keep with `other`.
+    pub(super) fn has_cheats(&self, other: Option<&Arc<CheatState>>) -> bool {
+        self.cheats.as_ref().map(Arc::as_ptr) == other.map(Arc::as_ptr)
+    }
+
     /// Its accounts, to be kept for a test that goes back to them.
     pub(super) fn accounts(&self) -> &SharedMap<Address, Arc<AccountState>> {
         &self.accounts

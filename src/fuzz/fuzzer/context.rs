@@ -2,18 +2,18 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    cost::Cost, guidance::Guidance, property_reads::PropertyReads, rerun::Rerun, sampling::Sampling,
-    unanswered::Unanswered, unpaid::UnpaidCall, wanted_keys::WantedKeys, withdrawals::Withdrawals,
+    cost::Cost, guidance::Guidance, invariants::Invariants, keys::KnownKeys, rerun::Rerun, sampling::Sampling,
+    unanswered::Unanswered, unpaid::UnpaidCall, withdrawals::Withdrawals,
 };
 use crate::{
     code::Stage,
     compile::ContractId,
     corpus::{LocalCorpus, Shared, State},
     evm::signatures::SIGNERS,
-    evm::{Executor, SlotWrite, spread},
+    evm::{Executor, spread},
     fuzz::session::{Session, call_records::CallRecords},
     harness::{Checkpoints, Harness, HarnessKind},
-    input::{CallId, Dictionary, Generator, InstanceId, Setup, Transaction},
+    input::{Dictionary, Generator, InstanceId, Setup, Transaction},
     oracle::OracleSet,
     search::{PackedSlots, Search},
     tuning::Tuning,
@@ -25,10 +25,7 @@ use alloy_primitives::{
 };
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The setup or call that a fuzzer is running. The whole sequence is built from it only on request.
 pub(super) enum InFlight {
@@ -70,10 +67,7 @@ pub(super) struct Context {
     pub(super) setup_steps: usize,
     /// The instance that stands for the contract at each address where a run created one.
     pub(super) created_kinds: HashMap<Address, Option<InstanceId>>,
-    /// Functions whose calls are known by hashes that they computed.
-    pub(super) hashing: HashSet<CallId>,
-    /// Hashes under which calls looked for something.
-    pub(super) wanted_keys: WantedKeys,
+    pub(super) keys: KnownKeys,
     pub(super) cost: Cost,
     pub(super) sampling: Sampling,
     /// Whether calls get the full gas limit for now, as a stored sequence does.
@@ -82,10 +76,7 @@ pub(super) struct Context {
     pub(super) has_untried_tests: bool,
     /// The stages and techniques that a benchmark switched off.
     pub(super) without: Vec<String>,
-    /// What each property depends on.
-    pub(super) property_reads: BTreeMap<CallId, PropertyReads>,
-    /// States in which properties may say something else, each with what the call to it wrote.
-    pub(super) unchecked: Vec<(Arc<State>, Vec<SlotWrite>)>,
+    pub(super) invariants: Invariants,
     /// How calls ended since the last slice, where there are properties.
     pub(super) records: CallRecords,
     /// Calls in which somebody without code is called, run again with a contract there.
@@ -148,10 +139,8 @@ impl Context {
             first_setup: Checkpoints::default(),
             setup_steps: 0,
             created_kinds: HashMap::default(),
-            hashing: HashSet::default(),
-            wanted_keys: WantedKeys::default(),
-            property_reads: BTreeMap::new(),
-            unchecked: Vec::new(),
+            keys: KnownKeys::default(),
+            invariants: Invariants::default(),
             records: CallRecords::default(),
             unanswered: Rerun::default(),
             unpaid: Rerun::default(),

@@ -1,6 +1,6 @@
 //! In a harness, the delay before a call passes even if the call reverts or is a view, so delays add up beyond the configured limit.
 
-use super::context::Context;
+use super::{context::Context, invariants::Unchecked};
 use crate::{
     corpus::{Keys, State},
     evm::Executor,
@@ -22,10 +22,13 @@ impl Context {
         if !waits || calls.test_rules().is_none() || state.depth >= self.max_depth {
             return None;
         }
+        let changes = self.changes_to_check(executor);
         let next = Arc::new(State::after(state, transaction, Keys::default(), executor.commit(), &self.session.meter));
-        if self.may_break_properties(&[]) {
-            self.unchecked.push((next.clone(), Vec::new()));
-        }
+        self.invariants.unchecked.extend(changes.map(|changes| Unchecked {
+            state: next.clone(),
+            changes,
+            is_new: false,
+        }));
         Some(next)
     }
 }

@@ -9,9 +9,11 @@ use crate::{
         context::{Context, InFlight},
         refusal::{Refusal, Refusals},
     },
-    input::{Deployment, Instance, InstanceId, Sequence, Setup, SetupStep},
+    harness::{HarnessKind, Step},
+    input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
     world::{World, replace_codeless},
 };
+use alloy_primitives::{Address, U256};
 use rand::RngExt;
 use std::{mem, sync::Arc};
 
@@ -27,8 +29,35 @@ const EAGER_DEPLOYMENTS: u32 = 64;
 /// Steps of setups, after which the loop starts with those that succeeded: in a world of many contracts, a setup takes as long as
 /// hundreds of transactions. Chosen by hand.
 const EAGER_STEPS: usize = 128;
+/// The hashes of one step that are looked at for mapping keys. Heuristic.
+const MAX_KEYS: usize = 256;
 /// About so many deployments, and so many calls, have other words in a setup that is drawn. Chosen by hand.
 const VARIED: usize = 2;
+/// The accounts beyond which mapping keys of a setup are not added. Heuristic.
+const MAX_ACCOUNTS: usize = 24;
+
+/// Lets arguments name the mapping keys under which a step of the setup stored something.
+fn learn_keys(generator: &mut Generator, step: &Step<'_>) {
+    let observation = step.executor.observation();
+    let hashes = observation.preimages.iter().filter(|preimage| preimage.bytes.len() == 64);
+    // A struct's members follow its hash, and an inner mapping hashes it again.
+    let is_written = |hash: U256| observation.writes.iter().any(|write| write.slot.wrapping_sub(hash).bit_len() <= 4);
+    let is_parent = |hash: &[u8]| hashes.clone().any(|inner| inner.bytes.ends_with(hash));
+    let used = hashes.clone().take(MAX_KEYS).filter(|it| is_written(it.hash.into()) || is_parent(it.hash.as_slice()));
+    for key in used.map(|preimage| U256::from_be_slice(&preimage.bytes[..32])) {
+        let account = Address::from_word(key.into());
+        if key.bit_len() <= 8 {
+            continue;
+        } else if !(140..=160).contains(&key.bit_len()) {
+            generator.dictionary.insert(key);
+        } else if generator.accounts.len() < MAX_ACCOUNTS
+            && !generator.accounts.contains(&account)
+            && !step.after.has_code(account)
+        {
+            generator.accounts.push(account);
+        }
+    }
+}
 
 impl Context {
     /// Tries constructor arguments until the contract is deployed.
@@ -188,10 +217,15 @@ impl Context {
         self.in_flight = InFlight::Setup(setup.clone());
         let session = self.session.clone();
         let mut first = mem::take(&mut self.first_setup);
+        let is_first = self.roots.is_empty() && session.harness.kind() == HarnessKind::Contract;
+        executor.keep_preimages(is_first && session.techniques.dictionary);
         let ended = session.harness.set_up_from(executor, setup, &mut first, |step| {
             let observation = step.executor.observation();
             let path = observation.path;
             session.cover(observation);
+            if is_first && step.outcome.status == Status::Success {
+                learn_keys(&mut self.generator, step);
+            }
             self.setup_steps += 1;
             self.cost.total += gas_of(step.outcome, observation);
             if self.roots.is_empty() && step.outcome.status == Status::Success {
@@ -204,6 +238,7 @@ impl Context {
                 session.claim(violation, None, || path, || session.confirm(&mut self.oracles, &sequence(), violation));
             }
         });
+        executor.keep_preimages(false);
         self.first_setup = first;
         ended
     }

@@ -3,6 +3,8 @@
 use super::{
     budget::TransactionBudget,
     context::{Context, InFlight},
+    invariants::Unchecked,
+    keys,
     sampling::SampleGroup,
     steer::distance_to_target,
 };
@@ -11,7 +13,7 @@ use crate::{
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status, spread},
     fuzz::session::{Session, seeds::as_forge_calls},
     harness::{Action, Harness, HarnessKind},
-    input::{CallId, CallTable, Field, InstanceId, Parameter, PropertyKind, Transaction, Type},
+    input::{CallId, CallTable, InstanceId, PropertyKind, Transaction},
     oracle::{SAMPLED, WriteGoal, is_stated},
     search::KeepState,
     world::is_deployer,
@@ -156,6 +158,7 @@ impl Context {
             }
             if is_stated(violation.oracle) {
                 self.records.note_violation(transaction.call, violation);
+                self.invariants.note_violation(transaction.call, violation);
             }
             let way = || way(state, transaction, path, &session.harness.calls);
             let before = self.oracles.runs();
@@ -192,7 +195,10 @@ impl Context {
         let state = &self.start_of(executor, state, &transaction);
         let session = self.session.clone();
         let harness = &session.harness;
+        let has_hashes = harness.calls.property(transaction.call).is_none() && self.keys.wants_hashes(transaction.call);
+        executor.keep_preimages(has_hashes);
         let outcome = self.run_and_judge(executor, state, &transaction);
+        executor.keep_preimages(false);
         if outcome.status == Status::Refused && outcome.gas > 0 {
             return Executed { is_capped: true, ..Executed::default() };
         }
@@ -247,22 +253,22 @@ impl Context {
             self.keep_entry(entry.clone());
             session.share(self.index, Shared::Entry(entry));
             self.follow_evictions();
-            keys = self.keys(executor, state, &transaction);
-            if keys != Keys::default() {
-                self.hashing.insert(transaction.call);
-            }
         }
+        if has_hashes && (new_path || covers_more || comes_nearer) {
+            keys = keys::hashed(&transaction, &harness.calls, executor.observation());
+        }
+        self.keys.note_call(transaction.call, covers_more, &keys);
 
         let changes = outcome.status == Status::Success
             && harness.calls.can_change_state(transaction.call)
             && state.depth < self.max_depth;
         if !changes {
-            self.wanted_keys.note(&keys.words, &transaction);
+            self.keys.note_wanted(&keys.words, &transaction);
         }
         let is_asked = keep != KeepState::IfNewPath || new_path;
-        let may_break = changes && self.may_break_properties(&executor.observation().writes);
+        let unchecked = changes.then(|| self.changes_to_check(executor)).flatten();
         let succeeded = outcome.status == Status::Success;
-        if !changes || !(is_asked || may_break) {
+        if !changes || !(is_asked || unchecked.is_some()) {
             let waits = !changes && keep != KeepState::IfNewPath && outcome.status != Status::Refused;
             return Executed {
                 succeeded,
@@ -275,7 +281,6 @@ impl Context {
             self.know_created(&snapshot);
         }
         let writes = &executor.observation().writes;
-        let unchecked = may_break.then(|| writes.clone());
         // A state that was changed on a new path is worth starting from, whatever the change.
         let new_words = match keep {
             KeepState::IfNewPath | KeepState::Yes if is_asked => {
@@ -290,12 +295,12 @@ impl Context {
         if is_new && session.techniques.dictionary {
             self.learn_words(writes);
         }
-        if !(new_path || covers_more) && self.hashing.contains(&transaction.call) {
-            keys = self.keys(executor, state, &transaction);
+        if has_hashes && !(new_path || covers_more || comes_nearer) {
+            keys = keys::hashed(&transaction, &harness.calls, executor.observation());
         }
         if is_new {
             self.oracles.note_made(&transaction, &harness.calls);
-            keys = keys.with_returned(self.returned(&transaction, &outcome));
+            keys = keys.with_returned(keys::returned(&transaction, &harness.calls, &outcome));
         }
         let next = Arc::new(State::after(state, transaction, keys, snapshot, &session.meter));
         // Nobody in a test is somebody else than its author says.
@@ -306,9 +311,9 @@ impl Context {
             self.keep_state(&next);
             self.search.queue.reactivate(&next, &new_words);
         }
-        if let Some(writes) = unchecked {
+        if let Some(changes) = unchecked {
             // Called after this step: the search still looks at what was observed.
-            self.unchecked.push((next.clone(), writes));
+            self.invariants.unchecked.push(Unchecked { state: next.clone(), changes, is_new });
         }
         Executed { succeeded, is_capped: false, next: is_asked.then_some(next) }
     }
@@ -337,29 +342,6 @@ impl Context {
         let succeeded = outcome.status == Status::Success;
         let after = || Arc::new(State::after(&root, test, Keys::default(), executor.commit(), &session.meter));
         Executed { succeeded, is_capped: false, next: succeeded.then(after) }
-    }
-
-    /// What later calls can name of a transaction by the hashes that it computes, which takes another run.
-    fn keys(&self, executor: &mut Executor, state: &State, transaction: &Transaction) -> Keys {
-        let harness = &self.session.harness;
-        let words = transaction.words(&harness.calls);
-        let arguments = words.into_iter().filter(|(field, _)| matches!(field, Field::Argument { .. }));
-        let arguments: Vec<U256> = arguments.map(|(_, word)| word).collect();
-        executor.set_detailed(true);
-        executor.run(&state.snapshot, &harness.call(Action::Call(transaction), state.snapshot.moment()));
-        executor.set_detailed(false);
-        Keys::new(&arguments, &executor.observation().preimages)
-    }
-
-    /// The words that a transaction returned which may be ids.
-    fn returned(&self, transaction: &Transaction, outcome: &Outcome) -> Vec<U256> {
-        let function = self.session.harness.calls.function(transaction.call);
-        let words = outcome.output.chunks_exact(32).map(U256::from_be_slice);
-        // An id is counted, or a hash; what lies between is an amount.
-        let is_id = |(output, word): &(&Parameter, U256)| {
-            matches!(output.ty, Type::Uint(256) | Type::FixedBytes(32)) && !(32..=200).contains(&word.bit_len())
-        };
-        function.outputs.iter().zip(words).filter(is_id).map(|(_, word)| word).collect()
     }
 
     /// Keeps the state from which a run came nearer to an objective: what led there may lead further.

@@ -3,9 +3,9 @@
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
     corpus::{Keys, State},
-    evm::{Executor, Outcome, SlotWrite},
+    evm::{Changes, Executor, Outcome},
     harness::Action,
-    input::{CallId, Property, Transaction},
+    input::{CallId, PropertyKind, Transaction},
     search::KeepState,
 };
 
@@ -42,34 +42,41 @@ impl Context {
         outcome: &Outcome,
     ) {
         let kind = self.session.harness.calls.property(transaction.call);
+        let harness = &self.session.harness;
+        // Each created instance has its own slots, so its reads are not remembered.
+        if kind.is_some_and(PropertyKind::holds_in_all_states) && !harness.calls.is_created(transaction.call.target) {
+            self.invariants.learn(transaction.call, executor, &harness.programs);
+        }
         let ended = (outcome, executor.observation());
         if self.records.note(transaction.call, kind, ended, || state.sequence_with(transaction)) {
             self.keep_state(state);
         }
     }
 
-    /// The properties that are about every state and may say something else after these writes.
-    fn affected(&self, writes: &[SlotWrite]) -> impl Iterator<Item = &Property> {
+    /// The invariants that may end differently after these changes.
+    fn affected<'a>(&'a self, changes: &'a Changes) -> impl Iterator<Item = CallId> + 'a {
         let properties = self.session.harness.calls.rules().properties.iter();
-        let lasting = properties.filter(|property| property.kind.holds_in_all_states());
-        lasting.filter(|property| self.property_reads.get(&property.call).is_none_or(|reads| reads.may_change(writes)))
+        let invariants = properties.filter(|property| property.kind.holds_in_all_states()).map(|it| it.call);
+        invariants.filter(|call| self.invariants.is_affected(*call, changes))
     }
 
-    /// Whether any property may say something else after these writes.
-    pub(super) fn may_break_properties(&self, writes: &[SlotWrite]) -> bool {
-        self.affected(writes).next().is_some()
+    /// The changes of the last call, if they may break an invariant.
+    pub(super) fn changes_to_check(&self, executor: &Executor) -> Option<Changes> {
+        let mut properties = self.session.harness.calls.rules().properties.iter();
+        let changes = properties.any(|it| it.kind.holds_in_all_states()).then(|| executor.changes());
+        changes.filter(|changes| self.affected(changes).next().is_some())
     }
 
-    /// Calls the properties that may say something else in the states to which the last step led.
+    /// Calls the invariants in the states to which the last step led.
     pub(super) fn check_properties(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        while let Some((state, writes)) = self.unchecked.pop() {
-            let affected: Vec<Property> = self.affected(&writes).copied().collect();
+        while let Some(unchecked) = self.invariants.next(&mut self.rng) {
+            let mut affected: Vec<CallId> = self.affected(&unchecked.changes).collect();
+            affected.retain(|call| !self.invariants.is_resting(*call, &self.session, &mut self.rng));
             if budget.left() < affected.len() as u64 {
-                self.unchecked.push((state, writes));
-                return;
+                return self.invariants.unchecked.push(unchecked);
             }
-            for property in affected {
-                self.call_property(executor, &state, (property.call, 0), budget);
+            for invariant in affected {
+                self.call_property(executor, &unchecked.state, (invariant, 0), budget);
             }
         }
     }
@@ -87,7 +94,6 @@ impl Context {
             transaction.arguments.clone_from(&rows[row]);
         }
         if self.session.harness.calls.is_created(property.target) {
-            // Each instance has its own slots, so its reads are not remembered.
             for at in self.instances_of(state, property.target) {
                 if !budget.is_over() {
                     self.execute(
@@ -102,6 +108,5 @@ impl Context {
             return;
         }
         self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
-        self.property_reads.entry(property).or_default().learn(executor.observation(), &self.session.harness.programs);
     }
 }

@@ -68,7 +68,7 @@ impl Context {
         let at = self.rng.random_range(0..transaction.arguments.len());
         let wanted = &calls.function(transaction.call).inputs[at].ty;
         if let Some(key) = key_type(wanted) {
-            let looked_for: Vec<&(U256, Transaction)> = self.wanted_keys.iter().collect();
+            let looked_for: Vec<&(U256, Transaction)> = self.keys.wanted().collect();
             let share = if *wanted == Type::FixedBytes(32) { HASHES } else { NUMBERS };
             if let Some((word, by)) = looked_for.choose(&mut self.rng)
                 && self.rng.random_range(0..share) == 0

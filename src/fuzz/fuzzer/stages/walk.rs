@@ -30,7 +30,7 @@ impl Stage for Walk {
             };
             if let Some(next) = cx.execute(executor, &state, transaction, KeepState::Yes, budget).next {
                 let (_, entered) = next.from.as_ref().expect("a transaction led here");
-                looked_for = cx.wanted_keys.looked_for(entered, &cx.session.harness.calls).cloned();
+                looked_for = cx.keys.looked_for(entered, &cx.session.harness.calls).cloned();
                 state = next;
             }
         }

@@ -1,0 +1,99 @@
+//! [`Invariants`] decides which invariants to call in which state. They often cost more than the calls between them, so one is called
+//! only after a change of something that it has read, and seldom once it is reported.
+
+use crate::{
+    code::Programs,
+    corpus::State,
+    evm::{CHEATCODE_ADDRESS, Changes, Executor, ReadSet},
+    fuzz::session::Session,
+    input::CallId,
+    oracle::Violation,
+};
+use alloy_primitives::map::HashSet;
+use rand::{Rng, RngExt};
+use revm::bytecode::opcode;
+use std::{collections::BTreeMap, sync::Arc};
+
+/// In a run of calls, one in this many states is checked, beside the last one and those that are new. Heuristic.
+const STATE_INTERVAL: u32 = 4;
+/// A reported invariant is called in one of this many checks, since it may have other assertions. Heuristic.
+const REPORTED_INTERVAL: u32 = 16;
+
+const BALANCE_READS: [u8; 2] = [opcode::BALANCE, opcode::SELFBALANCE];
+const BLOCK_READS: [u8; 6] =
+    [opcode::TIMESTAMP, opcode::NUMBER, opcode::BLOCKHASH, opcode::DIFFICULTY, opcode::BASEFEE, opcode::COINBASE];
+
+/// A state whose invariants were not called yet.
+pub(super) struct Unchecked {
+    pub(super) state: Arc<State>,
+    /// The changes since the last state that was checked.
+    pub(super) changes: Changes,
+    /// Whether it is on a new path or has new values.
+    pub(super) is_new: bool,
+}
+
+#[derive(Default)]
+struct Invariant {
+    reads: ReadSet,
+    /// The sets of edges whose instructions are known.
+    scanned: HashSet<u64>,
+    violation: Option<Violation>,
+}
+
+#[derive(Default)]
+pub(super) struct Invariants {
+    known: BTreeMap<CallId, Invariant>,
+    /// In the order in which they were reached.
+    pub(super) unchecked: Vec<Unchecked>,
+}
+
+impl Invariants {
+    /// Adds what the last call, which was of this invariant, has read.
+    pub(super) fn learn(&mut self, call: CallId, executor: &Executor, programs: &Programs) {
+        let (Invariant { reads, scanned, .. }, observation) =
+            (self.known.entry(call).or_default(), executor.observation());
+        executor.add_reads(reads);
+        // Cheatcodes can return the time too.
+        reads.reads_block |= reads.has_account(CHEATCODE_ADDRESS);
+        if reads.reads_block && reads.reads_balances || !scanned.insert(observation.edges) {
+            return;
+        }
+        for visit in &observation.blocks {
+            let program = programs.get(visit.program);
+            for instruction in program.instructions_of(program.block(visit.block)) {
+                reads.reads_balances |= BALANCE_READS.contains(&instruction.opcode);
+                reads.reads_block |= BLOCK_READS.contains(&instruction.opcode);
+            }
+        }
+    }
+
+    /// Notes a violation in a call, if that is of an invariant.
+    pub(super) fn note_violation(&mut self, call: CallId, violation: Violation) {
+        self.known.entry(call).and_modify(|invariant| invariant.violation = Some(violation));
+    }
+
+    /// Whether an invariant may end differently after these changes.
+    pub(super) fn is_affected(&self, call: CallId, changes: &Changes) -> bool {
+        self.known.get(&call).is_none_or(|invariant| invariant.reads.is_affected_by(changes))
+    }
+
+    /// Whether an invariant is left out of this check because it is reported already.
+    pub(super) fn is_resting(&self, call: CallId, session: &Session, rng: &mut impl Rng) -> bool {
+        let violation = self.known.get(&call).and_then(|invariant| invariant.violation);
+        violation.is_some_and(|it| session.findings.get(&it).is_some()) && !rng.random_ratio(1, REPORTED_INTERVAL)
+    }
+
+    /// The latest unchecked state. It takes over the changes of the states before it that are skipped.
+    pub(super) fn next(&mut self, rng: &mut impl Rng) -> Option<Unchecked> {
+        let mut next = self.unchecked.pop()?;
+        let mut first = next.state.clone();
+        while let Some(skipped) = self.unchecked.pop_if(|earlier| {
+            let is_parent = first.from.as_ref().is_some_and(|(before, _)| Arc::ptr_eq(before, &earlier.state));
+            is_parent && !earlier.is_new && !rng.random_ratio(1, STATE_INTERVAL)
+        }) {
+            next.changes.extend(skipped.changes);
+            first = skipped.state;
+        }
+        Some(next)
+    }
+}

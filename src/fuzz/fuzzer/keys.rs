@@ -1,0 +1,87 @@
+//! Mapping keys and ids that calls compute, for later calls to name. A bid is revealed by looking it up under the hash of all that it is
+//! made of, so whoever enters that hash first can reveal it.
+
+use crate::{
+    corpus::Keys,
+    evm::{Observation, Outcome},
+    input::{CallId, CallTable, Field, Parameter, Transaction, Type},
+};
+use alloy_primitives::{U256, map::HashMap};
+use std::collections::VecDeque;
+
+/// The calls that are kept; chosen by hand.
+const MAX_CALLS: usize = 64;
+/// Calls of a function whose hashes are kept after it reached new code, until one of them has keys. Heuristic.
+const TRIAL_CALLS: u32 = 256;
+
+/// What is known of the keys of a world.
+#[derive(Debug, Default)]
+pub(super) struct KnownKeys {
+    /// Calls that looked for something under a hash, the latest last.
+    calls: VecDeque<(U256, Transaction)>,
+    /// For each function, its calls since it last reached new code; `None` once one had keys.
+    trials: HashMap<CallId, Option<u32>>,
+}
+
+/// The keys of a transaction, by the hashes of its run.
+pub(super) fn hashed(transaction: &Transaction, calls: &CallTable, observation: &Observation) -> Keys {
+    if observation.preimages.is_empty() {
+        return Keys::default();
+    }
+    let arguments = transaction.words(calls).into_iter().filter(|(field, _)| matches!(field, Field::Argument { .. }));
+    Keys::new(&Vec::from_iter(arguments.map(|(_, word)| word)), &observation.preimages)
+}
+
+/// The words that a transaction returned which may be ids.
+pub(super) fn returned(transaction: &Transaction, calls: &CallTable, outcome: &Outcome) -> Vec<U256> {
+    let words = outcome.output.chunks_exact(32).map(U256::from_be_slice);
+    // An id is counted, or a hash; what lies between is an amount.
+    let is_id = |(output, word): &(&Parameter, U256)| {
+        matches!(output.ty, Type::Uint(256) | Type::FixedBytes(32)) && !(32..=200).contains(&word.bit_len())
+    };
+    calls.function(transaction.call).outputs.iter().zip(words).filter(is_id).map(|(_, word)| word).collect()
+}
+
+impl KnownKeys {
+    /// Whether the next call of a function is to keep its hashes.
+    pub(super) fn wants_hashes(&self, call: CallId) -> bool {
+        self.trials.get(&call).copied().flatten().is_none_or(|calls| calls < TRIAL_CALLS)
+    }
+
+    /// Counts a call of a function, which had these keys.
+    pub(super) fn note_call(&mut self, call: CallId, covers_more: bool, keys: &Keys) {
+        let trial = self.trials.entry(call).or_insert(Some(0));
+        *trial = trial
+            .filter(|_| *keys == Keys::default())
+            .map(|calls| if covers_more { 0 } else { calls.saturating_add(1) });
+    }
+
+    /// Notes the hashes under which a call looked for something. Of several calls that looked for the same, the first is kept.
+    pub(super) fn note_wanted(&mut self, keys: &[U256], transaction: &Transaction) {
+        for key in keys {
+            if self.calls.iter().any(|(known, _)| known == key) {
+                continue;
+            }
+            if self.calls.len() >= MAX_CALLS {
+                self.calls.pop_front();
+            }
+            self.calls.push_back((*key, transaction.clone()));
+        }
+    }
+
+    /// The hashes, each with the call that looked for it.
+    pub(super) fn wanted(&self) -> impl Iterator<Item = &(U256, Transaction)> {
+        self.calls.iter()
+    }
+
+    /// The call that looks for what this one entered.
+    pub(super) fn looked_for(&self, entered: &Transaction, calls: &CallTable) -> Option<&Transaction> {
+        if self.calls.is_empty() {
+            return None;
+        }
+        let words = entered.words(calls);
+        let arguments = words.iter().filter(|(field, _)| matches!(field, Field::Argument { .. })).map(|(_, word)| word);
+        let mut found = arguments.filter_map(|word| self.calls.iter().find(|(key, _)| key == word));
+        found.next().map(|(_, call)| call)
+    }
+}
