@@ -133,8 +133,8 @@ impl ReplayQueue {
 
 /// The hash of a setup and the transactions after it. If two prefixes have the same hash, a sequence starts from the wrong
 /// state, which is still a valid state to start from.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct PrefixHash(u64);
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct PrefixHash(pub(crate) u64);
 
 impl PrefixHash {
     pub(crate) fn of(setup: &Setup) -> Self {

@@ -457,6 +457,11 @@ impl Executor {
         }
     }
 
+    /// The functions that returned without a revert in the last call, each by its code and selector.
+    pub(crate) fn returned(&self) -> &[(ProgramId, [u8; 4])] {
+        &self.evm.inner.ctx.chain.recorder.returned
+    }
+
     /// The observation of the last call.
     pub fn observation(&self) -> &Observation {
         &self.evm.inner.ctx.chain.recorder.observation

@@ -250,7 +250,7 @@ impl EvmTr for Observed {
                     InstructionResult::Revert => FrameEnd::Revert,
                     _ => FrameEnd::Halt,
                 };
-                self.inner.ctx.chain.recorder.leave(end, &ended.output);
+                self.inner.ctx.chain.recorder.leave(end, &ended.output, instrument::selector_of(&frame.interpreter));
             }
             if self.inner.ctx.chain.cheats.is_some() {
                 let ending = Ending::of(&frame.input, frame.depth);

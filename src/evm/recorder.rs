@@ -191,6 +191,8 @@ pub struct Recorder {
     pub(super) keeps_preimages: bool,
     /// Whether an `AssertionFailed` event outlasts a revert.
     pub(super) keeps_reverted_events: bool,
+    /// The code and the selector of the frames that returned without a revert.
+    pub(super) returned: Vec<(ProgramId, [u8; 4])>,
     /// The instruments that were asked for.
     instruments: Instruments,
     pub(super) programs: Arc<Programs>,
@@ -230,6 +232,7 @@ impl Recorder {
             observation: Observation::default(),
             detailed: false,
             keeps_preimages: false,
+            returned: Vec::new(),
             keeps_reverted_events: false,
             instruments: Instruments::default(),
             programs,
@@ -263,6 +266,7 @@ impl Recorder {
     pub(super) fn begin(&mut self) {
         self.observation.clear();
         self.frames.clear();
+        self.returned.clear();
         (self.program, self.table, self.base) = (NONE, None, 0);
         (self.arithmetic, self.watch) = (None, None);
         self.hashes.clear();
@@ -350,10 +354,13 @@ impl Recorder {
     }
 
     /// The running frame ends, with what it returns or reverts with.
-    pub(super) fn leave(&mut self, end: FrameEnd, output: &Bytes) {
+    pub(super) fn leave(&mut self, end: FrameEnd, output: &Bytes, selector: Option<[u8; 4]>) {
         let success = end == FrameEnd::Success;
         let Some(frame) = self.frames.pop() else { return };
         self.trace(TraceStep::Leave(success));
+        if success && frame.program != NONE && self.returned.len() < MAX_SLOT_ACCESSES {
+            self.returned.extend(selector.map(|selector| (ProgramId(frame.program), selector)));
+        }
         if !success {
             let mut index = 0;
             self.observation.failures.retain(|failure| {

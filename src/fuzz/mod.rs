@@ -41,6 +41,7 @@ pub use pool::turns::Focus;
 pub use progress::{Progress, TargetReport};
 pub use schedule::Configuration;
 pub use session::Session;
+pub(crate) use session::callers::Callers;
 pub use session::remarks::Remark;
 pub(crate) use session::verdicts::{TestStatus, TestVerdict};
 pub use target::{Target, TargetState, Targets};

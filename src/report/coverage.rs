@@ -4,7 +4,7 @@
 use crate::{
     code::{BlockId, ProgramOutline, Programs, Stage},
     compile::{Build, ContractId, SourceId, SourceRange, wrapped_file},
-    fuzz::{BlockState, BranchSurvey, BranchSurveys, Campaign, Survey, add_branches},
+    fuzz::{BlockState, BranchSurvey, BranchSurveys, Callers, Campaign, Survey, add_branches},
     project::{FileRole, Project},
 };
 use std::{
@@ -85,14 +85,24 @@ impl FileCoverage {
         build: &Arc<Build>,
         contracts: &[ContractId],
         campaign: Option<&Campaign>,
+        callers: Callers,
     ) -> Vec<Self> {
         let mut reached = Reached::default();
         let mut surveyed = BTreeSet::new();
         if let Some(campaign) = campaign {
-            let survey = campaign.survey();
+            let mut survey = campaign.survey();
+            if callers != Callers::All {
+                let entered = campaign.entered(build, callers);
+                for (id, program) in survey.programs.iter_mut().filter(|(_, it)| Arc::ptr_eq(&it.build, build)) {
+                    let blocks = program.blocks.iter_mut().zip((0..).map(BlockId));
+                    for (state, block) in blocks.filter(|(state, _)| **state != BlockState::Unreachable) {
+                        *state = if entered(*id, block) { BlockState::Reached } else { BlockState::Open };
+                    }
+                }
+            }
             surveyed.extend(survey.contracts.iter().map(|contract| contract.harness.contract));
             reached.add_survey(&survey, build);
-            reached.branches = campaign.branches(build);
+            reached.branches = campaign.branches_of(build, callers);
         }
         let rest: Vec<ContractId> = contracts.iter().copied().filter(|id| !surveyed.contains(id)).collect();
         if !rest.is_empty() {
@@ -168,7 +178,7 @@ impl Reached {
 }
 
 /// The name of a function with that of its contract.
-fn function_name(build: &Build, (id, span): SourceRange) -> String {
+pub(super) fn function_name(build: &Build, (id, span): SourceRange) -> String {
     let ast = &build.source(id).ast;
     let function = ast.function_at(span).map_or("", |node| node.name.as_str());
     match ast.contract_at(span) {

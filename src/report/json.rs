@@ -28,6 +28,9 @@ impl Report {
         if let Some(counts) = TestCounts::of(self.tests.values().flatten()) {
             json["tests"] = json!(counts);
         }
+        if let Some(reach) = &self.reach {
+            json["reach"] = reach.to_json();
+        }
         if let Some(Counts { sent, sent_twice, received, refused, dropped }) = self.exchange {
             json["exchange"] = json!({
                 "sent": sent,

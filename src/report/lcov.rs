@@ -21,8 +21,12 @@ impl Report {
             let place = path(&problem.project, &problem.file);
             let _ = writeln!(text, "# not compiled: {place}:{}: {}", problem.line, on_one_line(&problem.message));
         }
-        for file in &self.coverage {
-            record(&mut text, file);
+        let sets = match &self.reach {
+            Some(reach) => vec![("fuzzer", &reach.fuzzer), ("tests", &reach.tests)],
+            None => vec![("", &self.coverage)],
+        };
+        for (name, files) in sets {
+            files.iter().for_each(|file| record(&mut text, name, file));
         }
         for problem in left_out {
             let file = path(&problem.project, &problem.file);
@@ -32,9 +36,9 @@ impl Report {
     }
 }
 
-/// The record of a file.
-fn record(text: &mut String, file: &FileCoverage) {
-    let _ = writeln!(text, "TN:\nSF:{}", path(&file.project, &file.file));
+/// The record of a file, under a test name.
+fn record(text: &mut String, name: &str, file: &FileCoverage) {
+    let _ = writeln!(text, "TN:{name}\nSF:{}", path(&file.project, &file.file));
     for function in &file.functions {
         let _ = writeln!(text, "FN:{},{}", function.line, function.name);
     }

@@ -13,6 +13,7 @@ mod known;
 mod lcov;
 mod path;
 mod problem;
+mod reach;
 #[cfg(test)]
 mod sample;
 mod sarif;
@@ -32,7 +33,7 @@ use crate::{
     corpus::exchange::Counts,
     diff::DiffReport,
     finding::{Finding, ignore_mistakes, patterns},
-    fuzz::{Campaign, Event, NeverSucceeded, TestStatus, TestVerdict},
+    fuzz::{Callers, Campaign, Event, NeverSucceeded, TestStatus, TestVerdict},
     project::{FileRole, Products, Project},
 };
 use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
@@ -70,6 +71,8 @@ pub struct Report {
     pub exchange: Option<Counts>,
     /// Of the transactions, those that ran again what was found before or elsewhere.
     replayed: u64,
+    /// The coverage of the fuzzer and of the tests, where that was asked for.
+    reach: Option<reach::Reach>,
     /// The main functions that never succeeded, by project, file and contract.
     never_succeeded: BTreeMap<[String; 3], Vec<NeverSucceeded>>,
     /// The verdicts on tests, by project, file and contract.
@@ -124,6 +127,7 @@ impl Report {
             coverage: Vec::new(),
             exchange: None,
             replayed: 0,
+            reach: None,
             never_succeeded: BTreeMap::new(),
             tests: BTreeMap::new(),
         }
@@ -201,7 +205,7 @@ impl Report {
         contracts: &[ContractId],
         campaign: Option<&Campaign>,
     ) {
-        self.coverage.extend(FileCoverage::of_project(name, project, build, contracts, campaign));
+        self.coverage.extend(FileCoverage::of_project(name, project, build, contracts, campaign, Callers::All));
     }
 
     /// Marks the findings of a project that are known.

@@ -3,6 +3,7 @@
 use super::{
     ContractResult, Problem, ProblemKind, Report, ReportedFinding,
     count::{counted, rate},
+    reach::Reach,
     verdicts::TestCounts,
 };
 use crate::{finding::Discovery, fuzz::TargetState, project::Level, syntax::LineIndex};
@@ -56,6 +57,7 @@ impl Report {
         if !not.is_empty() {
             let _ = writeln!(text, "{}", paint.on(Paint::YELLOW, &not_fuzzed(not.len(), self.contracts.len())));
         }
+        text.extend(self.reach.iter().map(Reach::to_text));
         if let Some(counts) = TestCounts::of(self.tests.values().flatten()) {
             let _ = writeln!(text, "tests: {counts}");
         }

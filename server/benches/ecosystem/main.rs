@@ -21,6 +21,7 @@ mod fuzz;
 #[path = "../latency/process.rs"]
 mod process;
 mod progress;
+mod reach;
 mod results;
 mod table;
 mod verdicts;
@@ -62,6 +63,9 @@ struct Arguments {
     /// CPU seconds per project that forge gets for the test files without stored results.
     #[arg(long, default_value_t = 180)]
     forge_seconds: u64,
+    /// Leaves out the run of `reach` with the tests deleted.
+    #[arg(long)]
+    keep_tests: bool,
     /// Seeds both fuzzers.
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -91,6 +95,8 @@ impl Arguments {
 enum Part {
     /// `bellwether fuzz`.
     Fuzz,
+    /// The coverage of the fuzzer against that of the tests.
+    Reach,
     /// The language server.
     Editor,
     /// Test verdicts against forge's.
@@ -101,6 +107,7 @@ impl Part {
     fn columns(self) -> &'static [Column] {
         match self {
             Self::Fuzz => fuzz::COLUMNS,
+            Self::Reach => reach::COLUMNS,
             Self::Editor => editor::COLUMNS,
             Self::Forge => verdicts::COLUMNS,
         }
@@ -110,6 +117,7 @@ impl Part {
         let mut measured = Measured::default();
         let measure = match self {
             Self::Fuzz => fuzz::measure,
+            Self::Reach => reach::measure,
             Self::Editor => editor::measure,
             Self::Forge => verdicts::measure,
         };

@@ -14,21 +14,25 @@ pub(crate) struct Column {
     /// The heading, and the key in a saved run.
     pub(crate) title: &'static str,
     pub(crate) decimals: usize,
-    /// The largest value that meets the goal.
-    goal: f64,
+    /// The smallest and the largest value that meet the goal.
+    goal: (f64, f64),
 }
 
 impl Column {
     pub(crate) const fn new(title: &'static str, decimals: usize) -> Self {
-        Self { title, decimals, goal: f64::INFINITY }
+        Self { title, decimals, goal: (f64::NEG_INFINITY, f64::INFINITY) }
     }
 
     pub(crate) const fn at_most(self, goal: f64) -> Self {
-        Self { goal, ..self }
+        Self { goal: (self.goal.0, goal), ..self }
+    }
+
+    pub(crate) const fn at_least(self, goal: f64) -> Self {
+        Self { goal: (goal, self.goal.1), ..self }
     }
 
     pub(crate) fn is_missed_by(&self, value: f64) -> bool {
-        value > self.goal
+        value < self.goal.0 || value > self.goal.1
     }
 }
 

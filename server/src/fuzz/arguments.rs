@@ -150,6 +150,9 @@ pub(crate) struct Arguments {
     /// Write an HTML report with findings and source coverage
     #[arg(long, value_name = "FILE", help_heading = RESULTS)]
     pub(crate) html: Option<PathBuf>,
+    /// Show the coverage of the fuzzer's own calls apart from that of the project's tests
+    #[arg(long, help_heading = RESULTS)]
+    pub(crate) split_coverage: bool,
     /// Write each finding to a FINDING.json in a folder, for `bellwether replay` and `bellwether test`
     #[arg(long, value_name = "DIR", help_heading = RESULTS)]
     pub(crate) findings: Option<PathBuf>,

@@ -12,7 +12,7 @@ use crate::{
 };
 use anyhow::{Context, Result};
 use bellwether::{
-    compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
+    compile::{Build, Compiler, ContractId, Timeouts, Toolchain, cache_folder},
     corpus::store::CorpusStore,
     finding::Finding,
     fuzz::{Campaign, Event, Lines, Options},
@@ -242,10 +242,7 @@ impl Prepared {
         let waited = run.why_ended(report).unwrap_or(TOO_LITTLE);
         let products = self.project.config.products();
         let executions = report.add_campaign(&self.name, &campaign, &products, elapsed, waited);
-        if arguments.wants_coverage() {
-            let contracts = options.contracts_of(&self.build);
-            report.add_coverage(&self.name, &self.project, &self.build, &contracts, Some(&campaign));
-        }
+        self.report_coverage(arguments, &options.contracts_of(&self.build), Some(&campaign), report);
         report.mark_known(&self.name, known);
         report.add_ignores(&self.name, &self.project, &self.build, &campaign);
         if let Some(joined) = run.joined {
@@ -254,12 +251,26 @@ impl Prepared {
         Ok((executions, elapsed))
     }
 
+    /// Reports the coverage that was asked for.
+    fn report_coverage(
+        &self,
+        arguments: &Arguments,
+        contracts: &[ContractId],
+        campaign: Option<&Campaign>,
+        report: &mut Report,
+    ) {
+        if arguments.wants_coverage() {
+            report.add_coverage(&self.name, &self.project, &self.build, contracts, campaign);
+        }
+        if arguments.split_coverage {
+            report.add_split_coverage(&self.name, &self.project, &self.build, contracts, campaign);
+        }
+    }
+
     /// Reports that none of its contracts had a turn.
     pub(super) fn skip(&self, arguments: &Arguments, why: &str, report: &mut Report) -> Result<()> {
         let contracts = self.options(arguments, 0, None)?.contracts_of(&self.build);
-        if arguments.wants_coverage() {
-            report.add_coverage(&self.name, &self.project, &self.build, &contracts, None);
-        }
+        self.report_coverage(arguments, &contracts, None, report);
         for id in contracts {
             let abi = &self.build.contract(id).abi;
             if !abi.functions.is_empty() || abi.receive.is_some() || abi.fallback.is_some() {

@@ -5,7 +5,7 @@ use super::model::Campaign;
 use crate::{
     code::Program,
     compile::{Build, SourceRange},
-    fuzz::session::worlds::Worlds,
+    fuzz::session::{callers::Callers, worlds::Worlds},
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -24,13 +24,20 @@ pub type BranchSurveys = BTreeMap<SourceRange, BranchSurvey>;
 impl Campaign {
     /// The branches of all code of a build that the sessions on it may run.
     pub fn branches(&self, build: &Arc<Build>) -> BranchSurveys {
+        self.branches_of(build, Callers::All)
+    }
+
+    /// The same with the edges that these callers took.
+    pub(crate) fn branches_of(&self, build: &Arc<Build>, callers: Callers) -> BranchSurveys {
         let sessions = self.sessions().clone();
         let mut surveys = BranchSurveys::new();
         for session in Worlds::of(&sessions).iter().flat_map(|worlds| worlds.sessions()) {
             if Arc::ptr_eq(&session.harness.build, build) {
                 for id in session.harness.code() {
                     let program = session.harness.programs.get(*id);
-                    add_branches(&mut surveys, build, program, |pc, taken| session.coverage.has_edge(*id, pc, taken));
+                    add_branches(&mut surveys, build, program, |pc, taken| {
+                        session.coverage_of(callers).is_some_and(|it| it.has_edge(*id, pc, taken))
+                    });
                 }
             }
         }

@@ -7,6 +7,7 @@ pub(super) mod idle_ignores;
 mod model;
 mod oversize;
 mod planning;
+mod reach;
 mod rebase;
 mod seed_sources;
 mod upgrades;

@@ -2,8 +2,8 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    cost::Cost, guidance::Guidance, invariants::Invariants, keys::KnownKeys, rerun::Rerun, sampling::Sampling,
-    unanswered::Unanswered, unpaid::UnpaidCall, withdrawals::Withdrawals,
+    cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants, keys::KnownKeys, rerun::Rerun,
+    sampling::Sampling, unanswered::Unanswered, unpaid::UnpaidCall, withdrawals::Withdrawals,
 };
 use crate::{
     code::Stage,
@@ -69,6 +69,7 @@ pub(super) struct Context {
     pub(super) created_kinds: HashMap<Address, Option<InstanceId>>,
     pub(super) keys: KnownKeys,
     pub(super) cost: Cost,
+    pub(super) credit: Credit,
     pub(super) sampling: Sampling,
     /// Whether calls get the full gas limit for now, as a stored sequence does.
     pub(super) is_uncapped: bool,
@@ -112,6 +113,7 @@ impl Context {
         Self {
             has_untried_tests: harness.calls.rules().properties.iter().any(|it| it.kind.is_drawn()),
             cost: Cost::of(harness.kind()),
+            credit: Credit::default(),
             sampling: Sampling::default(),
             is_uncapped: false,
             without: Vec::new(),

@@ -223,6 +223,9 @@ impl Context {
             let observation = step.executor.observation();
             let path = observation.path;
             session.cover(observation);
+            if session.harness.suite().is_none() {
+                self.credit.add(&session, step.executor, None);
+            }
             if is_first && step.outcome.status == Status::Success {
                 learn_keys(&mut self.generator, step);
             }

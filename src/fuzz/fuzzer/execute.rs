@@ -139,6 +139,7 @@ impl Context {
         if outcome.status == Status::Success {
             session.shared.count_success();
         }
+        self.credit.add(&session, executor, Some(transaction));
 
         let path = executor.observation().path;
         let is_sampled = outcome.status == Status::Success && !session.is_support();

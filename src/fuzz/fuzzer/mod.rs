@@ -4,6 +4,7 @@ mod budget;
 mod context;
 mod cost;
 mod created;
+mod credit;
 mod delay;
 mod deployments;
 mod execute;

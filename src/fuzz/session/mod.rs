@@ -1,6 +1,7 @@
 //! What the fuzzers of one contract share: its corpus, findings, seeds and store.
 
 pub(super) mod call_records;
+pub(crate) mod callers;
 mod confirm;
 mod edit_constants;
 mod exchange_handle;

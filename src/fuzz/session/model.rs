@@ -42,6 +42,8 @@ pub struct Session {
     pub harness: Arc<Harness>,
     /// The coverage of its code.
     pub coverage: Coverage,
+    /// In the world of a test contract, the part of the coverage that the fuzzer's own calls reached.
+    pub(super) own_coverage: Option<Coverage>,
     /// The targets in its code.
     pub targets: Arc<Targets>,
     /// The memory that its corpus takes.
@@ -90,6 +92,7 @@ impl Session {
         let meter = MemoryAccount::new();
         Self {
             coverage: Coverage::new(harness.programs.clone(), meter.clone()),
+            own_coverage: harness.suite().map(|_| Coverage::new(harness.programs.clone(), meter.clone())),
             targets: Arc::default(),
             meter,
             harness,
@@ -126,6 +129,7 @@ impl Session {
     pub(crate) fn migrate_to(&self, harness: Arc<Harness>, config: Config, generation: u64) -> Self {
         Self {
             coverage: self.coverage.migrate_to(harness.programs.clone()),
+            own_coverage: self.own_coverage.as_ref().map(|own| own.migrate_to(harness.programs.clone())),
             targets: Arc::new(self.targets.migrate_to(&self.harness, &harness)),
             meter: self.meter.clone(),
             part: self.part.as_ref().map(|part| part.migrate_to(&harness)),

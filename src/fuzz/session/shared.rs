@@ -2,7 +2,7 @@
 //! still to be replayed, and counters. It belongs to code, not to a build: as long as the code stays the same, the sessions of
 //! all builds share it.
 
-use super::{call_records::CallRecords, reach_index::ReachIndex};
+use super::{call_records::CallRecords, callers::Succeeded, reach_index::ReachIndex};
 use crate::{
     code::{BlockId, ProgramId},
     corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus},
@@ -51,6 +51,7 @@ pub(crate) struct SessionShared {
     pub(crate) started: Instant,
     /// How calls ended.
     pub(crate) call_records: Mutex<CallRecords>,
+    pub(crate) succeeded_functions: Mutex<Succeeded>,
     /// Whether all that can be run was run: nothing of it can be chosen.
     finished: AtomicBool,
     /// Whether the proofs for `unreachable` were started.
@@ -79,6 +80,7 @@ impl SessionShared {
             looked: AtomicU64::new(0),
             started: Instant::now(),
             call_records: Mutex::default(),
+            succeeded_functions: Mutex::default(),
             finished: AtomicBool::new(false),
             proving: AtomicBool::new(false),
             unreachable: OnceLock::new(),

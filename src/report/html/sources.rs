@@ -19,6 +19,7 @@ type Mark = (&'static str, &'static str, &'static str);
 
 const REACHED: Mark = ("hit", "+", "reached");
 const PARTLY: Mark = ("half", "±", "reached, and a branch on it always went one way");
+const BY_TESTS: Mark = ("half", "t", "reached only by tests");
 const OPEN: Mark = ("miss", "−", "not reached");
 const UNREACHABLE: Mark = ("never", "∅", "cannot be reached: that is proved");
 const NO_CODE: Mark = ("none", "", "");
@@ -40,14 +41,14 @@ pub(super) fn sources(report: &Report) -> Markup {
         let found = findings_in(report, file);
         let is_open = !found.is_empty() && open < MAX_OPEN;
         open += usize::from(is_open);
-        source(file, &found, is_open)
+        source(file, report.reach.as_ref().and_then(|reach| reach.of_fuzzer(file)), &found, is_open)
     });
     html! {
         @if has_sources(report) {
             section #sources {
                 h2 { "Sources" }
                 p.legend {
-                    @for (class, sign, words) in [REACHED, PARTLY, OPEN, UNREACHABLE] {
+                    @for (class, sign, words) in [REACHED, PARTLY, OPEN, UNREACHABLE].into_iter().chain(report.reach.as_ref().map(|_| BY_TESTS)) {
                         span { span.sign.(class) { (sign) } " " (words) } " "
                     }
                 }
@@ -74,7 +75,12 @@ fn findings_in<'a>(report: &'a Report, file: &FileCoverage) -> BTreeMap<u32, Vec
     found
 }
 
-fn source(file: &FileCoverage, found: &BTreeMap<u32, Vec<&Arc<Finding>>>, is_open: bool) -> Markup {
+fn source(
+    file: &FileCoverage,
+    of_fuzzer: Option<&FileCoverage>,
+    found: &BTreeMap<u32, Vec<&Arc<Finding>>>,
+    is_open: bool,
+) -> Markup {
     let (reached, all) = file.line_counts();
     let partly: BTreeSet<u32> = file
         .branches
@@ -83,6 +89,11 @@ fn source(file: &FileCoverage, found: &BTreeMap<u32, Vec<&Arc<Finding>>>, is_ope
         .map(|branch| branch.line)
         .collect();
     let mark = |number: u32| match file.lines.get(&number) {
+        Some(BlockState::Reached)
+            if of_fuzzer.is_some_and(|it| it.lines.get(&number) != Some(&BlockState::Reached)) =>
+        {
+            BY_TESTS
+        }
         Some(BlockState::Reached) if partly.contains(&number) => PARTLY,
         Some(BlockState::Reached) => REACHED,
         Some(BlockState::Open) => OPEN,

@@ -47,6 +47,7 @@ impl Stage for FromTests {
                 senders.push(transaction.sender);
                 cx.generator.accounts.push(transaction.sender);
             }
+            cx.credit.exclude(&transaction);
             let executed = cx.execute(executor, &state, transaction, KeepState::Yes, budget);
             is_faithful &= executed.succeeded || !succeeded;
             state = executed.next.unwrap_or(state);

@@ -1,0 +1,57 @@
+//! What the fuzzer's own calls and the project's tests have reached, each by themselves.
+
+use super::model::Campaign;
+use crate::{
+    code::{BlockId, ProgramId},
+    compile::{Build, SourceRange},
+    fuzz::session::{Session, callers::Callers},
+    world::inherited_definition,
+};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, PoisonError},
+};
+
+impl Campaign {
+    /// The sessions on a build in which these callers run.
+    fn sessions_of(&self, build: &Arc<Build>, callers: Callers) -> Vec<Arc<Session>> {
+        let is_theirs = |it: &&Arc<Session>| Arc::ptr_eq(&it.harness.build, build) && it.coverage_of(callers).is_some();
+        self.sessions().values().filter(is_theirs).cloned().collect()
+    }
+
+    /// Tells whether these callers have entered a block.
+    pub(crate) fn entered(&self, build: &Arc<Build>, callers: Callers) -> impl Fn(ProgramId, BlockId) -> bool + use<> {
+        let sessions = self.sessions_of(build, callers);
+        move |program, block| {
+            sessions.iter().filter_map(|it| it.coverage_of(callers)).any(|it| it.has_block(program, block))
+        }
+    }
+
+    /// The external functions that have returned without a revert, in calls of the fuzzer or of tests.
+    pub(crate) fn succeeded(&self, build: &Arc<Build>, callers: Callers) -> BTreeSet<SourceRange> {
+        let (sessions, mut functions) = (self.sessions_of(build, callers), BTreeSet::new());
+        for session in &sessions {
+            functions.extend(&*session.shared.succeeded_functions.lock().unwrap_or_else(PoisonError::into_inner));
+        }
+        let definition = |(program, selector): (ProgramId, [u8; 4])| {
+            let programs = &sessions[0].harness.programs;
+            let contract = programs.get(program).contract;
+            let is_declared = build.contract(contract).abi.functions().any(|it| it.selector().0 == selector);
+            let candidates = programs.definitions(build).with_selector(selector);
+            is_declared.then(|| inherited_definition(build, contract, candidates)).flatten()
+        };
+        functions.into_iter().filter_map(definition).collect()
+    }
+
+    /// The number of the fuzzer's own calls, and of those that reverted.
+    pub(crate) fn calls_and_reverts(&self, build: &Arc<Build>) -> (u64, u64) {
+        let (mut calls, mut reverts) = (0, 0);
+        for session in self.sessions_of(build, Callers::Fuzzer).iter().filter(|it| !it.is_support()) {
+            for record in session.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).0.values() {
+                calls += record.calls;
+                reverts += record.calls - record.succeeded;
+            }
+        }
+        (calls, reverts)
+    }
+}

@@ -1,0 +1,42 @@
+//! [`Credit`] picks the calls that count as a session's own: not those that are copied from a test.
+
+use crate::{corpus::PrefixHash, evm::Executor, fuzz::session::Session, input::Transaction};
+use alloy_primitives::map::HashSet;
+
+/// The most hashes in each set. Heuristic.
+const MAX_HASHES: usize = 1 << 15;
+
+#[derive(Default)]
+pub(super) struct Credit {
+    /// The hashes of calls that tests make.
+    copied: HashSet<u64>,
+    /// The sets of edges that were credited.
+    known: HashSet<u64>,
+}
+
+impl Credit {
+    /// Notes a call of a test.
+    pub(super) fn exclude(&mut self, transaction: &Transaction) {
+        insert(&mut self.copied, hash(transaction));
+    }
+
+    /// Credits the executor's last call, which was this transaction or else a step of a setup.
+    pub(super) fn add(&mut self, session: &Session, executor: &Executor, transaction: Option<&Transaction>) {
+        let edges = executor.observation().edges ^ u64::from(executor.returned().len() as u32);
+        if !self.known.contains(&edges) && transaction.is_none_or(|it| !self.copied.contains(&hash(it))) {
+            insert(&mut self.known, edges);
+            session.credit(executor);
+        }
+    }
+}
+
+fn hash(transaction: &Transaction) -> u64 {
+    PrefixHash::default().then(transaction).0
+}
+
+fn insert(hashes: &mut HashSet<u64>, hash: u64) {
+    if hashes.len() >= MAX_HASHES {
+        hashes.clear();
+    }
+    hashes.insert(hash);
+}

@@ -1,0 +1,37 @@
+//! [`Callers`] tells the coverage of the fuzzer's own calls from that of the project's tests.
+
+use super::model::Session;
+use crate::{code::ProgramId, corpus::Coverage, evm::Executor, harness::HarnessKind};
+use std::{collections::BTreeSet, sync::PoisonError};
+
+/// Functions that returned without a revert, each by its code and selector.
+pub(crate) type Succeeded = BTreeSet<(ProgramId, [u8; 4])>;
+
+/// Whose calls count.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Callers {
+    All,
+    /// Not a `setUp()`, and no call that is copied unchanged from a test.
+    Fuzzer,
+    /// Test contracts and harnesses, with any arguments.
+    Tests,
+}
+
+impl Session {
+    /// The coverage of these callers, if any of them runs in this session.
+    pub(crate) fn coverage_of(&self, callers: Callers) -> Option<&Coverage> {
+        match (callers, self.harness.kind() == HarnessKind::Contract) {
+            (Callers::All, _) | (Callers::Tests, false) => Some(&self.coverage),
+            (Callers::Fuzzer, true) => Some(self.own_coverage.as_ref().unwrap_or(&self.coverage)),
+            (Callers::Fuzzer, false) | (Callers::Tests, true) => None,
+        }
+    }
+
+    /// Credits the executor's last call to the callers of this session.
+    pub(crate) fn credit(&self, executor: &Executor) {
+        if let Some(coverage) = &self.own_coverage {
+            coverage.add(executor.observation());
+        }
+        self.shared.succeeded_functions.lock().unwrap_or_else(PoisonError::into_inner).extend(executor.returned());
+    }
+}

@@ -1,0 +1,98 @@
+//! [`Reach`] is the coverage of the fuzzer's own calls beside that of the project's tests.
+
+use super::{FileCoverage, Report, count::counted, coverage::function_name, path::path};
+use crate::{
+    compile::{Build, ContractId},
+    fuzz::{BlockState, Callers, Campaign},
+    project::{FileRole, Project},
+};
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+#[derive(Debug, Default)]
+pub(super) struct Reach {
+    /// The same files and lines in both.
+    pub(super) fuzzer: Vec<FileCoverage>,
+    pub(super) tests: Vec<FileCoverage>,
+    /// The functions that succeeded in a test and never for the fuzzer: file, line and name.
+    only_in_tests: Vec<(String, u32, String)>,
+    calls: u64,
+    reverts: u64,
+}
+
+impl Report {
+    /// Adds the coverage of the fuzzer's own calls apart from that of the project's tests. The arguments are those of
+    /// [`add_coverage`](Self::add_coverage).
+    pub fn add_split_coverage(
+        &mut self,
+        name: &str,
+        project: &Project,
+        build: &Arc<Build>,
+        contracts: &[ContractId],
+        campaign: Option<&Campaign>,
+    ) {
+        let reach = self.reach.get_or_insert_default();
+        let of = |callers| FileCoverage::of_project(name, project, build, contracts, campaign, callers);
+        reach.fuzzer.extend(of(Callers::Fuzzer));
+        reach.tests.extend(of(Callers::Tests));
+        let Some(campaign) = campaign else { return };
+        for (id, span) in &campaign.succeeded(build, Callers::Tests) - &campaign.succeeded(build, Callers::Fuzzer) {
+            let source = build.source(id);
+            if project.role(&source.path) == FileRole::Contract && source.ast.function_at(span).is_some() {
+                let line = source.lines.line(span.start);
+                reach.only_in_tests.push((path(name, &source.name), line, function_name(build, (id, span))));
+            }
+        }
+        let (calls, reverts) = campaign.calls_and_reverts(build);
+        (reach.calls, reach.reverts) = (reach.calls + calls, reach.reverts + reverts);
+    }
+}
+
+fn has_line(file: &FileCoverage, line: u32) -> bool {
+    file.lines.get(&line) == Some(&BlockState::Reached)
+}
+
+impl Reach {
+    /// The number of lines that the fuzzer and the tests have each reached, or not.
+    fn lines(&self, by_fuzzer: bool, by_tests: bool) -> usize {
+        let count = |(fuzzer, tests): (&FileCoverage, &FileCoverage)| {
+            let fits = |line: &&u32| (has_line(fuzzer, **line), has_line(tests, **line)) == (by_fuzzer, by_tests);
+            fuzzer.lines.keys().filter(fits).count()
+        };
+        self.fuzzer.iter().zip(&self.tests).map(count).sum()
+    }
+
+    /// What the fuzzer's own calls have reached of the same file.
+    pub(super) fn of_fuzzer(&self, file: &FileCoverage) -> Option<&FileCoverage> {
+        self.fuzzer.iter().find(|it| (&it.project, &it.file) == (&file.project, &file.file))
+    }
+
+    pub(super) fn to_json(&self) -> Value {
+        let function = |(file, line, name): &(String, u32, String)| json!({ "file": file, "line": line, "name": name });
+        json!({
+            "lines": {
+                "both": self.lines(true, true),
+                "only_fuzzer": self.lines(true, false),
+                "only_tests": self.lines(false, true),
+                "neither": self.lines(false, false),
+            },
+            "succeed_only_in_tests": self.only_in_tests.iter().map(function).collect::<Value>(),
+            "calls": self.calls,
+            "reverts": self.reverts,
+        })
+    }
+
+    /// The lines of the text report.
+    pub(super) fn to_text(&self) -> String {
+        let (both, only_fuzzer) = (self.lines(true, true), self.lines(true, false));
+        let mut text = format!(
+            "coverage: the fuzzer's own calls reach {both} of the {} that the tests reach, and {only_fuzzer} more; {} % of them revert\n",
+            counted((both + self.lines(false, true)) as u64, "line"),
+            100 * self.reverts / self.calls.max(1),
+        );
+        for (file, line, name) in &self.only_in_tests {
+            text += &format!("  {file}:{line}: `{name}` succeeds only in tests\n");
+        }
+        text
+    }
+}
