@@ -324,8 +324,8 @@ impl Executor {
         self.evm.set_spec(chain.and_then(|chain| chain.evm_version).map_or(self.spec, spec));
 
         let ctx = &mut self.evm.inner.ctx;
-        (ctx.cfg.chain_id, ctx.block.gas_limit) =
-            chain.map_or((1, u64::MAX), |chain| (chain.chain_id, chain.block_gas_limit));
+        ctx.cfg.chain_id = state.chain_id();
+        ctx.block.gas_limit = chain.map_or(u64::MAX, |chain| chain.block_gas_limit);
         ctx.chain.recorder.keeps_reverted_events = chain.is_some_and(|chain| chain.keeps_reverted_events);
         let scripted = call.scripted.as_deref();
         ctx.journaled_state.database = scripted.map_or_else(|| state.clone(), |scripted| state.with_scripted(scripted));

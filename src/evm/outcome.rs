@@ -69,7 +69,7 @@ impl Outcome {
     }
 
     /// The end of a call that changed nothing.
-    pub(super) fn failed(status: Status, output: Bytes, gas: u64) -> Self {
+    pub(crate) fn failed(status: Status, output: Bytes, gas: u64) -> Self {
         Self { status, output, created: None, gas, logs: Vec::new() }
     }
 

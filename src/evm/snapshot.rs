@@ -31,6 +31,7 @@ pub struct Snapshot {
     cheats: Option<Arc<CheatState>>,
     /// The chain settings, if a configuration gives any.
     chain: Option<Arc<ChainConfig>>,
+    chain_id: u64,
 }
 
 /// A contract that a run created, and those before it.
@@ -47,7 +48,7 @@ const MAX_CREATED: usize = 64;
 impl Snapshot {
     /// The empty state at a moment.
     pub fn empty(moment: Moment) -> Self {
-        Self { accounts: SharedMap::default(), moment, created: None, cheats: None, chain: None }
+        Self { accounts: SharedMap::default(), moment, created: None, cheats: None, chain: None, chain_id: 1 }
     }
 
     /// The moment.
@@ -185,6 +186,7 @@ impl Snapshot {
             created: self.created.clone(),
             cheats: self.cheats.clone(),
             chain: self.chain.clone(),
+            chain_id: self.chain_id,
         }
     }
 
@@ -209,7 +211,7 @@ impl Snapshot {
     /// The state that forge's tests begin in: block 1 at second 1, a sender with ether, the cheatcodes' account and the console's, and the
     /// contract that deploys for others by CREATE2. The test contract is deployed from [`DEFAULT_SENDER`] at [`TEST_ADDRESS`](super::TEST_ADDRESS).
     pub fn for_tests() -> Self {
-        Self { chain: None, ..Self::for_tests_on(Arc::default()) }
+        Self { chain: None, chain_id: 1, ..Self::for_tests_on(Arc::default()) }
     }
 
     /// The state that forge's tests begin in under these settings.
@@ -227,8 +229,24 @@ impl Snapshot {
     /// The same accounts at the first block of a chain. Every transaction on this state or a later one follows its settings.
     #[must_use]
     pub(crate) fn with_chain(self, chain: Arc<ChainConfig>) -> Self {
-        let ChainConfig { timestamp, number, prevrandao, base_fee, coinbase, .. } = *chain;
-        Self { moment: Moment { timestamp, number, prevrandao, base_fee, coinbase }, chain: Some(chain), ..self }
+        let ChainConfig { timestamp, number, prevrandao, base_fee, coinbase, chain_id, .. } = *chain;
+        Self {
+            moment: Moment { timestamp, number, prevrandao, base_fee, coinbase },
+            chain: Some(chain),
+            chain_id,
+            ..self
+        }
+    }
+
+    /// The same with another `block.chainid`.
+    #[must_use]
+    pub(crate) fn with_chain_id(self, chain_id: u64) -> Self {
+        Self { chain_id, ..self }
+    }
+
+    /// `block.chainid`, unless a cheatcode has changed it.
+    pub(crate) fn chain_id(&self) -> u64 {
+        self.chain_id
     }
 
     /// The chain settings, if a configuration gives any.
@@ -329,7 +347,14 @@ impl Snapshot {
                 created = Some(Arc::new(Created { address, earlier: created, count }));
             }
         }
-        Self { accounts, moment, created, cheats: self.cheats.clone(), chain: self.chain.clone() }
+        Self {
+            accounts,
+            moment,
+            created,
+            cheats: self.cheats.clone(),
+            chain: self.chain.clone(),
+            chain_id: self.chain_id,
+        }
     }
 }
 

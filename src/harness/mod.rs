@@ -21,8 +21,9 @@ use crate::{
     project::{Config, WorldConfig, crytic::CryticConfig},
     world::{
         Account, Blueprint, Plan, Plans, World, WorldError,
+        configured_values::{fixed_arguments, reconfigured},
         crytic::config_of,
-        foundry::{SetUpWorld, is_suite},
+        foundry::{SetUpWorld, is_suite, only_sets_up},
         inherited_definition, minimal_proxy_of,
     },
 };
@@ -74,7 +75,7 @@ impl HarnessKind {
     pub fn of(build: &Build, contract: ContractId) -> Self {
         if config_of(build, contract).is_some() {
             Self::Properties
-        } else if is_suite(build, contract) {
+        } else if is_suite(build, contract) || only_sets_up(build, contract) {
             Self::Test
         } else {
             Self::Contract
@@ -150,6 +151,9 @@ impl Harness {
         let kind = HarnessKind::of(&build, contract);
         let crytic = config_of(&build, contract);
         let mut calls = calls.with_block_reads(block_reads(&programs, &code));
+        if kind == HarnessKind::Contract {
+            calls.fixed_arguments = fixed_arguments(wanted, &calls)?;
+        }
         calls.signs = kind == HarnessKind::Contract && checks_signatures(&build, contract, &calls);
         let calls = Arc::new(calls);
         let reads_origin = reads(&programs, &code, opcode::ORIGIN);
@@ -328,6 +332,15 @@ impl Harness {
         self.world.declared_setup.as_ref().filter(covers).unwrap_or(&self.setup)
     }
 
+    /// A stored sequence, changed to fit the present configuration.
+    pub(crate) fn conform(&self, sequence: Sequence) -> Sequence {
+        let mut sequence = self.calls.conform(sequence);
+        if !self.has_fixed_setup() {
+            sequence.setup = reconfigured(&sequence.setup, &self.calls, &self.setup, self.configured_calls);
+        }
+        sequence
+    }
+
     /// The world in one line: `Pool(stakeToken_ = token, feed_ = a stand-in for IPriceFeed)`.
     pub fn told_world(&self) -> String {
         let main = self.member(InstanceId::MAIN);
@@ -372,6 +385,7 @@ impl Harness {
             && self.world.creations == other.world.creations
             && self.world.genesis == other.world.genesis
             && self.setup == other.setup
+            && self.calls.fixed_arguments == other.calls.fixed_arguments
             && self.crytic == other.crytic
             && self.suite.is_some() == other.suite.is_some()
             && self.calls.takes_the_same(&other.calls)

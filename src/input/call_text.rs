@@ -24,7 +24,7 @@ impl Transaction {
         sender: Address,
         account: &dyn Fn(&str) -> Option<Address>,
     ) -> Result<Self, String> {
-        let named = |name: &str| account(name).ok_or_else(|| format!("nobody in this world is called `{name}`"));
+        let named = |name: &str| named(name, account);
         let (text, answers) = match text.split_once(") returns ") {
             Some((call, answers)) => (format!("{call})"), Some(resolved(&format!("({answers})"), &named)?)),
             None => (text.to_owned(), None),
@@ -77,6 +77,22 @@ impl Transaction {
         }
         Err(mistake)
     }
+}
+
+/// The value that a setting describes, written as an argument of such a call. A string needs no quotes of its own.
+pub(crate) fn value_of_setting(
+    text: &str,
+    ty: &Type,
+    account: &dyn Fn(&str) -> Option<Address>,
+) -> Result<Value, String> {
+    if *ty == Type::String {
+        return Ok(Value::String(text.to_owned()));
+    }
+    text::parse(&resolved(text, &|name| named(name, account))?, ty)
+}
+
+fn named(name: &str, account: &dyn Fn(&str) -> Option<Address>) -> Result<Address, String> {
+    account(name).ok_or_else(|| format!("nobody in this world is called `{name}`"))
 }
 
 /// The values between parentheses.

@@ -127,6 +127,8 @@ pub struct CallTable {
     unused: BTreeSet<InstanceId>,
     /// Whether the main instance may check signatures.
     pub(crate) signs: bool,
+    /// The arguments of the main instance's constructor that a configuration fixes, by their index.
+    pub(crate) fixed_arguments: Vec<(usize, super::Value)>,
 }
 
 impl CallTable {
@@ -159,6 +161,7 @@ impl CallTable {
             test_rules: None,
             unused: BTreeSet::new(),
             signs: false,
+            fixed_arguments: Vec::new(),
         }
     }
 

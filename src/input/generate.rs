@@ -98,12 +98,14 @@ impl Generator {
     pub fn deployment_of<R: Rng + ?Sized>(&self, rng: &mut R, id: InstanceId) -> Deployment {
         let instance = self.calls.instance(id);
         let constructor = &instance.interface.constructor;
-        Deployment {
+        let mut deployment = Deployment {
             instance: id,
             arguments: arguments(&constructor.inputs, rng, &ValueSource { is_strict: true, ..self.source() }),
             sender: self.sender(rng),
             value: if constructor.is_payable() { self.ether(rng) } else { U256::ZERO },
-        }
+        };
+        self.calls.fix_arguments(&mut deployment);
+        deployment
     }
 
     /// A transaction with this call.

@@ -46,6 +46,7 @@ mod properties;
 pub use crate::deprecated::input::*;
 
 pub use adapt::Adaptation;
+pub(crate) use call_text::value_of_setting;
 pub use calls::{CallId, CallRules, CallTable, Delays, Instance, InstanceId, Origin, Property};
 pub use dictionary::Dictionary;
 pub use env::{BlockReads, BlockWords, EnvStep};

@@ -3,7 +3,7 @@
 //! what `restrict` leaves unchanged.
 
 use super::{
-    calls::{CallId, CallTable},
+    calls::{CallId, CallTable, InstanceId},
     env::EnvStep,
     interface::{FunctionKind, Interface},
     leaves::addresses_mut,
@@ -84,10 +84,25 @@ impl CallTable {
         sequence
     }
 
+    /// Gives a deployment the arguments that a configuration fixes.
+    pub(crate) fn fix_arguments(&self, deployment: &mut Deployment) {
+        for (at, value) in self.fixed_arguments.iter().filter(|_| deployment.instance == InstanceId::MAIN) {
+            deployment.arguments[*at].clone_from(value);
+        }
+    }
+
+    /// Whether a setup has the arguments that a configuration fixes.
+    pub(crate) fn has_fixed_arguments(&self, setup: &Setup) -> bool {
+        setup.main().is_none_or(|main| self.fixed_arguments.iter().all(|(at, value)| main.arguments[*at] == *value))
+    }
+
     /// Whether the harness allows a sequence as it is.
     pub(crate) fn allows_all(&self, Sequence { setup, transactions }: &Sequence) -> bool {
         if self.test_rules().and_then(|tests| tests.setup.as_ref()).is_some_and(|fixed| self.setup_of(fixed) != *setup)
         {
+            return false;
+        }
+        if !self.has_fixed_arguments(setup) {
             return false;
         }
         let Some((last, before)) = transactions.split_last() else { return true };

@@ -18,7 +18,7 @@ use super::{
     settings::{LEVELS, Scope, Setting, Settings, WITHOUT_EFFECT},
     solc::SolcChoice,
     warning::{MAX_WARNINGS, ProjectWarning, capped},
-    world::{WorldConfig, Written},
+    world::{CHAIN_ID, CONSTRUCTOR, WorldConfig, Written},
 };
 
 /// The settings of the behaviour diff. Reading a [`Config`] reports the mistakes in them.
@@ -324,7 +324,7 @@ impl<'a> Reading<'a> {
 
     /// The world of a contract.
     fn world(&mut self, contract: &str, node: &DocumentNode) -> WorldConfig {
-        const KEYS: [&str; 2] = ["parameters", "calls"];
+        const KEYS: [&str; 4] = ["parameters", "constructor", "chain_id", "calls"];
         let mut world =
             WorldConfig { file: self.file.map(Path::to_path_buf), line: node.line, ..WorldConfig::default() };
         let written = |text: &str, node: &DocumentNode| Written { text: text.to_owned(), line: node.line };
@@ -342,6 +342,24 @@ impl<'a> Reading<'a> {
                         }
                     }
                 }
+                ("constructor", Value::Table(arguments)) => {
+                    for (parameter, node) in arguments {
+                        let text = match &node.value {
+                            Value::Text(text) => text.clone(),
+                            Value::Integer(number) => number.to_string(),
+                            Value::Boolean(boolean) => boolean.to_string(),
+                            _ => {
+                                let expected = "a whole number, a boolean, or a string such as \"1e18\" or \"[1, 2]\"";
+                                self.wrong(&format!("{key}.{parameter}"), expected, node);
+                                continue;
+                            }
+                        };
+                        world.parameters.insert(format!("{CONSTRUCTOR}{parameter}"), written(&text, node));
+                    }
+                }
+                ("chain_id", Value::Integer(id)) if u64::try_from(*id).is_ok() => {
+                    world.parameters.insert(CHAIN_ID.to_owned(), written(&id.to_string(), node));
+                }
                 ("calls", Value::List(calls)) => {
                     for node in calls {
                         match node.text() {
@@ -351,6 +369,8 @@ impl<'a> Reading<'a> {
                     }
                 }
                 ("parameters", _) => self.wrong(&key, "a table of contracts by parameter", node),
+                ("constructor", _) => self.wrong(&key, "a table of values by parameter", node),
+                ("chain_id", _) => self.wrong(&key, "a whole number such as 8453", node),
                 ("calls", _) => self.wrong(&key, "a list of calls", node),
                 _ => self.warn(node.line, format!("unknown setting `{key}`{}", suggestion(name, KEYS))),
             }

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 /// The world of one contract, as far as a person has a say in it. Keys of `[world.NAME]` in `bellwether.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorldConfig {
-    /// `parameters`: for a parameter by name, the name of a contract, or `stand-in`.
+    /// `parameters`: for a parameter by name, the name of a contract, or `stand-in`. Keys with a dot hold `constructor` and `chain_id`.
     pub parameters: BTreeMap<String, Written>,
     /// `calls`: the calls that are made in this order after the deployments.
     pub calls: Vec<Written>,
@@ -25,7 +25,26 @@ pub struct Written {
     pub line: Option<usize>,
 }
 
+/// Starts the key of a constructor argument in [`WorldConfig::parameters`].
+pub(super) const CONSTRUCTOR: &str = "constructor.";
+/// The key of the chain id there.
+pub(super) const CHAIN_ID: &str = "block.chainid";
+
 impl WorldConfig {
+    /// The contracts for parameters.
+    pub(crate) fn contracts(&self) -> impl Iterator<Item = (&String, &Written)> {
+        self.parameters.iter().filter(|(name, _)| !name.contains('.'))
+    }
+
+    /// The fixed constructor arguments, by the name of their parameter.
+    pub(crate) fn constructor(&self) -> impl Iterator<Item = (&str, &Written)> {
+        self.parameters.iter().filter_map(|(key, written)| Some((key.strip_prefix(CONSTRUCTOR)?, written)))
+    }
+
+    pub(crate) fn chain_id(&self) -> Option<u64> {
+        self.parameters.get(CHAIN_ID)?.text.parse().ok()
+    }
+
     /// A place in it, for messages: `bellwether.toml:12`, or `bellwether.world` for an editor's settings.
     pub fn place(&self, written: &Written) -> String {
         let name = self.file.as_ref().and_then(|file| file.file_name()).map(|name| name.to_string_lossy());

@@ -45,7 +45,7 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
     let interface = Interface::new(&contract.abi, &|_| None);
     let all = build.contracts.iter().filter(|it| it.is_deployable() && !config.parameters.is_empty());
     let deployable: Vec<&str> = all.map(|it| it.name.as_str()).collect();
-    for (name, written) in &config.parameters {
+    for (name, written) in config.contracts() {
         let error = |problem: String| Err(WorldError::configured(config, written, problem));
         let Some(ty) = parameter(&interface, name) else {
             let meant = suggestion(name, parameter_names(&interface).iter().map(String::as_str));
@@ -113,7 +113,7 @@ pub(super) fn type_of(config: &WorldConfig, name: &str, ty: &Type) -> Option<Str
 /// The error of a contract that is asked for and cannot be deployed, if it is asked for.
 pub(super) fn refused(build: &Build, contract: ContractId, config: &WorldConfig) -> Option<WorldError> {
     let name = &build.contract(contract).name;
-    let (parameter, written) = config.parameters.iter().find(|(_, written)| written.text == *name)?;
+    let (parameter, written) = config.contracts().find(|(_, written)| written.text == *name)?;
     let problem = format!("`{name}` for `{parameter}`: its constructor refuses what it was given");
     Some(WorldError::configured(config, written, problem))
 }

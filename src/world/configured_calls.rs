@@ -1,6 +1,6 @@
 //! The calls that a person wants in a setup, in `[world.CONTRACT]` of `bellwether.toml`. One that fails is an error.
 
-use super::{action::Action, actors::ACTORS, draft::Draft, ground::WorldError};
+use super::{action::Action, actors::ACTORS, configured_values::account, draft::Draft, ground::WorldError};
 use crate::{
     evm::{Snapshot, Status},
     input::Transaction,
@@ -17,10 +17,7 @@ impl Draft<'_> {
         let (mut calls, mut state) = (Vec::new(), state);
         for written in &config.calls {
             let table = self.generator.calls.clone();
-            let account = |name: &str| {
-                let actor = ACTORS.iter().find(|actor| actor.name == name).map(|actor| actor.address);
-                actor.or_else(|| table.named(name).filter(|id| table.is_used(*id)).map(|id| table.instance(id).address))
-            };
+            let account = |name: &str| account(name, &table);
             let error = |problem: String| WorldError::configured(config, written, problem);
             let call = Transaction::from_text(&written.text, &table, ACTORS[0].address, &account);
             let call = call.map_err(|problem| error(format!("`{}`: {problem}", written.text)))?;

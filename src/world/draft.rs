@@ -105,7 +105,10 @@ impl<'a> Draft<'a> {
     fn with_owners(&mut self, mut deployment: Deployment, after: Snapshot, state: &Snapshot) -> (Deployment, Snapshot) {
         let parameters = &self.generator.calls.instance(deployment.instance).interface.constructor.inputs;
         let is_anything = |ty: &Type| matches!(ty, Type::Contract { name, .. } if name == ANYTHING);
-        let places: Vec<usize> = (0..parameters.len()).filter(|at| is_anything(&parameters[*at].ty)).collect();
+        let fixed = &self.generator.calls.fixed_arguments;
+        let is_fixed = |at| deployment.instance == InstanceId::MAIN && fixed.iter().any(|(fixed, _)| *fixed == at);
+        let places: Vec<usize> =
+            (0..parameters.len()).filter(|at| is_anything(&parameters[*at].ty) && !is_fixed(*at)).collect();
         let mut found = after;
         for at in places {
             let given = mem::replace(&mut deployment.arguments[at], Value::Address(World::owner()));
@@ -177,6 +180,7 @@ impl<'a> Draft<'a> {
         let mut plain = Plain { amount, ..Plain::new(&self.generator, instance.address) };
         plain.replace_all(&mut deployment.arguments, &instance.interface.constructor.inputs);
         deployment.value = U256::ZERO;
+        self.generator.calls.fix_arguments(&mut deployment);
         deployment
     }
 }

@@ -10,6 +10,7 @@ mod collections;
 mod companions;
 mod configured;
 mod configured_calls;
+pub(crate) mod configured_values;
 pub(crate) mod crytic;
 mod draft;
 mod factories;

@@ -5,6 +5,7 @@ use super::{
     action::Action,
     blueprint::Blueprint,
     companions::Companions,
+    configured_values::fixed_arguments,
     draft::Draft,
     factories::FACTORY,
     ground::{World, WorldError},
@@ -54,6 +55,9 @@ pub(super) struct Settled {
 impl Draft<'_> {
     /// Tries the world out. The error is a companion's contract that cannot be deployed.
     pub(super) fn settle(mut self, config: &WorldConfig) -> Result<Settled, ContractId> {
+        // A mistake in them is reported for the world that is chosen.
+        let fixed = fixed_arguments(config, &self.generator.calls).unwrap_or_default();
+        Arc::make_mut(&mut self.generator.calls).fixed_arguments = fixed;
         let mut state = self.world.genesis.clone();
         let (mut steps, mut is_deployed) = (Vec::new(), true);
         for id in self.companions.deployment_order() {

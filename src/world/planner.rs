@@ -8,7 +8,7 @@ use super::{
     companions::{Choice, Companions},
     configured, crytic,
     factories::factories,
-    foundry::{self, is_suite},
+    foundry::{self, is_suite, only_sets_up},
     ground::{World, WorldError},
     implementations::implementations,
     plan::{Plan, Settled},
@@ -45,7 +45,7 @@ pub(super) fn find_plan(
     };
     match crytic::config_of(build, main) {
         Some(tool) => crytic::plan(build, programs, (main, config), &tool, inferred),
-        None if is_suite(build, main) => foundry::plan(build, programs, main),
+        None if is_suite(build, main) || only_sets_up(build, main) => foundry::plan(build, programs, main),
         None => inferred(),
     }
 }

@@ -77,11 +77,14 @@ impl TriedWorlds {
     pub(super) fn settle(
         &mut self,
         companions: Companions,
-        world: World,
+        mut world: World,
         build: &Build,
         programs: &Arc<Programs>,
         config: &WorldConfig,
     ) -> Result<Settled, ContractId> {
+        if let Some(id) = config.chain_id() {
+            world.genesis = world.genesis.with_chain_id(id);
+        }
         let ground = Ground {
             companions: companions.clone(),
             creations: world.creations.clone(),

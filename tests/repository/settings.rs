@@ -152,10 +152,12 @@ fn property(order: usize, setting: &Setting, declared: &Value) -> Value {
         }
         SettingKind::Worlds => {
             let texts = json!({ "type": "object", "additionalProperties": { "type": "string" } });
+            let values =
+                json!({ "type": "object", "additionalProperties": { "type": ["string", "integer", "boolean"] } });
             let calls = json!({ "type": "array", "items": { "type": "string" } });
             let world = json!({
                 "type": "object",
-                "properties": { "parameters": texts, "calls": calls },
+                "properties": { "parameters": texts, "constructor": values, "chain_id": { "type": "integer" }, "calls": calls },
                 "additionalProperties": false
             });
             add("type", json!("object"));

@@ -226,6 +226,7 @@ fn of_code(harness: &Harness, note: String) -> Suite {
         parent: None,
         artifacts: Vec::new(),
         start: harness.world.genesis.moment(),
+        chain_id: harness.world.genesis.chain_id(),
         note,
         accounts: accounts(harness),
     }

@@ -43,6 +43,7 @@ pub(super) struct Suite {
     pub(super) accounts: Vec<Account>,
     /// The block in which the session starts.
     pub(super) start: Moment,
+    pub(super) chain_id: u64,
     /// A note for users about running them.
     pub(super) note: String,
 }
@@ -335,7 +336,7 @@ impl Suite {
 
     fn set_up(&self) -> String {
         let mut body = Lines::default();
-        body.line("vm.chainId(1);");
+        body.line(&format!("vm.chainId({});", self.chain_id));
         body.moment(self.start);
         for account in &self.accounts {
             body.line(&format!("vm.deal({}, {});", account.name, grouped(&amount(account.balance))));

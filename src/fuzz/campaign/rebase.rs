@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     budget::{QUICK_BLOCKS, within},
-    code::{CodeChange, ContractLineage, Programs},
+    code::{CodeChange, ContractLineage, Programs, Stage},
     compile::{Build, ContractId, wrapped_file},
     corpus::exchange::Topic,
     finding::Finding,
@@ -33,6 +33,7 @@ use crate::{
     harness::{Harness, HarnessKind, Key},
     input::{Adaptation, Sequence},
     project::Config,
+    world::foundry::only_sets_up,
 };
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -280,14 +281,18 @@ impl Rebase<'_> {
         Arc::new(session)
     }
 
-    /// The test contracts that are not fuzzed themselves, since only other contracts were named.
+    /// The test contracts that are not fuzzed themselves: only other contracts were named, or they have no tests and deploy a
+    /// contract that the `known` ones do not.
     fn suites_beside(&self, known: &[Arc<Harness>]) -> Vec<Arc<Harness>> {
-        if self.options.contracts.is_empty() {
-            return Vec::new();
-        }
+        let made: BTreeSet<ContractId> = known.iter().flat_map(|suite| suite.members_made_by_setup()).collect();
+        let deploys_more = |id: ContractId| {
+            let embedded = self.programs.embedded(self.programs.id(id, Stage::Runtime));
+            only_sets_up(self.build, id) && embedded.iter().any(|it| !made.contains(&self.programs.get(*it).contract))
+        };
+        let is_wanted = |id: &ContractId| !self.options.contracts.is_empty() || deploys_more(*id);
         let is_known = |id: ContractId| known.iter().any(|suite| suite.contract == id);
         let is_suite = |id: &ContractId| HarnessKind::of(self.build, *id) == HarnessKind::Test && !is_known(*id);
-        let suites: Vec<ContractId> = self.build.contract_ids().filter(is_suite).collect();
+        let suites: Vec<ContractId> = self.build.contract_ids().filter(is_wanted).filter(is_suite).collect();
         self.planning.all(&suites).into_iter().filter_map(|(_, planned)| planned.ok()?.ok().map(Arc::new)).collect()
     }
 

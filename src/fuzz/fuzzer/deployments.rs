@@ -13,7 +13,7 @@ use crate::{
     input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
     world::{World, replace_codeless},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, Bytes, U256};
 use rand::RngExt;
 use std::{mem, sync::Arc};
 
@@ -216,6 +216,9 @@ impl Context {
     pub(super) fn set_up(&mut self, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
         self.in_flight = InFlight::Setup(setup.clone());
         let session = self.session.clone();
+        if !session.harness.calls.has_fixed_arguments(setup) {
+            return (Outcome::failed(Status::Refused, Bytes::new(), 0), None);
+        }
         let mut first = mem::take(&mut self.first_setup);
         let is_first = self.roots.is_empty() && session.harness.kind() == HarnessKind::Contract;
         executor.keep_preimages(is_first && session.techniques.dictionary);

@@ -134,7 +134,7 @@ impl Context {
         session.count();
         self.in_flight = InFlight::Call(state.clone(), transaction.clone());
         let Some(outcome) = self.run_capped(executor, &state.snapshot, transaction) else {
-            return Outcome { status: Status::Refused, output: Bytes::new(), created: None, gas: 1, logs: Vec::new() };
+            return Outcome::failed(Status::Refused, Bytes::new(), 1);
         };
         if outcome.status == Status::Success {
             session.shared.count_success();

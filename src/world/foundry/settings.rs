@@ -1,13 +1,16 @@
 //! How one test contract is run: the project's settings, under the inline configuration of the contract and its tests.
 
-use super::{suite::is_suite, symbolic::symbolic_tests};
+use super::{
+    suite::{is_suite, only_sets_up},
+    symbolic::symbolic_tests,
+};
 use crate::{
     compile::{Build, ContractId},
     input::PropertyKind,
     project::{ChainConfig, InlineConfig, TestConfig},
 };
 
-/// Whether a contract is a test contract of which `match_*` and `no_match_*` leave no test to run.
+/// Whether a contract is a test contract without a test to run: it has none, or `match_*` and `no_match_*` leave none.
 pub(crate) fn is_deselected(build: &Build, id: ContractId) -> bool {
     let (tools, (file, name)) = (build.tools(), build.qualified_name(id));
     let functions = build.contract(id).abi.functions();
@@ -15,7 +18,7 @@ pub(crate) fn is_deselected(build: &Build, id: ContractId) -> bool {
     let is_test =
         |name: &str| PropertyKind::is_name_of_test(name) || name.starts_with("table") || symbolic.contains(name);
     let mut tests = functions.filter(|it| is_test(&it.name));
-    is_suite(build, id)
+    (is_suite(build, id) || only_sets_up(build, id))
         && !(tools.filter.runs_contract(file, name) && tests.any(|it| tools.filter.runs_test(&it.signature())))
 }
 

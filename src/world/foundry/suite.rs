@@ -19,3 +19,13 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
     let is_marked = || has("setUp") || has("IS_TEST") || build.source(contract.source).is_test;
     contract.is_deployable() && takes_nothing && is_tested && is_marked()
 }
+
+/// Whether a contract in a test file has a `setUp()` and no tests. Its world serves the contracts that it deploys.
+pub(crate) fn only_sets_up(build: &Build, id: ContractId) -> bool {
+    let contract = build.contract(id);
+    contract.is_deployable()
+        && build.source(contract.source).is_test
+        && contract.abi.function("setUp").is_some_and(|overloads| overloads.iter().any(|it| it.inputs.is_empty()))
+        && contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty())
+        && !is_suite(build, id)
+}

@@ -16,6 +16,7 @@ fn suite() -> Suite {
             balance: U256::from(1_000_000) * U256::from(10).pow(U256::from(18)),
         }],
         start: Moment::new(1_700_000_000, 18_500_000),
+        chain_id: 1,
         note: String::new(),
     }
 }

@@ -2,20 +2,36 @@
 
 use super::stage::Stage;
 use crate::{
+    corpus::State,
     evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
 };
 use rand::RngExt;
+use std::sync::Arc;
 
-pub(super) struct Deploy;
+#[derive(Default)]
+pub(super) struct Deploy {
+    has_tried_plan: bool,
+}
 
 impl Stage for Deploy {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.roots.is_empty()
+        cx.roots.is_empty() || !self.has_tried_plan
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        cx.first_deployments(executor, budget);
+        let harness = cx.session.harness.clone();
+        if cx.roots.is_empty() {
+            cx.first_deployments(executor, budget);
+        } else if *cx.roots[0].setup != harness.setup
+            && let (_, Some(snapshot)) = cx.set_up(executor, &harness.setup)
+        {
+            // A stored corpus has filled the roots with the setups of an earlier plan.
+            cx.know_created(&snapshot);
+            cx.roots.insert(0, Arc::new(State::root(snapshot, harness.setup.clone(), &cx.session.meter)));
+            cx.roots.truncate(cx.tuning.roots);
+        }
+        self.has_tried_plan = true;
     }
 }
 

@@ -37,7 +37,7 @@ impl Stages {
         let calls = &cx.session.harness.calls;
         let mut stages = Self(vec![
             ("replay", Box::new(replay::Replay::default())),
-            ("deploy", Box::new(deploy::Deploy)),
+            ("deploy", Box::new(deploy::Deploy::default())),
             ("unit-tests", Box::new(unit_tests::UnitTests::of(calls))),
             ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
             ("rehearsed", Box::new(rehearsed::Rehearsed::default())),

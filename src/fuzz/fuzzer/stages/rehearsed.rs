@@ -31,12 +31,8 @@ impl Stage for Rehearsed {
         if *harness.calls.rules() != CallRules::default() {
             return;
         }
-        // A stored corpus may have filled all roots with other setups.
         if *cx.roots[0].setup != harness.setup {
-            let (_, Some(snapshot)) = cx.set_up(executor, &harness.setup) else { return };
-            cx.know_created(&snapshot);
-            cx.roots.insert(0, Arc::new(State::root(snapshot, harness.setup.clone(), &cx.session.meter)));
-            cx.roots.truncate(cx.tuning.roots);
+            return;
         }
         // Seeds often begin alike, so each resumes from the one before.
         let last = self.last.take().unwrap_or_else(|| cx.roots[0].clone());

@@ -44,7 +44,7 @@ impl Stage for Replay {
 /// Runs a sequence of an earlier build, starting after the longest prefix that was replayed before.
 fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
     let session = cx.session.clone();
-    let sequence = session.harness.calls.conform(sequence);
+    let sequence = session.harness.conform(sequence);
     let rerun = &session.shared.replays;
     let mut way = PrefixHash::of(&sequence.setup);
     let Some(mut state) = rerun.state(way).or_else(|| deploy_again(cx, executor, &sequence.setup, budget)) else {

@@ -1,0 +1,46 @@
+//! The constructor arguments and the chain id that `[world.CONTRACT]` of `bellwether.toml` fixes.
+
+use super::{actors::ACTORS, ground::WorldError};
+use crate::{
+    input::{CallTable, Setup, Value, value_of_setting},
+    project::{WorldConfig, suggestion},
+};
+use alloy_primitives::Address;
+
+/// The address of an account or instance, by the name that a configuration uses.
+pub(super) fn account(name: &str, table: &CallTable) -> Option<Address> {
+    let actor = ACTORS.iter().find(|actor| actor.name == name).map(|actor| actor.address);
+    actor.or_else(|| table.named(name).filter(|id| table.is_used(*id)).map(|id| table.instance(id).address))
+}
+
+/// The fixed arguments of the main instance's constructor, by their index.
+pub(crate) fn fixed_arguments(config: &WorldConfig, table: &CallTable) -> Result<Vec<(usize, Value)>, WorldError> {
+    let (main, mut fixed) = (table.main(), Vec::new());
+    let inputs = &main.interface.constructor.inputs;
+    for (name, written) in config.constructor() {
+        let error = |problem: String| WorldError::configured(config, written, problem);
+        let Some(at) = inputs.iter().position(|input| input.name == name) else {
+            let meant = suggestion(name, inputs.iter().map(|input| input.name.as_str()));
+            return Err(error(format!(
+                "the constructor that deploys {} has no parameter `{name}`{meant}",
+                main.contract
+            )));
+        };
+        let value = value_of_setting(&written.text, &inputs[at].ty, &|name| account(name, table));
+        fixed.push((at, value.map_err(|problem| error(format!("`{name}`: {problem}")))?));
+    }
+    Ok(fixed)
+}
+
+/// A stored setup under the present configuration: with the fixed arguments, and the `configured` calls at its end.
+pub(crate) fn reconfigured(stored: &Setup, table: &CallTable, planned: &Setup, configured: usize) -> Setup {
+    let calls = &planned.steps()[planned.steps().len() - configured..];
+    let mut steps = stored.steps().to_vec();
+    if !steps.ends_with(calls) {
+        steps.retain(|step| !calls.contains(step));
+        steps.extend_from_slice(calls);
+    }
+    let mut setup = Setup::new(steps).unwrap_or_else(|| stored.clone());
+    setup.deployments_mut().for_each(|deployment| table.fix_arguments(deployment));
+    setup
+}
