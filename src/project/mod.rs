@@ -238,11 +238,18 @@ impl Project {
             Layout::Hardhat => (root::hardhat_config(&self.root), "paths.sources"),
             Layout::Plain => return,
         };
-        for source in self.sources.iter().filter(|source| !source.exists()) {
-            let message = format!(
-                "there is no folder {} to look for contracts in; make it, or name the right one (`{key}`)",
-                source.display()
-            );
+        // Tests compile what they import, so a wrong name can go unnoticed in a project that works.
+        let mut usual = ["src", "contracts"].map(|name| self.root.join(name)).into_iter().filter(|it| it.is_dir());
+        let instead = usual.next().filter(|_| self.layout == Layout::Foundry && self.sources.len() == 1);
+        for source in self.sources.iter_mut().filter(|source| !source.exists()) {
+            let missing = format!("there is no folder {} to look for contracts in", source.display());
+            let message = match &instead {
+                Some(folder) => {
+                    source.clone_from(folder);
+                    format!("{missing}, so {} is used; correct `{key}`", folder.display())
+                }
+                None => format!("{missing}; make it, or name the right one (`{key}`)"),
+            };
             self.warnings.push(ProjectWarning { file: file.clone(), line: None, message });
         }
     }
