@@ -153,10 +153,27 @@ impl Session {
         if let Some(support) = products.support(names.file, names.contract).map(str::to_owned) {
             return finding.of_support(&support);
         }
-        match self.shown_by(&finding, products) {
+        match self.shown_by(&finding, products).or_else(|| self.paid_by_support(&finding, products)) {
             Some(support) => finding.shown_by_support(&support),
             None => finding,
         }
+    }
+
+    /// The name that makes a contract support, if a theft calls it last and no product has less ether afterwards. Then a product has
+    /// only passed on what a test's router held.
+    fn paid_by_support(&self, finding: &Finding, products: &Products) -> Option<String> {
+        let (harness, sequence) = (&self.harness, &finding.sequence);
+        let last = sequence.transactions.last().filter(|_| finding.violation.oracle == "ether-theft")?;
+        let (file, name) = harness.build.qualified_name(harness.contract_of(last.call.target)?);
+        let support = products.support(file, name)?;
+        let mut losers = Vec::new();
+        harness.run(&mut harness.executor(), sequence, |step| {
+            let instances = harness.calls.deployed();
+            let poorer = instances.filter(|(_, it)| step.after.balance(it.address) < step.before.balance(it.address));
+            losers = poorer.filter_map(|(id, _)| harness.contract_of(id)).collect();
+        });
+        let is_theirs = !losers.is_empty() && losers.iter().all(|id| !is_product(&harness.build, products, *id));
+        is_theirs.then(|| support.to_owned())
     }
 
     /// The name that makes a contract support, if each call of a finding is of such a contract, the place is in the code of no product in
