@@ -11,7 +11,7 @@ use crate::{
 use alloy_primitives::Address;
 
 /// How often each function of a factory is tried, each time with other words; chosen by hand.
-const TRIES: usize = 64;
+const TRIES: usize = 256;
 /// Factories of one contract that are tried; chosen by hand.
 const MAX_FACTORIES: usize = 3;
 
@@ -42,13 +42,19 @@ impl Draft<'_> {
         let table = self.generator.calls.clone();
         let functions: Vec<CallId> =
             table.state_changing().iter().copied().filter(|call| call.target == FACTORY).collect();
+        // For each function the call that got furthest, with its number of branches.
+        let mut furthest: Vec<(u64, Transaction)> = functions.iter().map(|call| (0, self.plain_call(*call))).collect();
         for attempt in 0..TRIES {
-            for call in &functions {
+            for (most, best) in &mut furthest {
                 let transaction = match attempt {
-                    0 => self.plain_call(*call),
-                    _ => self.generator.transaction(&mut self.rng, *call),
+                    0 => best.clone(),
+                    _ if attempt % 4 == 0 => self.generator.transaction(&mut self.rng, best.call),
+                    _ => self.with_one_change(best),
                 };
                 let (outcome, after) = self.act(Action::Call(&transaction), state);
+                if self.branches() > *most {
+                    (*most, *best) = (self.branches(), transaction.clone());
+                }
                 if outcome.status != Status::Success || after.has_created_the_same(state) {
                     continue;
                 }
