@@ -29,7 +29,14 @@ use crate::{
 };
 use alloy_primitives::{Address, Bytes};
 use revm::bytecode::opcode;
-use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
+use std::{
+    collections::BTreeSet,
+    ops::ControlFlow,
+    sync::{Arc, OnceLock},
+};
+
+/// The state after a setup, and the call tree of each step with its block.
+pub(crate) type RecordedSetup = (Snapshot, Vec<(Moment, Vec<crate::evm::CallNode>)>);
 
 /// A contract, ready to be deployed and called.
 #[derive(Debug)]
@@ -55,6 +62,8 @@ pub struct Harness {
     reads_origin: bool,
     kind: HarnessKind,
     crytic: Option<Arc<CryticConfig>>,
+    /// The result of its setup with the calls inside, once a test was replayed. All sessions that it seeds share it.
+    pub(crate) recorded_setup: OnceLock<Option<RecordedSetup>>,
     /// The test contract whose `setUp()` makes the world, where the contract itself is none.
     suite: Option<ContractId>,
 }
@@ -170,15 +179,20 @@ impl Harness {
             reads_origin,
             kind,
             suite: None,
+            recorded_setup: OnceLock::new(),
             crytic,
         })
+    }
+
+    /// The world of a test contract.
+    pub(crate) fn as_set_up_world(&self) -> SetUpWorld<'_> {
+        SetUpWorld { world: &self.world, calls: &self.calls, setup: &self.setup, blueprints: &self.blueprints }
     }
 
     /// The same world with one of the contracts that are made in it as the subject: that of a test contract, as its `setUp()` makes it.
     /// `None` if the contract is not made there.
     pub fn made_in(suite: &Self, contract: ContractId) -> Option<Self> {
-        let Self { build, programs, world, calls, setup, blueprints, .. } = suite;
-        let set_up = SetUpWorld { world, calls, setup, blueprints };
+        let (Self { build, programs, .. }, set_up) = (suite, suite.as_set_up_world());
         let Plan { world, calls, setup, configured_calls, blueprints } = set_up.with_main(contract, build, programs)?;
         // Words of the tests are no words of the contracts, and neither are lines of tests to be reached.
         let called = calls.calls().iter().map(|call| usize::from(call.target.0));
@@ -202,6 +216,7 @@ impl Harness {
             reads_origin,
             kind: HarnessKind::Contract,
             crytic: None,
+            recorded_setup: OnceLock::new(),
             suite: Some(suite.contract),
         })
     }

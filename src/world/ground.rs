@@ -97,6 +97,8 @@ pub struct World {
     pub(crate) seeds: Arc<[Vec<Transaction>]>,
     /// The setup with the dependencies that declared types give, where the planned setup has others.
     pub(crate) declared_setup: Option<Setup>,
+    /// The address of the implementation behind each proxy that a test contract has deployed.
+    pub(crate) implementations: BTreeMap<Address, Address>,
     /// The names of libraries, of who calls tests, and of these people.
     names: BTreeMap<Address, String>,
     /// The rules of the EVM.
@@ -233,6 +235,7 @@ impl World {
             people,
             seeds: Arc::default(),
             declared_setup: None,
+            implementations: BTreeMap::new(),
             names,
             version,
             artifacts,

@@ -10,6 +10,7 @@ mod planning;
 mod reach;
 mod rebase;
 mod seed_sources;
+mod suite_choice;
 mod upgrades;
 
 pub use model::Campaign;

@@ -13,6 +13,7 @@ use super::{
     oversize::oversize,
     planning::{Planned, Planning},
     seed_sources::SeedSources,
+    suite_choice,
 };
 use crate::{
     budget::{QUICK_BLOCKS, within},
@@ -253,7 +254,7 @@ impl Rebase<'_> {
         }
     }
 
-    /// The test contracts in whose worlds a contract is fuzzed: the most telling one, and earlier ones that have findings.
+    /// The test contracts in whose worlds a contract is fuzzed: the best ones, and earlier ones that have findings.
     fn worlds_for<'s>(
         &self,
         id: ContractId,
@@ -265,8 +266,9 @@ impl Rebase<'_> {
             let key = Key { file: file.to_owned(), name: name.to_owned(), suite: Some((suite.file, suite.name)) };
             old.get(&key).is_some_and(|session| !session.findings_to_replay().is_empty())
         };
-        let best = most_telling(suites, id).map(|suite| suite.contract);
-        let chosen = suites.iter().map(Arc::as_ref).filter(|suite| Some(suite.contract) == best || has_findings(suite));
+        let best = suite_choice::best(suites, id);
+        let chosen =
+            suites.iter().map(Arc::as_ref).filter(|suite| best.contains(&suite.contract) || has_findings(suite));
         chosen.collect::<Vec<_>>().into_iter()
     }
 
@@ -559,18 +561,6 @@ impl Rebase<'_> {
             (self.campaign.listener)(Event::Fixed { generation: self.generation, id });
         }
     }
-}
-
-/// The test contract whose setup is the world of a contract, among those that make it: one that is named after it, the one that makes most
-/// else, or the first.
-fn most_telling(suites: &[Arc<Harness>], contract: ContractId) -> Option<&Harness> {
-    let makes = |suite: &&Arc<Harness>| suite.members_made_by_setup().any(|made| made == contract);
-    let rank = |suite: &&Arc<Harness>| {
-        let is_named = suite.compiled().name.contains(&suite.build.contract(contract).name);
-        (is_named, suite.members_made_by_setup().count())
-    };
-    // Of several that are alike the last one is taken, so the first of all comes last.
-    suites.iter().rev().filter(makes).max_by_key(rank).map(|suite| &**suite)
 }
 
 /// The targets after a change: changed blocks, and blocks of targets that were open before and still exist. If there are none,

@@ -2,12 +2,12 @@
 //! harness: with the sender that was pranked, the ether that was sent and the time that was warped.
 
 use crate::{
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Executor, Moment, TEST_ADDRESS},
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Moment, TEST_ADDRESS},
     harness::Harness,
     input::{EnvStep, InstanceId, Transaction},
 };
 use alloy_primitives::{Address, U256, keccak256};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// A call of a test, and how it ended there.
 #[derive(Debug, Clone, PartialEq)]
@@ -34,17 +34,20 @@ impl<'a> Recording<'a> {
     pub(crate) fn new(suite: &Harness, to: &'a Harness, start: Moment) -> Self {
         let is_callable = |id: &InstanceId| to.calls.calls().iter().any(|call| call.target == *id);
         let mut free: Vec<_> = (0..to.calls.instances().len() as u16).map(InstanceId).filter(is_callable).collect();
-        let instances = (0..).map(InstanceId).zip(suite.calls.instances()).filter_map(|(id, instance)| {
-            let at = free.iter().position(|other| to.contract_of(*other) == suite.contract_of(id))?;
-            Some((instance.address, free.remove(at)))
+        let is_own = to.suite().is_some_and(|own| Arc::ptr_eq(own, suite.compiled()));
+        let instances = suite.as_set_up_world().contracts().into_iter().filter_map(|(address, contract)| {
+            let fits = |id: &InstanceId| match is_own {
+                true => to.calls.instance(*id).address == address,
+                false => to.contract_of(*id) == Some(contract),
+            };
+            let at = free.iter().position(fits)?;
+            Some((address, free.remove(at)))
         });
         Self { to, instances: instances.collect(), last: start, calls: Vec::new(), is_unrealistic: false }
     }
 
-    /// Adds the calls of the executor's last run, which kept its call tree.
-    pub(crate) fn add(&mut self, executor: &Executor) {
-        let Some(mut now) = executor.call().map(|call| call.moment) else { return };
-        let nodes = executor.observation().calls.nodes();
+    /// Adds the calls in the call tree of a run that began in this block.
+    pub(crate) fn add(&mut self, mut now: Moment, nodes: &[CallNode]) {
         // Whether each call is one of a contract under test, or inside of one.
         let mut is_inside = vec![false; nodes.len()];
         for (at, node) in nodes.iter().enumerate() {

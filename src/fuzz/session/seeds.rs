@@ -3,7 +3,7 @@
 
 use super::recording::{RecordedCall, Recording};
 use crate::{
-    evm::{DEFAULT_SENDER, Executor, Snapshot, Status},
+    evm::{CallNode, DEFAULT_SENDER, Executor, Moment, Snapshot, Status},
     harness::{Action, Harness, Key},
     input::{EnvStep, Generator, InstanceId, Property, PropertyKind, Transaction},
     world::World,
@@ -82,7 +82,8 @@ impl Seeds {
         for transaction in transactions(harness, test, rng) {
             let (outcome, after) = harness.world.act(executor, &harness.calls, Action::Call(&transaction), &state);
             if outcome.status == Status::Success {
-                recording.add(executor);
+                let (now, nodes) = call_tree(executor);
+                recording.add(now, nodes);
                 (state, passed) = (after, Some(transaction));
             }
         }
@@ -102,12 +103,27 @@ impl Suite {
         let harness = &self.harness;
         harness.world.prepare(executor);
         if self.set_up.is_none() {
+            // Not `get_or_init`: a long setup yields to other fuzzers on this thread, which may want it too.
+            if harness.recorded_setup.get().is_none() {
+                let mut trees = Vec::new();
+                let (_, state) = harness.set_up(executor, &harness.setup, |step| {
+                    let (now, nodes) = call_tree(step.executor);
+                    trees.push((now, nodes.to_vec()));
+                });
+                let _ = harness.recorded_setup.set(state.map(|state| (state, trees)));
+            }
+            let (state, trees) = harness.recorded_setup.get()?.as_ref()?;
             let mut recording = Recording::new(harness, to, harness.world.genesis.moment());
-            let (_, state) = harness.set_up(executor, &harness.setup, |step| recording.add(step.executor));
-            self.set_up = state.map(|state| (state, recording.calls));
+            trees.iter().for_each(|(now, nodes)| recording.add(*now, nodes));
+            self.set_up = Some((state.clone(), recording.calls));
         }
         self.set_up.clone()
     }
+}
+
+/// The block and the calls of the executor's last run.
+fn call_tree(executor: &Executor) -> (Moment, &[CallNode]) {
+    (executor.call().map_or(executor.before().moment(), |call| call.moment), executor.observation().calls.nodes())
 }
 
 /// The tests of one pass. A unit test does the same each time, and all invariants have the same handlers.

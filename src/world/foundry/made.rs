@@ -6,8 +6,8 @@ use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
     evm::TEST_ADDRESS,
-    input::{BlockReads, CallId, CallRules, CallTable, InstanceId, Setup, SetupStep},
-    world::{blueprint::Blueprint, ground::World, plan::Plan},
+    input::{BlockReads, CallId, CallRules, CallTable, Instance, InstanceId, Setup, SetupStep},
+    world::{blueprint::Blueprint, companions::name, ground::World, plan::Plan},
 };
 use alloy_primitives::Address;
 use std::{collections::BTreeSet, sync::Arc};
@@ -26,18 +26,42 @@ pub struct SetUpWorld<'a> {
 }
 
 impl SetUpWorld<'_> {
-    /// The same world with one of the contracts that are made in it as the main instance: the first one of several. `None` if none of it is
-    /// made there.
+    /// The instances, each with the index of the one that it is made like. A proxy is made like its implementation.
+    fn instances(self) -> Vec<(usize, Instance)> {
+        let mut all: Vec<(usize, Instance)> = self.calls.instances().iter().cloned().enumerate().collect();
+        for (&proxy, &implementation) in &self.world.implementations {
+            let Some(id) = self.calls.at(implementation) else { continue };
+            let (like, instance) = (usize::from(id.0), Instance { address: proxy, ..self.calls.instance(id).clone() });
+            match self.calls.at(proxy).map(|id| &mut all[usize::from(id.0)]) {
+                Some(known) => *known = (like, Instance { name: known.1.name.clone(), ..instance }),
+                None => {
+                    let taken = Vec::from_iter(all.iter().map(|(_, instance)| instance.clone()));
+                    all.push((like, Instance { name: name(&instance.contract, &taken), ..instance }));
+                }
+            }
+        }
+        all
+    }
+
+    /// The contract that is used at each address. An implementation is used only through its proxies.
+    pub(crate) fn contracts(self) -> Vec<(Address, ContractId)> {
+        let used = self.instances().into_iter().filter(|(_, it)| !is_implementation(self.world, it.address));
+        used.filter_map(|(like, it)| Some((it.address, self.blueprints[like].contract()?))).collect()
+    }
+
+    /// The same world with one of the contracts that are made in it as the main instance: the first one of several, and a proxy before its
+    /// implementation. `None` if none of it is made there.
     pub fn with_main(self, contract: ContractId, build: &Build, programs: &Arc<Programs>) -> Option<Plan> {
-        let main = self.blueprints.iter().position(|blueprint| *blueprint == Blueprint::SetUp(contract))?;
-        let others = (0..self.blueprints.len()).filter(|at| *at != main);
-        let order: Vec<usize> = std::iter::once(main).chain(others).collect();
+        let all = self.instances();
+        let candidates = (0..all.len()).filter(|at| self.blueprints[all[*at].0] == Blueprint::SetUp(contract));
+        let main = candidates.min_by_key(|at| is_implementation(self.world, all[*at].1.address))?;
+        let order: Vec<usize> = std::iter::once(main).chain((0..all.len()).filter(|at| *at != main)).collect();
         let now = |was: InstanceId| {
             let at = order.iter().position(|old| *old == usize::from(was.0)).expect("every instance has a place");
             InstanceId(at as u16)
         };
-        let instances: Vec<_> = order.iter().map(|was| self.calls.instances()[*was].clone()).collect();
-        let blueprints: Vec<Blueprint> = order.iter().map(|was| self.blueprints[*was].clone()).collect();
+        let (likes, instances): (Vec<usize>, Vec<Instance>) = order.iter().map(|was| all[*was].clone()).unzip();
+        let blueprints: Vec<Blueprint> = likes.iter().map(|like| self.blueprints[*like].clone()).collect();
         let steps = self.setup.steps().iter().cloned().map(|mut step| {
             match &mut step {
                 SetupStep::Deploy(deployment) => deployment.instance = now(deployment.instance),
@@ -49,12 +73,16 @@ impl SetUpWorld<'_> {
         let fitting = fitting(&instances, &blueprints, build, programs);
         let calls = CallTable::new(instances, fitting, BlockReads::default());
         let rules = rules(&calls, &blueprints, self.world, programs);
-        let world = self.world.of_what_is_made(&order);
+        let world = self.world.of_what_is_made(&likes);
         Some(Plan { world, calls: calls.with_rules(rules), setup, configured_calls: 1, blueprints })
     }
 }
 
-/// Everything is called that cannot cheat, by the actors, by the test contract, which deployed the others, and by the people whom it knows.
+fn is_implementation(world: &World, address: Address) -> bool {
+    world.implementations.values().any(|implementation| *implementation == address)
+}
+
+/// Everything is called that cannot cheat and is not behind a proxy, by the actors, by the test contract, which deployed the others, and by the people whom it knows.
 fn rules(calls: &CallTable, blueprints: &[Blueprint], world: &World, programs: &Programs) -> CallRules {
     let cheats = |blueprint: &Blueprint| {
         let code = |contract| programs.get(programs.id(contract, Stage::Runtime)).code.clone();
@@ -64,7 +92,11 @@ fn rules(calls: &CallTable, blueprints: &[Blueprint], world: &World, programs: &
         .instances()
         .iter()
         .zip(blueprints)
-        .map(|(instance, blueprint)| instance.address != world.genesis.test_address() && !cheats(blueprint))
+        .map(|(instance, blueprint)| {
+            instance.address != world.genesis.test_address()
+                && !is_implementation(world, instance.address)
+                && !cheats(blueprint)
+        })
         .collect();
     let allowed = calls.calls().iter().copied().filter(|call: &CallId| is_called[usize::from(call.target.0)]);
     let known = World::senders();

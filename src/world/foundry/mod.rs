@@ -7,6 +7,7 @@ mod inputs;
 mod instances;
 mod made;
 mod plan;
+mod proxied;
 mod run_setup;
 mod senders;
 mod settings;

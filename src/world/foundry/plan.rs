@@ -103,9 +103,11 @@ pub(in crate::world) fn plan(
     let calls = calls.with_rules(rules);
     let fixtures = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.fixtures(&calls);
     let calls = calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, fails_in_setup, ..inputs });
-    let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
+    let implementations = super::proxied::implementations(&world, programs, &state);
+    let mut world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
         .with_people(people.into_iter())
         .with_names(crowd());
+    world.implementations = implementations;
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
 }
 

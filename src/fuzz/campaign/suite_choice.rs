@@ -1,0 +1,25 @@
+//! Chooses the test contracts in whose worlds a contract is fuzzed.
+
+use crate::{code::Stage, compile::ContractId, harness::Harness};
+use std::sync::Arc;
+
+/// The branches from which on a contract gets a second world. Heuristic.
+const LARGE: usize = 24;
+
+/// Of the test contracts that deploy a contract: one that is named after it, or else the one that deploys most. For a large contract also
+/// the one with the most tests, since only a world's own tests are starting points in it.
+pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<ContractId> {
+    // Of equals the last one is taken, so the first of all comes last.
+    let deploying = || suites.iter().rev().filter(|suite| suite.members_made_by_setup().any(|made| made == contract));
+    let rank = |suite: &&Arc<Harness>| {
+        let is_named = suite.compiled().name.contains(&suite.build.contract(contract).name);
+        (is_named, suite.members_made_by_setup().count())
+    };
+    let tests =
+        |suite: &Harness| suite.calls.rules().properties.iter().filter(|it| !it.kind.holds_in_all_states()).count();
+    let Some(first) = deploying().max_by_key(rank) else { return Vec::new() };
+    let is_large = first.programs.get(first.programs.id(contract, Stage::Runtime)).written_jumps().count() >= LARGE;
+    let second =
+        deploying().max_by_key(|suite| tests(suite)).filter(|suite| is_large && tests(suite) > 2 * tests(first));
+    [first].into_iter().chain(second).map(|suite| suite.contract).collect()
+}

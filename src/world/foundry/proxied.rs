@@ -1,0 +1,31 @@
+//! Finds the proxies and clones that a `setUp()` has deployed, by where they delegate a call that they do not know.
+
+use crate::{
+    code::Programs,
+    evm::{Call, CallKind, CallTarget, Executor, Instruments, Snapshot},
+    world::{actors::ACTORS, ground::World},
+};
+use alloy_primitives::{Address, Bytes, U256};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Calldata that no contract has a function for.
+const UNKNOWN: [u8; 4] = [0xbe, 0x11, 0x3e, 0x7e];
+/// Enough gas for a beacon and several hops. Heuristic.
+const GAS: u64 = 300_000;
+
+/// The address of the implementation behind each proxy in a state.
+pub(super) fn implementations(world: &World, programs: &Arc<Programs>, state: &Snapshot) -> BTreeMap<Address, Address> {
+    let mut executor: Executor = world.executor(programs);
+    executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
+    let implementation = |proxy: Address| {
+        let target = CallTarget::Account(proxy, Bytes::from_static(&UNKNOWN));
+        let call =
+            Call { sender: ACTORS[1].address, target, value: U256::ZERO, moment: state.moment(), scripted: None };
+        executor.run_with_gas(state, &call, GAS);
+        let mut calls = executor.observation().calls.nodes().iter();
+        let last =
+            calls.rfind(|it| it.kind == CallKind::Delegate && it.target == proxy && it.input.starts_with(&UNKNOWN));
+        Some((proxy, last?.code))
+    };
+    state.created().filter_map(implementation).collect()
+}
