@@ -3,7 +3,7 @@
 
 use super::{
     cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants, keys::KnownKeys, rerun::Rerun,
-    sampling::Sampling, unanswered::Unanswered, unpaid::UnpaidCall, withdrawals::Withdrawals,
+    sampling::Sampling, successes::Successes, unanswered::Unanswered, unpaid::UnpaidCall, withdrawals::Withdrawals,
 };
 use crate::{
     code::Stage,
@@ -49,6 +49,7 @@ pub(super) struct Context {
     cursor: u64,
     /// The number of evictions that it has followed.
     evictions: u64,
+    pub(super) successes: Successes,
     pub(super) search: Search,
     pub(super) guidance: Guidance,
     /// Transactions since new code was last reached.
@@ -73,6 +74,8 @@ pub(super) struct Context {
     pub(super) sampling: Sampling,
     /// Whether calls get the full gas limit for now, as a stored sequence does.
     pub(super) is_uncapped: bool,
+    /// Whether a unit test has not had its first try.
+    pub(super) has_unrun_tests: bool,
     /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
     pub(super) has_untried_tests: bool,
     /// The stages and techniques that a benchmark switched off.
@@ -111,6 +114,7 @@ impl Context {
         let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         Self {
+            has_unrun_tests: true,
             has_untried_tests: harness.calls.rules().properties.iter().any(|it| it.kind.is_drawn()),
             cost: Cost::of(harness.kind()),
             credit: Credit::default(),
@@ -124,6 +128,7 @@ impl Context {
             generator,
             roots: Vec::new(),
             corpus: LocalCorpus::new(session.tuning.clone()),
+            successes: Successes::default(),
             cursor: 0,
             evictions: 0,
             search: Search::new(

@@ -251,6 +251,14 @@ impl Context {
                 // No other objective of the search is as close to a target.
                 self.search.break_off();
             }
+            let Observation { writes, blocks, .. } = executor.observation();
+            if outcome.status == Status::Success {
+                let has_written = writes.iter().any(|it| it.value != state.snapshot.slot(it.address, it.slot));
+                let is_writer = has_written && harness.calls.can_change_state(transaction.call);
+                self.successes.add(&entry, is_writer, &mut self.rng);
+            } else {
+                self.successes.add_revert(&entry, blocks.len());
+            }
             self.keep_entry(entry.clone());
             session.share(self.index, Shared::Entry(entry));
             self.follow_evictions();

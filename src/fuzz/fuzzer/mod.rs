@@ -24,6 +24,7 @@ mod share;
 mod small_numbers;
 mod stages;
 mod steer;
+mod successes;
 mod unanswered;
 mod unpaid;
 mod withdrawals;

@@ -103,7 +103,8 @@ impl Fuzzer {
         let Tuning { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
         let rounds = 1 + self.cx.stale / idle_after.max(1);
         let rounds = if self.cx.falls_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
-        rounds.min(most_rounds.max(1))
+        let has_verdicts = !self.cx.has_unrun_tests && !self.cx.has_untried_tests;
+        rounds.min(most_rounds.max(1)) * if has_verdicts { self.cx.session.tests_per_product() } else { 1 }
     }
 
     /// The session of the fuzzer.

@@ -17,6 +17,9 @@ const ALL_GAS_INTERVAL: u32 = 64;
 /// three times as long as one.
 const CALL_BACK_INTERVAL: u32 = 4;
 
+/// An entry that succeeds is picked this many times as often as one that reverts. Heuristic.
+const REVERT_PICKS: u32 = 4;
+
 impl Context {
     /// A call to be made again, mutated or elsewhere: who uses up all gas refuses instead, and who calls back has no code, now and then
     /// excepted.
@@ -33,7 +36,7 @@ impl Context {
         transaction
     }
 
-    /// A call that can change state: a new one, or a mutation of one that took a new path before.
+    /// A call that can change state: a new one, or a mutation of one that took a new path before, if possible a successful one.
     pub(super) fn state_changing(&mut self) -> Option<Transaction> {
         if !self.search.requested.is_empty() && self.rng.random_range(0..3_u32) == 0 {
             // Writers of requested slots come first.
@@ -47,7 +50,8 @@ impl Context {
         }
         if !self.corpus.entries.is_empty() && self.rng.random_range(0..3_u32) == 0 {
             let at = self.rng.random_range(0..self.corpus.entries.len());
-            let known = &self.corpus.entries[at].transaction;
+            let example = self.successes.example_of(self.corpus.entries[at].transaction.call, &mut self.rng);
+            let known = &example.as_ref().unwrap_or(&self.corpus.entries[at]).transaction;
             if self.session.harness.calls.can_change_state(known.call) {
                 let mut transaction = self.again(known.clone());
                 self.generator.mutate_transaction(&mut self.rng, &mut transaction);
@@ -66,12 +70,13 @@ impl Context {
         if self.guidance.is_on { self.scheduled(executor, budget) } else { Some(self.pick_entry()) }
     }
 
-    /// The least picked of three random entries.
+    /// The least picked of three random entries. A pick of one that reverts counts more.
     fn pick_entry(&mut self) -> Arc<Entry> {
         let count = self.corpus.entries.len();
         let draws = [(); 3].map(|()| self.rng.random_range(0..count));
         let at = draws.into_iter().min_by_key(|at| self.corpus.picks[*at]).unwrap_or(0);
-        self.corpus.picks[at] += 1;
+        let reverts = !self.successes.includes(&self.corpus.entries[at]);
+        self.corpus.picks[at] += if reverts { REVERT_PICKS } else { 1 };
         self.corpus.entries[at].clone()
     }
 

@@ -28,7 +28,7 @@ use crate::{
 use std::{
     sync::{
         Arc, Mutex, OnceLock, PoisonError, RwLock,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, Instant},
 };
@@ -71,6 +71,7 @@ pub struct Session {
     /// Whether the contract is fuzzed in the world of a test contract as well.
     has_other_world: AtomicBool,
     support: AtomicBool,
+    pub(super) tests_per_product: AtomicU64,
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
     lookahead: Mutex<Option<(u64, Lookahead)>>,
     listener: EventSink,
@@ -112,6 +113,7 @@ impl Session {
             told: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
             support: AtomicBool::new(false),
+            tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
             listener,
             part: None,
@@ -151,6 +153,7 @@ impl Session {
             told: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
             support: AtomicBool::new(false),
+            tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
             listener: self.listener.clone(),
         }
@@ -373,6 +376,11 @@ impl Session {
     /// Covered directions of the branches in the source of the contract.
     pub fn branches(&self) -> Share {
         self.coverage.alone().branches(self.harness.contract)
+    }
+
+    /// For a test contract, how many of them there are for each product, so that all tests together get as many turns as the products.
+    pub(crate) fn tests_per_product(&self) -> u64 {
+        self.tests_per_product.load(Ordering::Relaxed)
     }
 
     /// Counts a panic of one of its fuzzers, and returns the number of panics so far.

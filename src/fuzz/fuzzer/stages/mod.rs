@@ -13,12 +13,14 @@ mod live_values;
 mod mutate_last;
 mod mutate_sequence;
 mod pay_in;
+mod recombine;
 mod rehearsed;
 mod repay;
 mod replay;
 mod search;
 mod seed;
 mod stage;
+mod unblock;
 mod uninitialized;
 mod unit_tests;
 mod walk;
@@ -52,6 +54,8 @@ impl Stages {
             ("withdraw", Box::new(withdraw::Withdraw::NowAndThen)),
             ("falsify", Box::new(falsify::Falsify)),
             ("from-tests", Box::new(seed::FromTests::default())),
+            ("unblock", Box::new(unblock::Unblock::of(cx))),
+            ("recombine", Box::new(recombine::Recombine)),
             ("crossover", Box::new(crossover::Crossover)),
             ("live-values", Box::new(live_values::LiveValues)),
             ("mutate-last", Box::new(mutate_last::MutateLast)),

@@ -27,7 +27,8 @@ impl UnitTests {
 
 impl Stage for UnitTests {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        !self.unrun.is_empty() || !self.slow.is_empty() && !cx.has_untried_tests
+        cx.has_unrun_tests = !self.unrun.is_empty();
+        cx.has_unrun_tests || !self.slow.is_empty() && !cx.has_untried_tests
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

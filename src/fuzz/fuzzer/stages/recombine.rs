@@ -1,0 +1,85 @@
+//! Chains calls that have succeeded before, with other amounts. One that reverts is tried again after the calls that led to its success.
+
+use super::stage::Stage;
+use crate::{
+    corpus::{Entry, State},
+    evm::Executor,
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    input::{Transaction, Type},
+    search::KeepState,
+};
+use rand::{RngExt, seq::IndexedRandom};
+use std::sync::Arc;
+
+/// The most calls before an example that are repeated for it. Heuristic.
+const MAX_ENABLERS: usize = 3;
+
+pub(super) struct Recombine;
+
+impl Stage for Recombine {
+    fn weight(&self, cx: &Context) -> u32 {
+        let is_useful = cx.successes.writer_count() > 1 && !cx.session.harness.calls.has_handlers();
+        if is_useful { cx.tuning.recombine_weight } else { 0 }
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let Some(mut example) = cx.successes.any_writer(&mut cx.rng) else { return };
+        let mut state = if cx.rng.random() { example.state.clone() } else { cx.pick_state() };
+        for _ in 0..cx.rng.random_range(2..=2 * cx.tuning.max_walk) {
+            if budget.is_spent() || state.depth >= cx.max_depth {
+                return;
+            }
+            let call = varied(cx, &example.transaction);
+            let next = cx.execute(executor, &state, call, KeepState::Yes, budget).next;
+            state = next.or_else(|| enabled(cx, executor, &state, &example, budget)).unwrap_or(state);
+            if !cx.rng.random_ratio(1, 6) {
+                example = cx.successes.any_writer(&mut cx.rng).unwrap_or(example);
+            }
+        }
+    }
+}
+
+/// The same call, one with an amount scaled, or a mutation.
+fn varied(cx: &mut Context, example: &Transaction) -> Transaction {
+    let (mut call, calls) = (cx.again(example.clone()), cx.generator.calls.clone());
+    match cx.rng.random_range(0..4_u32) {
+        0 | 1 => {}
+        2 => drop(cx.generator.mutate_transaction(&mut cx.rng, &mut call)),
+        _ => {
+            let mut amounts = call.words(&calls);
+            let function = calls.function(call.call);
+            amounts.retain(|(field, word)| word.bit_len() > 1 && matches!(field.leaf(function), Some(Type::Uint(_))));
+            if let Some((field, word)) = amounts.choose(&mut cx.rng) {
+                let shift = cx.rng.random_range(1..word.bit_len());
+                let scaled =
+                    if cx.rng.random_ratio(2, 3) { *word >> shift } else { word.saturating_shl(shift.min(16)) };
+                cx.generator.set_word(&mut call, field, scaled);
+            }
+        }
+    }
+    call
+}
+
+/// The state after the last calls that led to an example, and the example itself, if that succeeds.
+fn enabled(
+    cx: &mut Context,
+    executor: &mut Executor,
+    start: &Arc<State>,
+    example: &Entry,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Arc<State>> {
+    let reads = Vec::from_iter(executor.observation().reads.iter().map(|read| (read.address, read.slot)));
+    let steps = example.state.ancestors().filter_map(|after| Some((after, after.from.as_ref()?)));
+    let writers =
+        steps.filter(|(after, (before, _))| before.snapshot.differs_at(&after.snapshot, reads.iter().copied()));
+    let enablers: Vec<&Transaction> = writers.map(|(_, (_, call))| call).take(MAX_ENABLERS).collect();
+    let mut state = Some(start.clone()).filter(|_| !enablers.is_empty())?;
+    for call in enablers.into_iter().rev() {
+        if !budget.is_spent() && !cx.session.harness.is_test_call(call.call) {
+            let call = cx.again(call.clone());
+            state = cx.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
+        }
+    }
+    let call = Some(cx.again(example.transaction.clone())).filter(|_| !budget.is_spent())?;
+    cx.execute(executor, &state, call, KeepState::Yes, budget).next
+}

@@ -1,0 +1,102 @@
+//! Works on the functions that have not succeeded, in turn: calls each after a call that did, with that call's sender and arguments.
+
+use super::stage::Stage;
+use crate::{
+    corpus::State,
+    evm::Executor,
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    input::{CallId, EnvStep, InstanceId, Transaction, Value},
+    search::KeepState,
+};
+use rand::{RngExt, seq::IndexedRandom};
+use std::collections::VecDeque;
+
+/// Calls of one function in one step. Heuristic.
+const TRIES: usize = 4;
+/// The stage's weight halves after this many turns for each function, and again after as many more. Heuristic.
+const PATIENCE: usize = 64;
+/// Waits that outlast usual periods, in seconds: an hour, a day, a week, a month and a year.
+const WAITS: [u64; 5] = [3_601, 86_401, 604_801, 2_678_401, 31_622_401];
+
+pub(super) struct Unblock {
+    /// The functions that had not succeeded at their last turn, the next one first.
+    blocked: VecDeque<CallId>,
+    /// Steps since one of them succeeded.
+    in_vain: usize,
+}
+
+impl Unblock {
+    /// For the functions of the main instance. Those of its dependencies have sessions of their own.
+    pub(super) fn of(cx: &Context) -> Self {
+        let calls = &cx.session.harness.calls;
+        let is_wanted = |call: &CallId| call.target == InstanceId::MAIN && calls.property(*call).is_none();
+        let blocked = calls.calls().iter().copied().filter(is_wanted).filter(|_| !calls.has_handlers());
+        Self { blocked: blocked.collect(), in_vain: 0 }
+    }
+}
+
+impl Stage for Unblock {
+    fn weight(&self, cx: &Context) -> u32 {
+        let halvings = self.in_vain.checked_div(PATIENCE * self.blocked.len());
+        halvings.map_or(0, |halvings| cx.tuning.unblock_weight >> halvings.min(3))
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        self.blocked.retain(|call| !cx.successes.has(*call));
+        let Some(&function) = self.blocked.front() else { return };
+        self.blocked.rotate_left(1);
+        self.in_vain += 1;
+
+        let furthest = cx.successes.furthest(function);
+        let mut state = cx.pick_state();
+        let earlier = cx.successes.any_writer(&mut cx.rng).filter(|_| cx.rng.random_ratio(2, 3));
+        if let Some(earlier) = earlier {
+            let start = furthest.as_ref().filter(|_| cx.rng.random()).map_or(&earlier.state, |it| &it.state);
+            let call = cx.again(earlier.transaction.clone());
+            state = cx.execute(executor, start, call, KeepState::Yes, budget).next.unwrap_or(state);
+        }
+        for _ in 0..TRIES {
+            if budget.is_spent() {
+                return;
+            }
+            let mut call = match furthest.as_ref().filter(|_| cx.rng.random()) {
+                Some(furthest) => cx.again(furthest.transaction.clone()),
+                None => Transaction { env: EnvStep::default(), ..cx.generator.transaction(&mut cx.rng, function) },
+            };
+            borrow(cx, &state, &mut call);
+            if cx.execute(executor, &state, call, KeepState::IfNewPath, budget).succeeded {
+                self.in_vain = 0;
+                return;
+            }
+        }
+    }
+}
+
+/// Gives a call the sender of the last call or another one, a wait, and arguments of the calls that led to a state.
+fn borrow(cx: &mut Context, state: &State, call: &mut Transaction) {
+    let (calls, rng) = (&cx.generator.calls, &mut cx.rng);
+    let earlier = state.last_calls(cx.tuning.related_calls);
+    match rng.random_range(0..3_u32) {
+        0 => call.sender = earlier.last().map_or(call.sender, |last| last.sender),
+        1 => call.sender = cx.generator.senders.choose(rng).copied().unwrap_or(call.sender),
+        _ => {}
+    }
+    if calls.block_reads.timestamp && rng.random_ratio(1, 3) {
+        call.env = EnvStep::of_seconds(WAITS[rng.random_range(0..WAITS.len())]);
+    }
+    let ids = Vec::from_iter(state.ancestors().take(earlier.len()).flat_map(|it| it.keys.words.iter().copied()));
+    for (input, argument) in calls.function(call.call).inputs.iter().zip(&mut call.arguments) {
+        let passed = earlier.iter().flat_map(|it| calls.function(it.call).inputs.iter().zip(&it.arguments));
+        let mut passed = Vec::from_iter(passed.filter(|(other, _)| other.ty == input.ty));
+        if passed.iter().any(|(other, _)| other.name == input.name) {
+            passed.retain(|(other, _)| other.name == input.name);
+        }
+        match (rng.random_range(0..6_u32), &mut *argument, ids.choose(rng)) {
+            (0..3, ..) if !passed.is_empty() => argument.clone_from(passed[rng.random_range(0..passed.len())].1),
+            (3, Value::Uint(number, 256), Some(id)) => *number = *id,
+            (3, Value::FixedBytes(bytes, 32), Some(id)) => *bytes = (*id).into(),
+            (3, Value::Address(address), _) => *address = call.sender,
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! [`Successes`] keeps calls that succeeded, by function, and the revert that got furthest in each function without one.
+
+use crate::{corpus::Entry, input::CallId};
+use alloy_primitives::map::HashSet;
+use rand::{Rng, RngExt, seq::IndexedRandom};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Weak},
+};
+
+/// The successful entries that are kept of one function. Heuristic.
+const MAX_EXAMPLES: usize = 12;
+
+#[derive(Default)]
+pub(super) struct Successes {
+    examples: BTreeMap<CallId, Vec<Weak<Entry>>>,
+    /// The functions with an example that wrote to storage.
+    writers: Vec<CallId>,
+    /// With the number of blocks that it entered.
+    furthest: BTreeMap<CallId, (usize, Weak<Entry>)>,
+    /// The sets of edges of all entries that succeeded.
+    edges: HashSet<u64>,
+}
+
+impl Successes {
+    /// Adds an entry that succeeded.
+    pub(super) fn add(&mut self, entry: &Arc<Entry>, has_written: bool, rng: &mut impl Rng) {
+        let call = entry.transaction.call;
+        self.furthest.remove(&call);
+        self.edges.insert(entry.edges);
+        let examples = self.examples.entry(call).or_default();
+        // A call that changes nothing, such as a transfer of zero, is an example only until there is a better one.
+        if has_written && !self.writers.contains(&call) {
+            self.writers.push(call);
+            examples.clear();
+        } else if !has_written && self.writers.contains(&call) {
+            return;
+        }
+        examples.retain(|example| example.strong_count() > 0);
+        if examples.len() >= MAX_EXAMPLES {
+            examples.swap_remove(rng.random_range(0..MAX_EXAMPLES));
+        }
+        examples.push(Arc::downgrade(entry));
+    }
+
+    /// Adds an entry that reverted after entering so many blocks.
+    pub(super) fn add_revert(&mut self, entry: &Arc<Entry>, blocks: usize) {
+        let call = entry.transaction.call;
+        if !self.has(call) && self.furthest.get(&call).is_none_or(|(most, it)| blocks > *most || it.strong_count() == 0)
+        {
+            self.furthest.insert(call, (blocks, Arc::downgrade(entry)));
+        }
+    }
+
+    /// Whether a call of a function has succeeded.
+    pub(super) fn has(&self, call: CallId) -> bool {
+        self.examples.contains_key(&call)
+    }
+
+    /// Whether an entry is known to succeed.
+    pub(super) fn includes(&self, entry: &Entry) -> bool {
+        self.edges.contains(&entry.edges)
+    }
+
+    pub(super) fn example_of(&self, call: CallId, rng: &mut impl Rng) -> Option<Arc<Entry>> {
+        self.examples.get(&call)?.choose(rng)?.upgrade()
+    }
+
+    /// An entry that wrote to storage. Each function is as likely as any other, however seldom it succeeds.
+    pub(super) fn any_writer(&self, rng: &mut impl Rng) -> Option<Arc<Entry>> {
+        self.example_of(*self.writers.choose(rng)?, rng)
+    }
+
+    /// The number of functions that have written to storage.
+    pub(super) fn writer_count(&self) -> usize {
+        self.writers.len()
+    }
+
+    /// The revert that got furthest in a function that has not succeeded.
+    pub(super) fn furthest(&self, call: CallId) -> Option<Arc<Entry>> {
+        self.furthest.get(&call)?.1.upgrade()
+    }
+}
