@@ -598,11 +598,11 @@ impl Recorder {
         self.instruments.calls_out && self.is_ours()
     }
 
-    /// An account has no code where the running frame wants some.
+    /// An account has no code where the running frame wants some, in or below the build's code.
     pub(super) fn is_codeless(&mut self, account: Address) {
         let known = &mut self.observation.codeless;
         if known.len() < MAX_CODELESS
-            && self.program != NONE
+            && self.frames.iter().any(|frame| frame.program != NONE)
             && self.scripted != Some(account)
             && !known.contains(&account)
         {

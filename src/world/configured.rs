@@ -3,6 +3,7 @@
 
 use super::{
     ground::WorldError,
+    mocks::Mock,
     wanted_type::{exactly, stand_in_for},
 };
 use crate::{
@@ -44,7 +45,7 @@ pub(super) fn check(build: &Build, main: ContractId, config: &WorldConfig) -> Re
     let contract = build.contract(main);
     let interface = Interface::new(&contract.abi, &|_| None);
     let all = build.contracts.iter().filter(|it| it.is_deployable() && !config.parameters.is_empty());
-    let deployable: Vec<&str> = all.map(|it| it.name.as_str()).collect();
+    let deployable: Vec<&str> = all.map(|it| it.name.as_str()).chain(Mock::ALL.map(|mock| mock.names().0)).collect();
     for (name, written) in config.contracts() {
         let error = |problem: String| Err(WorldError::configured(config, written, problem));
         let Some(ty) = parameter(&interface, name) else {
@@ -106,7 +107,7 @@ pub(super) fn type_of(config: &WorldConfig, name: &str, ty: &Type) -> Option<Str
     match (config.parameters.get(name)?.text.as_str(), ty) {
         (STAND_IN, Type::Contract { name, .. }) => Some(stand_in_for(name)),
         (STAND_IN, _) => None,
-        (contract, _) => Some(exactly(contract)),
+        (contract, _) => Some(Mock::named(contract).map_or_else(|| exactly(contract), Mock::type_name)),
     }
 }
 

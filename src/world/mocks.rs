@@ -27,6 +27,10 @@ pub(super) enum Mock {
     Erc721,
     Erc1155,
     PriceFeed,
+    /// An ERC-20 with a fee on transfers. Only a configuration chooses it.
+    FeeToken,
+    /// An ERC-20 that calls the sender and the recipient. Only a configuration chooses it.
+    CallbackToken,
 }
 
 /// A contract in the output of `solc --combined-json`.
@@ -47,7 +51,7 @@ static ARTIFACTS: LazyLock<Artifacts> =
     LazyLock::new(|| serde_json::from_str(include_str!("mocks.json")).expect("mocks.json is solc's output"));
 
 impl Mock {
-    const ALL: [Self; 6] = [Self::Erc20, Self::Usdc, Self::Weth, Self::Erc721, Self::Erc1155, Self::PriceFeed];
+    pub(super) const ALL: [Self; 8] = [Self::Erc20, Self::Usdc, Self::Weth, Self::Erc721, Self::Erc1155, Self::PriceFeed, Self::FeeToken, Self::CallbackToken];
 
     /// The mock that implements a contract type.
     pub(super) fn implementing(name: &str, abi: &JsonAbi) -> Option<Self> {
@@ -75,6 +79,7 @@ impl Mock {
             // Many vaults also have `deposit()` and `withdraw(uint256)`.
             Self::Weth => ["weth", "wrapped", "native"].iter().any(|word| name.contains(word)),
             Self::Erc721 | Self::Erc1155 | Self::PriceFeed => true,
+            Self::FeeToken | Self::CallbackToken => false,
         };
         Self::ALL.into_iter().filter(is_meant).find(fits)
     }
@@ -82,7 +87,7 @@ impl Mock {
     /// A type needs one of these functions to count as the mock's standard.
     fn markers(self) -> &'static [&'static str] {
         match self {
-            Self::Erc20 | Self::Usdc => &["transfer", "transferFrom"],
+            Self::Erc20 | Self::Usdc | Self::FeeToken | Self::CallbackToken => &["transfer", "transferFrom"],
             Self::Weth => &["deposit", "withdraw"],
             Self::Erc721 => &["ownerOf", "transferFrom", "safeTransferFrom"],
             Self::Erc1155 => &["safeTransferFrom", "safeBatchTransferFrom"],
@@ -93,7 +98,7 @@ impl Mock {
     /// Whether the fuzzer calls this function. It never burns another account's tokens or adds a minter.
     pub(super) fn is_fuzzed(self, function: &str) -> bool {
         match self {
-            Self::Erc20 | Self::Usdc | Self::Weth => matches!(function, "transfer" | "approve" | "mint" | "deposit"),
+            Self::Erc20 | Self::Usdc | Self::Weth | Self::FeeToken | Self::CallbackToken => matches!(function, "transfer" | "approve" | "mint" | "deposit"),
             Self::Erc721 | Self::Erc1155 => {
                 function.starts_with("safe") || matches!(function, "transferFrom" | "setApprovalForAll" | "mint")
             }
@@ -110,6 +115,8 @@ impl Mock {
             Self::Erc721 => ("BuiltinERC721", "mockNft"),
             Self::Erc1155 => ("BuiltinERC1155", "mockMultiToken"),
             Self::PriceFeed => ("BuiltinPriceFeed", "mockFeed"),
+            Self::FeeToken => ("BuiltinFeeToken", "mockFeeToken"),
+            Self::CallbackToken => ("BuiltinCallbackToken", "mockCallbackToken"),
         }
     }
 
@@ -120,7 +127,11 @@ impl Mock {
 
     /// The inverse of [`Self::type_name`].
     pub(super) fn of_type_name(name: &str) -> Option<Self> {
-        let contract = name.strip_prefix(BUILT_IN)?;
+        Self::named(name.strip_prefix(BUILT_IN)?)
+    }
+
+    /// The mock whose contract has this name.
+    pub(super) fn named(contract: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|mock| mock.names().0 == contract)
     }
 

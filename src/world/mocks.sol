@@ -52,7 +52,7 @@ abstract contract Fungible {
         if (allowed != type(uint256).max) allowance[from][msg.sender] = allowed - amount;
     }
 
-    function move(address from, address to, uint256 amount) private returns (bool) {
+    function move(address from, address to, uint256 amount) internal virtual returns (bool) {
         debit(from, amount);
         balanceOf[to] += amount;
         emit Transfer(from, to, amount);
@@ -98,6 +98,27 @@ contract BuiltinERC20 is Fungible, Mintable {
 
 contract BuiltinUSDC is BuiltinERC20 {
     function decimals() external pure override returns (uint8) { return 6; }
+}
+
+// Burns 1 % of each transfer, so the recipient gets less than the amount.
+contract BuiltinFeeToken is BuiltinERC20 {
+    function move(address from, address to, uint256 amount) internal override returns (bool) {
+        destroy(from, amount / 100);
+        return super.move(from, to, amount - amount / 100);
+    }
+}
+
+// Calls the sender before a transfer and the recipient after it, as ERC-777 does. There is no registry, so a revert is ignored.
+contract BuiltinCallbackToken is BuiltinERC20 {
+    function move(address from, address to, uint256 amount) internal override returns (bool moved) {
+        notify(from, "tokensToSend(address,address,address,uint256,bytes,bytes)", from, to, amount);
+        moved = super.move(from, to, amount);
+        notify(to, "tokensReceived(address,address,address,uint256,bytes,bytes)", from, to, amount);
+    }
+
+    function notify(address account, string memory hook, address from, address to, uint256 amount) private returns (bool ok) {
+        if (account != msg.sender) (ok,) = account.call(abi.encodeWithSignature(hook, msg.sender, from, to, amount, "", ""));
+    }
 }
 
 contract BuiltinWETH is Fungible {
