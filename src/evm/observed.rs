@@ -204,7 +204,7 @@ impl EvmTr for Observed {
             let frame = self.inner.frame_stack.get();
             let (hash, code) = match &frame.input {
                 FrameInput::Call(call) => (call.known_bytecode.0, call.known_bytecode.1.original_bytes()),
-                FrameInput::Create(create) => (create.init_code_hash(), create.init_code().clone()),
+                FrameInput::Create(create) => (recorder.digest(create.init_code()), create.init_code().clone()),
                 FrameInput::Empty => Default::default(),
             };
             let account = frame.interpreter.input.target_address;

@@ -24,6 +24,7 @@ use alloy_primitives::{Address, B256, Bytes, Log, U256, map::HashMap};
 use revm::bytecode::opcode;
 use std::{
     cell::RefCell,
+    hash::BuildHasher,
     sync::{Arc, Weak},
 };
 
@@ -282,6 +283,11 @@ impl Recorder {
             stamps.for_each(|stamps| stamps.fill(0));
             self.epoch = 1;
         }
+    }
+
+    /// What stands for the hash of init code, which is much cheaper: Keccak-256 took a fifth of a large `setUp()`.
+    pub(super) fn digest(&self, code: &[u8]) -> B256 {
+        U256::from_limbs([self.known.hasher().hash_one(code), code.len() as u64, 0, 0]).into()
     }
 
     /// The program of the code with this hash. The code is compared once for each hash, as long as the hash is remembered.

@@ -12,7 +12,7 @@ use crate::{
 };
 use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::U256;
-use rand::{RngExt, SeedableRng, seq::IndexedRandom};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use std::{mem, sync::Arc};
 
@@ -27,8 +27,6 @@ const MAX_GAS: u64 = 2_000_000_000;
 const PLAIN_CONSTRUCTOR_GAS: u64 = 60_000_000;
 /// The number that is tried next if plain arguments run out of gas, since an amount may be a count.
 const FEW: u64 = 4;
-/// One half, with 18 decimals.
-const FRACTION: u64 = 500_000_000_000_000_000;
 
 /// A world that is being tried out.
 pub(super) struct Draft<'a> {
@@ -149,21 +147,6 @@ impl<'a> Draft<'a> {
             }
         }
         transaction
-    }
-
-    /// A call with one argument smaller, zero or mutated.
-    pub(super) fn with_one_change(&mut self, call: &Transaction) -> Transaction {
-        let (mut changed, function) = (call.clone(), self.generator.calls.function(call.call));
-        let mut numbers = call.words(&self.generator.calls);
-        numbers.retain(|(field, _)| matches!(field.leaf(function), Some(Type::Uint(_))));
-        match numbers.choose(&mut self.rng).filter(|_| self.rng.random_ratio(2, 3)) {
-            Some((field, word)) => {
-                let smaller = [U256::from(FRACTION).min(*word / U256::from(10)), U256::from(100), U256::ZERO];
-                changed.set_word(function, field, smaller[self.rng.random_range(0..smaller.len())]);
-            }
-            None => drop(self.generator.mutate_transaction(&mut self.rng, &mut changed)),
-        }
-        Transaction { value: U256::ZERO, env: EnvStep::default(), ..changed }
     }
 
     /// The branches that the last call ran.

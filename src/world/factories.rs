@@ -6,12 +6,14 @@ use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
     evm::{Snapshot, Status},
-    input::{CallId, InstanceId, Transaction},
+    input::{CallId, InstanceId, Transaction, Type},
 };
-use alloy_primitives::Address;
+use alloy_primitives::{Address, U256};
 
 /// How often each function of a factory is tried, each time with other words; chosen by hand.
-const TRIES: usize = 256;
+const TRIES: usize = 64;
+/// The numbers that replace a larger one, the first first: a half and a tenth with 18 decimals, and a percentage.
+const SMALLER: [u64; 3] = [500_000_000_000_000_000, 100_000_000_000_000_000, 100];
 /// Factories of one contract that are tried; chosen by hand.
 const MAX_FACTORIES: usize = 3;
 
@@ -37,39 +39,63 @@ pub(super) fn factories(build: &Build, programs: &Programs, main: ContractId) ->
 }
 
 impl Draft<'_> {
-    /// A call of the factory that creates the main instance, and the state after it.
+    /// A call of the factory that creates the main instance, and the state after it. Plain arguments are changed one at a time, for as
+    /// long as the call gets further; then arguments are drawn at random.
     pub(super) fn create_main(&mut self, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
         let table = self.generator.calls.clone();
         let functions: Vec<CallId> =
             table.state_changing().iter().copied().filter(|call| call.target == FACTORY).collect();
-        // For each function the call that got furthest, with its number of branches.
-        let mut furthest: Vec<(u64, Transaction)> = functions.iter().map(|call| (0, self.plain_call(*call))).collect();
-        for attempt in 0..TRIES {
-            for (most, best) in &mut furthest {
-                let transaction = match attempt {
-                    0 => best.clone(),
-                    _ if attempt % 4 == 0 => self.generator.transaction(&mut self.rng, best.call),
-                    _ => self.with_one_change(best),
-                };
-                let (outcome, after) = self.act(Action::Call(&transaction), state);
-                if self.branches() > *most {
-                    (*most, *best) = (self.branches(), transaction.clone());
-                }
-                if outcome.status != Status::Success || after.has_created_the_same(state) {
-                    continue;
-                }
-                let is_main = |at: &Address| {
-                    let programs = self.programs.recognise(&after.code(*at), Stage::Runtime);
-                    programs.iter().any(|id| self.programs.get(*id).contract == self.main)
-                };
-                let created = after.created().find(is_main);
-                if let Some(at) = created {
-                    self.companions.created_at = Some(at);
-                    self.renew_calls();
-                    return Some((transaction, after));
+        let plain: Vec<Transaction> = functions.iter().map(|call| self.plain_call(*call)).collect();
+        if let Some(found) = plain.into_iter().find_map(|call| self.climb(call, state)) {
+            return Some(found);
+        }
+        functions.iter().cycle().take((TRIES - 1) * functions.len()).find_map(|call| {
+            let call = self.generator.transaction(&mut self.rng, *call);
+            self.creating(&call, state).map(|after| (call, after))
+        })
+    }
+
+    /// Makes one number of a call smaller at a time, and keeps each change after which more branches run.
+    fn climb(&mut self, mut call: Transaction, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
+        let table = self.generator.calls.clone();
+        let function = table.function(call.call);
+        let mut candidates = vec![call.clone()];
+        let (mut furthest, mut tries) = (0, 0..TRIES);
+        while let Some((candidate, _)) = candidates.pop().zip(tries.next()) {
+            if let Some(after) = self.creating(&candidate, state) {
+                return Some((candidate, after));
+            }
+            if self.branches() <= furthest {
+                continue;
+            }
+            (furthest, call) = (self.branches(), candidate);
+            let numbers =
+                call.words(&table).into_iter().filter(|(it, _)| matches!(it.leaf(function), Some(Type::Uint(_))));
+            let numbers = Vec::from_iter(numbers.rev());
+            candidates.clear();
+            for smaller in SMALLER.map(U256::from).into_iter().rev() {
+                for (field, _) in numbers.iter().filter(|(_, word)| smaller < *word) {
+                    let mut changed = call.clone();
+                    changed.set_word(function, field, smaller);
+                    candidates.push(changed);
                 }
             }
         }
         None
+    }
+
+    /// The state after a call, if it creates the main instance.
+    fn creating(&mut self, call: &Transaction, state: &Snapshot) -> Option<Snapshot> {
+        let (outcome, after) = self.act(Action::Call(call), state);
+        if outcome.status != Status::Success || after.has_created_the_same(state) {
+            return None;
+        }
+        let is_main = |at: &Address| {
+            let programs = self.programs.recognise(&after.code(*at), Stage::Runtime);
+            programs.iter().any(|id| self.programs.get(*id).contract == self.main)
+        };
+        self.companions.created_at = Some(after.created().find(is_main)?);
+        self.renew_calls();
+        Some(after)
     }
 }

@@ -51,7 +51,16 @@ static ARTIFACTS: LazyLock<Artifacts> =
     LazyLock::new(|| serde_json::from_str(include_str!("mocks.json")).expect("mocks.json is solc's output"));
 
 impl Mock {
-    pub(super) const ALL: [Self; 8] = [Self::Erc20, Self::Usdc, Self::Weth, Self::Erc721, Self::Erc1155, Self::PriceFeed, Self::FeeToken, Self::CallbackToken];
+    pub(super) const ALL: [Self; 8] = [
+        Self::Erc20,
+        Self::Usdc,
+        Self::Weth,
+        Self::Erc721,
+        Self::Erc1155,
+        Self::PriceFeed,
+        Self::FeeToken,
+        Self::CallbackToken,
+    ];
 
     /// The mock that implements a contract type.
     pub(super) fn implementing(name: &str, abi: &JsonAbi) -> Option<Self> {
@@ -98,7 +107,9 @@ impl Mock {
     /// Whether the fuzzer calls this function. It never burns another account's tokens or adds a minter.
     pub(super) fn is_fuzzed(self, function: &str) -> bool {
         match self {
-            Self::Erc20 | Self::Usdc | Self::Weth | Self::FeeToken | Self::CallbackToken => matches!(function, "transfer" | "approve" | "mint" | "deposit"),
+            Self::Erc20 | Self::Usdc | Self::Weth | Self::FeeToken | Self::CallbackToken => {
+                matches!(function, "transfer" | "approve" | "mint" | "deposit")
+            }
             Self::Erc721 | Self::Erc1155 => {
                 function.starts_with("safe") || matches!(function, "transferFrom" | "setApprovalForAll" | "mint")
             }

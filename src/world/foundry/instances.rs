@@ -12,6 +12,7 @@ use crate::{
         ground::World,
     },
 };
+use alloy_json_abi::Function;
 use alloy_primitives::{Address, U256};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -142,12 +143,18 @@ fn contract_at(
     let code = state.code(address);
     let code = minimal_proxy_of(&code).map_or(code, |implementation| state.code(implementation));
     let own = programs.recognise(&code, Stage::Runtime).first().map(|id| programs.get(*id).contract);
-    let has = |of: ContractId, selector: [u8; 4]| {
-        build.contract(of).abi.functions().any(|function| function.selector().0 == selector)
+    let has = |of: ContractId, wanted: &Function| {
+        build
+            .contract(of)
+            .abi
+            .function(&wanted.name)
+            .into_iter()
+            .flatten()
+            .any(|it| it.signature() == wanted.signature())
     };
     let declared = declared.filter(|of| {
         let mut functions = build.contract(*of).abi.functions();
-        own.is_none_or(|own| functions.any(|function| !has(own, function.selector().0)))
+        own.is_none_or(|own| functions.any(|function| !has(own, function)))
     });
     declared.or(own).or_else(|| by_selectors(&code, build))
 }
