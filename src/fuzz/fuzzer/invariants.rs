@@ -14,8 +14,10 @@ use rand::{Rng, RngExt};
 use revm::bytecode::opcode;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// In a run of calls, one in this many states is checked, beside the last one and those that are new. Heuristic.
-const STATE_INTERVAL: u32 = 4;
+/// Beyond this percentage of all gas, invariants are called only in new states and after several calls. Heuristic.
+const MAX_SHARE: u64 = 33;
+/// That many calls. Heuristic.
+const SEVERAL: usize = 8;
 /// A reported invariant is called in one of this many checks, since it may have other assertions. Heuristic.
 const REPORTED_INTERVAL: u32 = 16;
 
@@ -28,7 +30,7 @@ pub(super) struct Unchecked {
     pub(super) state: Arc<State>,
     /// The changes since the last state that was checked.
     pub(super) changes: Changes,
-    /// Whether it is on a new path or has new values.
+    /// Whether it is kept to start from.
     pub(super) is_new: bool,
 }
 
@@ -45,6 +47,8 @@ pub(super) struct Invariants {
     known: BTreeMap<CallId, Invariant>,
     /// In the order in which they were reached.
     pub(super) unchecked: Vec<Unchecked>,
+    /// The gas that their calls took.
+    pub(super) gas: u64,
 }
 
 impl Invariants {
@@ -83,17 +87,25 @@ impl Invariants {
         violation.is_some_and(|it| session.findings.get(&it).is_some()) && !rng.random_ratio(1, REPORTED_INTERVAL)
     }
 
-    /// The latest unchecked state. It takes over the changes of the states before it that are skipped.
-    pub(super) fn next(&mut self, rng: &mut impl Rng) -> Option<Unchecked> {
-        let mut next = self.unchecked.pop()?;
-        let mut first = next.state.clone();
-        while let Some(skipped) = self.unchecked.pop_if(|earlier| {
-            let is_parent = first.from.as_ref().is_some_and(|(before, _)| Arc::ptr_eq(before, &earlier.state));
-            is_parent && !earlier.is_new && !rng.random_ratio(1, STATE_INTERVAL)
-        }) {
-            next.changes.extend(skipped.changes);
-            first = skipped.state;
+    /// The latest unchecked state that is worth the cost, if all work has taken `all_gas`. It takes over the changes of the states
+    /// before it that are skipped.
+    pub(super) fn next(&mut self, all_gas: u64) -> Option<Unchecked> {
+        loop {
+            let mut next = self.unchecked.pop()?;
+            if self.gas <= all_gas / 100 * MAX_SHARE {
+                return Some(next);
+            }
+            let (mut first, mut calls) = (next.state.clone(), 1);
+            while let Some(skipped) = self.unchecked.pop_if(|earlier| {
+                let is_parent = first.from.as_ref().is_some_and(|(before, _)| Arc::ptr_eq(before, &earlier.state));
+                is_parent && !earlier.is_new && calls < SEVERAL
+            }) {
+                next.changes.extend(skipped.changes);
+                (first, calls) = (skipped.state, calls + 1);
+            }
+            if next.is_new || calls == SEVERAL {
+                return Some(next);
+            }
         }
-        Some(next)
     }
 }

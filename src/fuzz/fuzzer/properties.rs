@@ -69,15 +69,17 @@ impl Context {
 
     /// Calls the invariants in the states to which the last step led.
     pub(super) fn check_properties(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        while let Some(unchecked) = self.invariants.next(&mut self.rng) {
+        while let Some(unchecked) = self.invariants.next(self.cost.total) {
             let mut affected: Vec<CallId> = self.affected(&unchecked.changes).collect();
             affected.retain(|call| !self.invariants.is_resting(*call, &self.session, &mut self.rng));
             if budget.left() < affected.len() as u64 {
                 return self.invariants.unchecked.push(unchecked);
             }
+            let before = self.cost.total;
             for invariant in affected {
                 self.call_property(executor, &unchecked.state, (invariant, 0), budget);
             }
+            self.invariants.gas += self.cost.total - before;
         }
     }
 
