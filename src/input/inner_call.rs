@@ -144,6 +144,12 @@ impl Generator {
     }
 }
 
+/// The indices of an address and of the calldata for it, if these parameters have both.
+pub(crate) fn forwarding_parameters(parameters: &[Parameter]) -> Option<[usize; 2]> {
+    let data = parameters.iter().position(|it| it.ty == Type::Bytes && is_data(it))?;
+    Some([parameters[..data].iter().rposition(|it| is_address(&it.ty))?, data])
+}
+
 /// Whether bytes, or a list of them, may be calldata. A signature is none.
 fn is_data(parameter: &Parameter) -> bool {
     let is_bytes = match &parameter.ty {

@@ -52,6 +52,7 @@ pub use dictionary::Dictionary;
 pub use env::{BlockReads, BlockWords, EnvStep};
 pub use error::InputError;
 pub use generate::Generator;
+pub(crate) use inner_call::forwarding_parameters;
 pub use interface::{Function, FunctionId, FunctionKind, Interface, Mutability};
 pub use leaves::{addresses_mut, replace_text, text as text_of};
 pub use made_calls::MadeCalls;

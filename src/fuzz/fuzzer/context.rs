@@ -2,8 +2,9 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants, keys::KnownKeys, rerun::Rerun,
-    sampling::Sampling, successes::Successes, unanswered::Unanswered, unpaid::UnpaidCall, withdrawals::Withdrawals,
+    cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants, keys::KnownKeys, mutations::Mutations,
+    rerun::Rerun, sampling::Sampling, successes::Successes, unanswered::Unanswered, unpaid::UnpaidCall,
+    withdrawals::Withdrawals,
 };
 use crate::{
     code::Stage,
@@ -50,6 +51,7 @@ pub(super) struct Context {
     /// The number of evictions that it has followed.
     evictions: u64,
     pub(super) successes: Successes,
+    pub(super) mutations: Mutations,
     pub(super) search: Search,
     pub(super) guidance: Guidance,
     /// Transactions since new code was last reached.
@@ -129,6 +131,7 @@ impl Context {
             roots: Vec::new(),
             corpus: LocalCorpus::new(session.tuning.clone()),
             successes: Successes::default(),
+            mutations: Mutations::default(),
             cursor: 0,
             evictions: 0,
             search: Search::new(

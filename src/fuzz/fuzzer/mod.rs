@@ -13,6 +13,7 @@ mod invariants;
 mod keys;
 mod literal_senders;
 mod model;
+mod mutations;
 mod pick;
 mod properties;
 mod receive;

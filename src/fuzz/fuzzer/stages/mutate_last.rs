@@ -4,6 +4,7 @@ use super::{mutate_sequence::mutate_sequence_of, stage::Stage};
 use crate::{
     evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    harness::HarnessKind,
     search::KeepState,
 };
 use rand::RngExt;
@@ -28,6 +29,16 @@ impl Stage for MutateLast {
                 continue;
             }
             let mut transaction = cx.again(entry.transaction.clone());
+            // A test that fails is what is looked for.
+            let is_plain = cx.session.harness.kind() == HarnessKind::Contract;
+            if is_plain && cx.successes.includes(&entry) && cx.rng.random_ratio(3, 4) {
+                let field = cx.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
+                let executed = cx.execute(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+                field
+                    .into_iter()
+                    .for_each(|field| cx.mutations.count(entry.transaction.call, field, executed.succeeded));
+                continue;
+            }
             for _ in 0..=cx.rng.random_range(0..4_u32) / 3 {
                 cx.generator.mutate_transaction(&mut cx.rng, &mut transaction);
             }

@@ -13,6 +13,8 @@ use std::sync::Arc;
 
 /// The most calls before an example that are repeated for it. Heuristic.
 const MAX_ENABLERS: usize = 3;
+/// Examples that are drawn for the next call. Heuristic.
+const CANDIDATES: usize = 3;
 
 pub(super) struct Recombine;
 
@@ -24,16 +26,20 @@ impl Stage for Recombine {
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let Some(mut example) = cx.successes.any_writer(&mut cx.rng) else { return };
-        let mut state = if cx.rng.random() { example.state.clone() } else { cx.pick_state() };
+        let mut state = if cx.rng.random_ratio(3, 4) { example.state.clone() } else { cx.pick_state() };
         for _ in 0..cx.rng.random_range(2..=2 * cx.tuning.max_walk) {
             if budget.is_spent() || state.depth >= cx.max_depth {
                 return;
             }
-            let call = varied(cx, &example.transaction);
+            let mut call = varied(cx, &example.transaction);
+            follow_structs(cx, &state, &mut call);
             let next = cx.execute(executor, &state, call, KeepState::Yes, budget).next;
             state = next.or_else(|| enabled(cx, executor, &state, &example, budget)).unwrap_or(state);
             if !cx.rng.random_ratio(1, 6) {
-                example = cx.successes.any_writer(&mut cx.rng).unwrap_or(example);
+                // One of the same deployment is more likely to succeed.
+                let others = Vec::from_iter((0..CANDIDATES).filter_map(|_| cx.successes.any_writer(&mut cx.rng)));
+                let other = others.iter().find(|it| Arc::ptr_eq(&it.state.setup, &state.setup)).or(others.first());
+                example = other.cloned().unwrap_or(example);
             }
         }
     }
@@ -44,7 +50,7 @@ fn varied(cx: &mut Context, example: &Transaction) -> Transaction {
     let (mut call, calls) = (cx.again(example.clone()), cx.generator.calls.clone());
     match cx.rng.random_range(0..4_u32) {
         0 | 1 => {}
-        2 => drop(cx.generator.mutate_transaction(&mut cx.rng, &mut call)),
+        2 => drop(cx.mutations.mutate(&cx.generator, &mut cx.rng, &mut call)),
         _ => {
             let mut amounts = call.words(&calls);
             let function = calls.function(call.call);
@@ -58,6 +64,18 @@ fn varied(cx: &mut Context, example: &Transaction) -> Transaction {
         }
     }
     call
+}
+
+/// Gives a call the structs that the last call took, which often name a market or an order.
+fn follow_structs(cx: &Context, state: &State, call: &mut Transaction) {
+    let (calls, Some((_, last))) = (&cx.generator.calls, &state.from) else { return };
+    let passed = || calls.function(last.call).inputs.iter().zip(&last.arguments).filter(|_| last.call != call.call);
+    let inputs = calls.function(call.call).inputs.iter().enumerate();
+    let structs = inputs.filter(|(_, input)| matches!(input.ty, Type::Tuple { .. }));
+    let same = structs.filter_map(|(at, input)| Some((at, passed().find(|(it, _)| it.ty == input.ty)?.1.clone())));
+    for (at, value) in Vec::from_iter(same) {
+        call.arguments[at] = value;
+    }
 }
 
 /// The state after the last calls that led to an example, and the example itself, if that succeeds.

@@ -5,11 +5,12 @@ use crate::{
     corpus::State,
     evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{CallId, EnvStep, InstanceId, Transaction, Value},
+    input::{CallId, EnvStep, InstanceId, Transaction, Value, forwarding_parameters},
     search::KeepState,
 };
+use alloy_primitives::U256;
 use rand::{RngExt, seq::IndexedRandom};
-use std::collections::VecDeque;
+use std::{collections::VecDeque, sync::Arc};
 
 /// Calls of one function in one step. Heuristic.
 const TRIES: usize = 4;
@@ -64,12 +65,40 @@ impl Stage for Unblock {
                 None => Transaction { env: EnvStep::default(), ..cx.generator.transaction(&mut cx.rng, function) },
             };
             borrow(cx, &state, &mut call);
+            if cx.rng.random_ratio(1, 4)
+                && let Some((start, forwarded)) = forwarded(cx, &call)
+            {
+                cx.execute(executor, &start, forwarded, KeepState::IfNewPath, budget);
+                continue;
+            }
             if cx.execute(executor, &state, call, KeepState::IfNewPath, budget).succeeded {
                 self.in_vain = 0;
                 return;
             }
         }
     }
+}
+
+/// A call that has succeeded, changed so that it hands on this one, with the state in which it did. A wallet's own functions can be
+/// called in no other way.
+fn forwarded(cx: &mut Context, inner: &Transaction) -> Option<(Arc<State>, Transaction)> {
+    let calls = cx.generator.calls.clone();
+    let places = |call: CallId| Some((call, forwarding_parameters(&calls.function(call).inputs)?));
+    let forwarders = calls.state_changing().iter().filter(|call| cx.successes.has(**call)).filter_map(|it| places(*it));
+    let (function, [target, data]) = *Vec::from_iter(forwarders).choose(&mut cx.rng)?;
+    let example = cx.successes.example_of(function, &mut cx.rng)?;
+    let mut call = cx.again(example.transaction.clone());
+    for argument in call.arguments.iter_mut().skip(target) {
+        // Amounts of ether and gas, and the kind of call.
+        if let Value::Uint(number, _) = argument
+            && cx.rng.random_ratio(7, 8)
+        {
+            *number = U256::ZERO;
+        }
+    }
+    call.arguments[target] = Value::Address(calls.instance(inner.call.target).address);
+    call.arguments[data] = Value::Bytes(inner.calldata(&calls));
+    Some((example.state.clone(), call))
 }
 
 /// Gives a call the sender of the last call or another one, a wait, and arguments of the calls that led to a state.

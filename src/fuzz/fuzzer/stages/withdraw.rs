@@ -64,7 +64,11 @@ fn withdraw(cx: &mut Context, executor: &mut Executor, state: &Arc<State>, budge
             if cx.rng.random() {
                 cx.reuse_arguments(state, &mut transaction);
             }
-            cx.execute(executor, state, transaction, KeepState::IfNewPath, budget);
+            // A contract that does not debit the balance pays again.
+            let paid = cx.execute(executor, state, transaction.clone(), KeepState::Yes, budget).next;
+            if let Some(paid) = paid.filter(|_| !budget.is_spent()) {
+                cx.execute(executor, &paid, transaction, KeepState::IfNewPath, budget);
+            }
         }
         withdraw_in_turn(cx, executor, state, made, &withdrawal, budget);
     }
