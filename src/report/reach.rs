@@ -32,13 +32,21 @@ impl Report {
         campaign: Option<&Campaign>,
     ) {
         let reach = self.reach.get_or_insert_default();
-        let of = |callers| FileCoverage::of_project(name, project, build, contracts, campaign, callers);
+        let products = project.config.products();
+        let is_production = |file: &str| products.support(file, "").is_none();
+        let of = |callers| {
+            let files = FileCoverage::of_project(name, project, build, contracts, campaign, callers);
+            files.into_iter().filter(|it| is_production(&it.file))
+        };
         reach.fuzzer.extend(of(Callers::Fuzzer));
         reach.tests.extend(of(Callers::Tests));
         let Some(campaign) = campaign else { return };
         for (id, span) in &campaign.succeeded(build, Callers::Tests) - &campaign.succeeded(build, Callers::Fuzzer) {
             let source = build.source(id);
-            if project.role(&source.path) == FileRole::Contract && source.ast.function_at(span).is_some() {
+            if project.role(&source.path) == FileRole::Contract
+                && is_production(&source.name)
+                && source.ast.function_at(span).is_some()
+            {
                 let line = source.lines.line(span.start);
                 reach.only_in_tests.push((path(name, &source.name), line, function_name(build, (id, span))));
             }

@@ -20,6 +20,7 @@ mod known;
 mod layers;
 mod one_file;
 mod other_fuzzers;
+mod reach;
 mod replay;
 mod report_schema;
 mod reports;
