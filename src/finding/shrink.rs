@@ -11,6 +11,7 @@ mod caller;
 mod functions;
 mod hashed;
 mod large;
+mod passes;
 mod repeats;
 mod together;
 
@@ -25,6 +26,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use caller::Caller;
+use passes::Step;
 pub(super) use repeats::merged_repeats;
 use std::collections::BTreeSet;
 
@@ -38,8 +40,6 @@ const MOST_FOLDED: u64 = 20;
 const LARGE: u64 = 1 << 16;
 /// Remainders that are tried for a large word; chosen by hand.
 const MAX_REMAINDERS: usize = 32;
-/// The step after the last round.
-const ROUNDING: usize = usize::MAX;
 /// Steps of a setup from which on several are removed at once; chosen by hand.
 const FEW_STEPS: usize = 8;
 
@@ -57,8 +57,7 @@ pub struct Shrinker {
     best: Sequence,
     /// The smallest sequence at the beginning of this round: a round that changes nothing is the last one.
     before: Sequence,
-    /// The next step of the round.
-    step: usize,
+    step: Step,
     /// Whether each candidate of this step failed, in the order of trying.
     answers: Vec<bool>,
     /// Candidates tried so far, in all steps.
@@ -68,7 +67,7 @@ pub struct Shrinker {
 impl Shrinker {
     /// A shrinker that has tried nothing yet.
     pub fn of(sequence: Sequence) -> Self {
-        Self { before: sequence.clone(), best: sequence, step: 0, answers: Vec::new(), tries: 0 }
+        Self { before: sequence.clone(), best: sequence, step: Step::FIRST, answers: Vec::new(), tries: 0 }
     }
 
     /// The smallest failing sequence so far.
@@ -89,29 +88,29 @@ impl Shrinker {
                 tries: &mut self.tries,
                 interrupted: false,
             };
-            let is_last = attempt.make_step(self.step);
+            self.step.make(&mut attempt);
             if attempt.interrupted {
                 return false;
             }
             self.best = attempt.best;
             self.answers.clear();
-            if self.step == ROUNDING || self.tries >= MAX_TRIES {
+            let Some(next) = self.step.next(&self.best, self.best != self.before).filter(|_| self.tries < MAX_TRIES)
+            else {
                 return true;
-            }
-            self.step += 1;
-            if is_last {
-                self.step = if self.best == self.before { ROUNDING } else { 0 };
+            };
+            if next == Step::FIRST {
                 self.before = self.best.clone();
             }
+            self.step = next;
         }
     }
 }
 
 /// One step, from its beginning. The answers up to the interruption are known.
-struct Attempt<'a, F> {
+struct Attempt<'a> {
     harness: &'a Harness,
     best: Sequence,
-    fails: &'a mut F,
+    fails: &'a mut dyn FnMut(&Sequence) -> Option<bool>,
     answers: &'a mut Vec<bool>,
     /// The number of candidates so far in this attempt.
     asked: usize,
@@ -119,42 +118,7 @@ struct Attempt<'a, F> {
     interrupted: bool,
 }
 
-impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
-    /// Makes one step of a round. Returns whether it is the last one.
-    fn make_step(&mut self, step: usize) -> bool {
-        match step {
-            ROUNDING => self.round_large(),
-            // What a test contract sets up is as it is.
-            0 if self.harness.has_fixed_setup() => {}
-            0 => self.drop_unused_instances(),
-            1 => self.drop_calls(),
-            2 => {
-                self.drop_reactions();
-                self.rename_accounts();
-                self.rename_created();
-                self.lower_together();
-                self.scale();
-                self.trade();
-                self.balance();
-                if !self.harness.has_fixed_setup() {
-                    self.pay_by_calls();
-                }
-                self.shorten_together();
-                self.lower_hashed();
-                self.name_first_functions();
-                self.order_calls();
-            }
-            _ if step - 3 < self.best.transactions.len() => self.simplify_call(step - 3),
-            _ => {
-                if !self.harness.has_fixed_setup() {
-                    self.simplify_setup();
-                }
-                return true;
-            }
-        }
-        false
-    }
-
+impl Attempt<'_> {
     /// Keeps the candidate if it differs and still fails.
     fn keep(&mut self, candidate: Sequence) -> bool {
         if self.interrupted

@@ -26,7 +26,7 @@ impl Part {
     }
 }
 
-impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
+impl Attempt<'_> {
     /// Replaces an account by another one everywhere: a sender and an address in an argument may have to be equal. Where there have to
     /// be two, the one who comes first gets the first name.
     pub(super) fn rename_accounts(&mut self) {

@@ -1,9 +1,9 @@
 //! Functions that serve alike: of those that take the same, the first one is called.
 
 use super::Attempt;
-use crate::input::{CallId, Function, FunctionKind, Sequence, Type};
+use crate::input::{CallId, Function, FunctionKind, Type};
 
-impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
+impl Attempt<'_> {
     /// Calls the first function of a contract that takes the same and serves as well: whether something is put or minted may make no
     /// difference. The last call shows what fails.
     pub(super) fn name_first_functions(&mut self) {

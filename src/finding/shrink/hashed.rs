@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 /// Numbers that are tried for what was hashed.
 const SIMPLEST: [U256; 2] = [U256::ZERO, U256::ONE];
 
-impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
+impl Attempt<'_> {
     /// Lowers words that a call passes and that are hashed, with the hash wherever it is passed.
     pub(super) fn lower_hashed(&mut self) {
         let calls = self.harness.calls.clone();

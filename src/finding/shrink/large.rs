@@ -1,13 +1,13 @@
 //! Large numbers, of which the smallest that fails says nothing, become powers of two: what wraps around or is cut off is a matter of bits.
 
 use super::{Attempt, together::is_number};
-use crate::input::{CallTable, Field, Sequence, Transaction, brief::short};
+use crate::input::{CallTable, Field, Transaction, brief::short};
 use alloy_primitives::U256;
 
 /// Bits from which on a number is large; chosen by hand.
 const LARGE_BITS: usize = 64;
 
-impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
+impl Attempt<'_> {
     /// Puts the least power of two that fails in the place of each large number that has no short form, or is a bit more than one, if need
     /// be without the ether that is paid along: what is due for it may wrap around to nothing.
     pub(super) fn round_large(&mut self) {

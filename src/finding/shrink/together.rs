@@ -23,7 +23,7 @@ const SIMPLE: u8 = b'a';
 /// Numbers up to this one are as simple as they get.
 const SMALL: U256 = U256::from_limbs([2, 0, 0, 0]);
 
-impl<F: FnMut(&Sequence) -> Option<bool>> Attempt<'_, F> {
+impl Attempt<'_> {
     /// Lowers numbers that occur in several places, everywhere at once: what was paid in and what is paid out may have to be
     /// equal, or what a token was deployed with and what is burnt of it.
     pub(super) fn lower_together(&mut self) {
