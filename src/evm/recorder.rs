@@ -820,7 +820,7 @@ mod tests {
             enter(&mut recorder, B256::ZERO, TWO);
             recorder.visit(0);
             recorder.fail(FailureKind::Invalid, 1, None);
-            recorder.leave(FrameEnd::Revert, &Bytes::new());
+            recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
         }
         recorder.visit(2);
         recorder.fail(FailureKind::Panic(1), 3, None);
@@ -834,7 +834,7 @@ mod tests {
         enter(&mut recorder, B256::ZERO, TWO);
         recorder.visit(0);
         recorder.fail(FailureKind::Event, 1, None);
-        recorder.leave(FrameEnd::Revert, &Bytes::new());
+        recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
         assert_eq!(recorder.observation.failures, []);
         recorder.visit(0);
         recorder.fail(FailureKind::Event, 1, None);
@@ -847,7 +847,7 @@ mod tests {
         for number in 1..=10 * MAX_KNOWN {
             enter(&mut recorder, U256::from(number).into(), TWO);
             assert!(recorder.is_ours(), "recognised, remembered or not");
-            recorder.leave(FrameEnd::Success, &Bytes::new());
+            recorder.leave(FrameEnd::Success, &Bytes::new(), None);
             assert!(recorder.known.len() <= MAX_KNOWN);
         }
     }

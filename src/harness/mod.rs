@@ -21,7 +21,7 @@ use crate::{
     project::{Config, WorldConfig, crytic::CryticConfig},
     world::{
         Account, Blueprint, Plan, Plans, World, WorldError,
-        configured_values::{fixed_arguments, reconfigured},
+        configured_values::{fixed_arguments, with_configured_calls},
         crytic::config_of,
         foundry::{SetUpWorld, is_suite, only_sets_up},
         inherited_definition, minimal_proxy_of,
@@ -347,11 +347,12 @@ impl Harness {
         self.world.declared_setup.as_ref().filter(covers).unwrap_or(&self.setup)
     }
 
-    /// A stored sequence, changed to fit the present configuration.
+    /// A sequence of a stored corpus, changed to fit the present configuration. A finding gets no calls added, since shrinking has
+    /// removed those that it does not need.
     pub(crate) fn conform(&self, sequence: Sequence) -> Sequence {
         let mut sequence = self.calls.conform(sequence);
         if !self.has_fixed_setup() {
-            sequence.setup = reconfigured(&sequence.setup, &self.calls, &self.setup, self.configured_calls);
+            sequence.setup = with_configured_calls(&sequence.setup, &self.setup, self.configured_calls);
         }
         sequence
     }

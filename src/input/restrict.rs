@@ -65,8 +65,9 @@ impl CallTable {
         }
     }
 
-    /// Converts a sequence that was stored under another configuration of Echidna or Medusa, or by an earlier release.
+    /// Converts a sequence that was stored under another configuration, or by an earlier release.
     pub(crate) fn conform(&self, mut sequence: Sequence) -> Sequence {
+        sequence.setup.deployments_mut().for_each(|deployment| self.fix_arguments(deployment));
         let Some((tests, setup)) =
             self.test_rules().and_then(|tests| Some((tests, self.setup_of(tests.setup.as_ref()?))))
         else {

@@ -32,15 +32,13 @@ pub(crate) fn fixed_arguments(config: &WorldConfig, table: &CallTable) -> Result
     Ok(fixed)
 }
 
-/// A stored setup under the present configuration: with the fixed arguments, and the `configured` calls at its end.
-pub(crate) fn reconfigured(stored: &Setup, table: &CallTable, planned: &Setup, configured: usize) -> Setup {
+/// A stored setup with the `configured` calls of the planned one at its end.
+pub(crate) fn with_configured_calls(stored: &Setup, planned: &Setup, configured: usize) -> Setup {
     let calls = &planned.steps()[planned.steps().len() - configured..];
     let mut steps = stored.steps().to_vec();
     if !steps.ends_with(calls) {
         steps.retain(|step| !calls.contains(step));
         steps.extend_from_slice(calls);
     }
-    let mut setup = Setup::new(steps).unwrap_or_else(|| stored.clone());
-    setup.deployments_mut().for_each(|deployment| table.fix_arguments(deployment));
-    setup
+    Setup::new(steps).unwrap_or_else(|| stored.clone())
 }

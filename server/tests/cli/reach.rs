@@ -90,15 +90,15 @@ fn configured_constructor_values_are_never_varied() {
 
 #[test]
 fn a_configured_call_applies_to_a_stored_corpus() {
-    let secret = alloy_primitives::keccak256(alloy_primitives::keccak256("sesame"));
+    let secret = "0x14d7296949c6b12cbe8de8cad7498bc35c2d92e58e61fbbc43c0a8d55a7bc74f";
     let source = format!(
         "contract Sale {{ bool isOpen; uint sold; uint cap; constructor(uint cap_) {{ cap = cap_; }}
-            function open(string calldata word) external {{ require(keccak256(abi.encode(keccak256(bytes(word)))) == {secret}); isOpen = true; }}
+            function open(string calldata word) external {{ require(keccak256(bytes(word)) == {secret}); isOpen = true; }}
             function buy(uint8 count) external {{ require(isOpen && sold < cap); sold += count; assert(sold <= cap); }} }}"
     );
     let project = project(&source, "");
     assert_eq!(oracles(&fuzz(&project, "--executions=3000 --corpus=corpus")), [""; 0]);
-    project.write("bellwether.toml", "[world.Sale]\nconstructor.cap_ = 9\ncalls = ['open(\"sesame\")']\n");
+    project.write("bellwether.toml", "[world.Sale]\nconstructor.cap_ = 9\ncalls = ['open(\"open sesame 2027\")']\n");
     assert_eq!(oracles(&fuzz(&project, "--executions=3000 --corpus=corpus")), ["assertion"]);
 }
 

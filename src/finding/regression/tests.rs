@@ -13,6 +13,7 @@ fn suite() -> Suite {
         balance: U256::from(1),
     };
     Suite {
+        chain_id: 1,
         contract: "Vault".to_owned(),
         name: "VaultBellwetherTest".to_owned(),
         pragmas: vec!["solidity ^0.8.20".to_owned()],

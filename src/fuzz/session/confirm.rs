@@ -60,7 +60,7 @@ impl Session {
 
     fn replay_one(&self, oracles: &mut OracleSet, old: &Finding) -> Option<Finding> {
         let adaptation = Adaptation::between(&old.harness.calls, &self.harness.calls);
-        let sequence = self.harness.conform(adaptation.sequence(&old.sequence));
+        let sequence = self.harness.calls.conform(adaptation.sequence(&old.sequence));
         let mut executor = self.harness.executor();
         let violations = finding::last_violations(&self.harness, &mut executor, oracles, &sequence);
         let text = |harness: &Harness, violation: &Violation| {

@@ -82,7 +82,7 @@ impl Session {
     }
 
     fn replay_one_kept(&self, oracles: &mut OracleSet, old: &KeptFinding) -> Option<Finding> {
-        let sequence = self.harness.conform(old.sequence.clone()?);
+        let sequence = old.sequence.clone()?;
         let mut executor = self.harness.executor();
         let violations = finding::last_violations(&self.harness, &mut executor, oracles, &sequence);
         let discovery = Discovery { elapsed: None, ..old.saved.discovery };
