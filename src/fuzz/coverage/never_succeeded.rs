@@ -2,6 +2,7 @@
 //! no check mark.
 
 use crate::{
+    code::Stage,
     compile::SourceRange,
     fuzz::session::{Session, call_records::MANY_CALLS, worlds::Worlds},
     harness::HarnessKind,
@@ -52,10 +53,17 @@ impl Worlds<'_> {
 }
 
 impl Session {
-    /// The number of calls of a function of the main instance, and their revert; `None` if one succeeded, also in the setup.
+    /// The number of calls of a function of the main instance, and their revert; `None` if one succeeded, also in the setup or inside another call.
     fn reverts_of(&self, signature: &str) -> Option<(u64, Option<String>)> {
-        let call = CallId::main(self.harness.interface().by_signature(signature)?.id);
-        if self.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call)) {
+        let function = self.harness.interface().by_signature(signature)?;
+        let (call, program) =
+            (CallId::main(function.id), self.harness.programs.id(self.harness.contract, Stage::Runtime));
+        let succeeded = self.shared.succeeded_functions.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_reached_inside = function.selector.is_some_and(|selector| succeeded.contains(&(program, selector)));
+        drop(succeeded);
+        if is_reached_inside
+            || self.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call))
+        {
             return None;
         }
         let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);

@@ -40,6 +40,17 @@ impl Context {
         }
     }
 
+    /// Makes one number of a call smaller by a power of two, or now and then larger.
+    pub(super) fn scale_amount(&mut self, call: &mut Transaction) {
+        let (mut amounts, function) = (call.words(&self.generator.calls), self.generator.calls.function(call.call));
+        amounts.retain(|(field, word)| word.bit_len() > 1 && matches!(field.leaf(function), Some(Type::Uint(_))));
+        if let Some((field, word)) = amounts.choose(&mut self.rng) {
+            let shift = self.rng.random_range(1..word.bit_len());
+            let scaled = if self.rng.random_ratio(2, 3) { *word >> shift } else { word.saturating_shl(shift.min(16)) };
+            self.generator.set_word(call, field, scaled);
+        }
+    }
+
     /// A sender that a call named: who was given something, or may do something from then on.
     fn named_by(&mut self, call: &Transaction) -> Option<Address> {
         let named = call.arguments.iter().filter_map(Value::as_address);
@@ -119,7 +130,7 @@ fn key_type(ty: &Type) -> Option<fn(U256) -> Value> {
 
 /// The parameters that two functions have in common, by their index in both: of the same type, and of the same name or the only
 /// ones of that type.
-fn in_common(wanted: &[Parameter], had: &[Parameter]) -> Vec<(usize, usize)> {
+pub(super) fn in_common(wanted: &[Parameter], had: &[Parameter]) -> Vec<(usize, usize)> {
     let bare = |parameter: &Parameter| parameter.name.trim_matches('_').to_lowercase();
     let is_only = |all: &[Parameter], ty: &Type| all.iter().filter(|parameter| parameter.ty == *ty).count() == 1;
     let same = |parameter: &Parameter| {

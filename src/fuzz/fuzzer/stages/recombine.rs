@@ -8,7 +8,7 @@ use crate::{
     input::{Transaction, Type},
     search::KeepState,
 };
-use rand::{RngExt, seq::IndexedRandom};
+use rand::RngExt;
 use std::sync::Arc;
 
 /// The most calls before an example that are repeated for it. Heuristic.
@@ -47,21 +47,11 @@ impl Stage for Recombine {
 
 /// The same call, one with an amount scaled, or a mutation.
 fn varied(cx: &mut Context, example: &Transaction) -> Transaction {
-    let (mut call, calls) = (cx.again(example.clone()), cx.generator.calls.clone());
+    let mut call = cx.again(example.clone());
     match cx.rng.random_range(0..4_u32) {
         0 | 1 => {}
         2 => drop(cx.mutations.mutate(&cx.generator, &mut cx.rng, &mut call)),
-        _ => {
-            let mut amounts = call.words(&calls);
-            let function = calls.function(call.call);
-            amounts.retain(|(field, word)| word.bit_len() > 1 && matches!(field.leaf(function), Some(Type::Uint(_))));
-            if let Some((field, word)) = amounts.choose(&mut cx.rng) {
-                let shift = cx.rng.random_range(1..word.bit_len());
-                let scaled =
-                    if cx.rng.random_ratio(2, 3) { *word >> shift } else { word.saturating_shl(shift.min(16)) };
-                cx.generator.set_word(&mut call, field, scaled);
-            }
-        }
+        _ => cx.scale_amount(&mut call),
     }
     call
 }

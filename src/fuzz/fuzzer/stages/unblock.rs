@@ -4,7 +4,7 @@ use super::stage::Stage;
 use crate::{
     corpus::State,
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context, reuse::in_common},
     input::{CallId, EnvStep, InstanceId, Transaction, Value, forwarding_parameters},
     search::KeepState,
 };
@@ -60,6 +60,14 @@ impl Stage for Unblock {
             if budget.is_spent() {
                 return;
             }
+            if let Some(furthest) = furthest.as_ref().filter(|_| cx.rng.random_ratio(1, 4)) {
+                // It may lack only a smaller amount, or a caller that answers its callback.
+                let mut call = cx.again(furthest.transaction.clone());
+                cx.scale_amount(&mut call);
+                let call = routed(cx, &call).unwrap_or(call);
+                cx.execute(executor, &furthest.state, call, KeepState::IfNewPath, budget);
+                continue;
+            }
             let mut call = match furthest.as_ref().filter(|_| cx.rng.random()) {
                 Some(furthest) => cx.again(furthest.transaction.clone()),
                 None => Transaction { env: EnvStep::default(), ..cx.generator.transaction(&mut cx.rng, function) },
@@ -77,6 +85,22 @@ impl Stage for Unblock {
             }
         }
     }
+}
+
+/// The same call through another instance that takes most of its parameters, as a router does. Half of the time there is none.
+fn routed(cx: &mut Context, inner: &Transaction) -> Option<Transaction> {
+    let calls = cx.generator.calls.clone();
+    let shared = |call: CallId| in_common(&calls.function(call).inputs, &calls.function(inner.call).inputs);
+    let is_router =
+        |call: &CallId| call.target != inner.call.target && 2 * shared(*call).len() > inner.arguments.len().max(2);
+    let routers = Vec::from_iter(calls.state_changing().iter().copied().filter(is_router));
+    let router = *routers.choose(&mut cx.rng).filter(|_| cx.rng.random())?;
+    let mut call =
+        Transaction { sender: inner.sender, env: inner.env, ..cx.generator.transaction(&mut cx.rng, router) };
+    for (at, from) in shared(router) {
+        call.arguments[at].clone_from(&inner.arguments[from]);
+    }
+    Some(call)
 }
 
 /// A call that has succeeded, changed so that it hands on this one, with the state in which it did. A wallet's own functions can be
