@@ -4,7 +4,7 @@
 use crate::output;
 use anyhow::Result;
 use bellwether::{
-    compile::{cache_folder, programs_in},
+    compile::{cache_folder, programs_in, project_folder},
     corpus::store::CorpusStore,
     project::{Project, ProjectWarning},
 };
@@ -33,7 +33,7 @@ pub(crate) fn open(path: &Path, trusted: bool) -> Result<Project> {
 /// Warns of mistakes in a project's configuration, of settings that are not followed, and of a cache that cannot be written.
 pub(crate) fn tell_warnings(project: &Project) {
     project.warnings.iter().for_each(tell_warning);
-    let cache = cache_folder(project);
+    let cache = project_folder(&cache_folder(project), &project.root);
     if let Err(error) = CorpusStore::check_folder(&cache) {
         output::note(&format!(
             "warning: the cache {} cannot be written ({error}), so the next run compiles everything again; make it writable",

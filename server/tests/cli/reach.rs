@@ -119,8 +119,9 @@ fn a_proxy_of_a_set_up_is_called_through_its_implementation() {
 
 #[test]
 fn a_child_is_created_by_its_factory_despite_many_checks() {
-    let source = "contract Child { Factory factory = Factory(msg.sender);
-            constructor(uint a, uint b, uint c, uint d) { require(a > 1 && a < 1e18); require(b > 1 && b < a); require(c > 1 && c < 1e18); require(d > 1e18); }
+    let source = "contract Child { Factory factory;
+            constructor(uint a, uint b, uint c, uint d) { require(a > 1 && a < 1e18); require(b > 1 && b < a); require(c > 1 && c < 1e18); require(d > 1e18);
+                factory = Factory(msg.sender); }
             function f(uint8 n) external view { assert(factory.fee() != n); } }
         contract Factory { uint public fee = 7; function make(uint a, uint b, uint c, uint d) external { new Child(a, b, c, d); } }";
     assert_eq!(oracles(&fuzz(&project(source, ""), "--executions=1000 --contract=Child")), ["assertion"]);
@@ -221,9 +222,12 @@ fn the_fuzzers_coverage_is_apart_from_that_of_the_tests() {
 fn a_wallet_is_made_to_call_itself() {
     let source = "contract Wallet { uint nonce; address owner = msg.sender;
         function run(address to, uint value, bytes calldata data, uint gasLimit, uint8 kind) external { require(msg.sender == owner); nonce++;
-            if (kind == 0) to.call{value: value, gas: gasLimit == 0 ? gasleft() : gasLimit % 999}(data); }
-        function setLimit(uint8 n) external { require(msg.sender == address(this)); nonce = n; assert(false); } }";
-    assert_eq!(oracles(&fuzz(&project(source, ""), "--executions=1500")), ["assertion"]);
+            if (kind == 0) { (bool ok,) = to.call{value: value, gas: gasLimit == 0 ? gasleft() : gasLimit % 999}(data); emit Ran(ok); } }
+        event Ran(bool ok);
+        function setLimit(uint8 n) external { require(msg.sender == address(this)); nonce = n; assert(n != 7); } }";
+    let report = fuzz(&project(source, ""), "--executions=5000");
+    assert_eq!(oracles(&report), ["assertion"]);
+    assert_eq!(report["contracts"][0]["never_succeeded"], Value::Null);
 }
 
 #[test]
