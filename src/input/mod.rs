@@ -8,7 +8,7 @@
 
 pub mod adapt;
 pub mod brief;
-mod call_text;
+pub(crate) mod call_text;
 pub mod calls;
 mod change_places;
 pub mod dictionary;
@@ -46,7 +46,6 @@ mod properties;
 pub use crate::deprecated::input::*;
 
 pub use adapt::Adaptation;
-pub(crate) use call_text::value_of_setting;
 pub use calls::{CallId, CallRules, CallTable, Delays, Instance, InstanceId, Origin, Property};
 pub use dictionary::Dictionary;
 pub use env::{BlockReads, BlockWords, EnvStep};

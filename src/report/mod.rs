@@ -208,6 +208,19 @@ impl Report {
         self.coverage.extend(FileCoverage::of_project(name, project, build, contracts, campaign, Callers::All));
     }
 
+    /// Adds the coverage of the fuzzer's own calls apart from that of the project's tests. The arguments are those of
+    /// [`add_coverage`](Self::add_coverage).
+    pub fn add_split_coverage(
+        &mut self,
+        name: &str,
+        project: &Project,
+        build: &Arc<Build>,
+        contracts: &[ContractId],
+        campaign: Option<&Campaign>,
+    ) {
+        self.reach.get_or_insert_default().add(name, project, build, contracts, campaign);
+    }
+
     /// Marks the findings of a project that are known.
     pub fn mark_known(&mut self, project: &str, known: impl Fn(&Finding) -> Option<Known>) {
         for reported in self.findings.iter_mut().filter(|reported| reported.project == project) {

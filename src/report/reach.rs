@@ -1,6 +1,10 @@
 //! [`Reach`] is the coverage of the fuzzer's own calls beside that of the project's tests.
 
-use super::{FileCoverage, Report, count::counted, coverage::function_name, path::path};
+use super::{
+    count::counted,
+    coverage::{FileCoverage, function_name},
+    path::path,
+};
 use crate::{
     compile::{Build, ContractId},
     fuzz::{BlockState, Callers, Campaign},
@@ -20,10 +24,9 @@ pub(super) struct Reach {
     reverts: u64,
 }
 
-impl Report {
-    /// Adds the coverage of the fuzzer's own calls apart from that of the project's tests. The arguments are those of
-    /// [`add_coverage`](Self::add_coverage).
-    pub fn add_split_coverage(
+impl Reach {
+    /// Adds a project.
+    pub(super) fn add(
         &mut self,
         name: &str,
         project: &Project,
@@ -31,15 +34,14 @@ impl Report {
         contracts: &[ContractId],
         campaign: Option<&Campaign>,
     ) {
-        let reach = self.reach.get_or_insert_default();
         let products = project.config.products();
         let is_production = |file: &str| products.support(file, "").is_none();
         let of = |callers| {
             let files = FileCoverage::of_project(name, project, build, contracts, campaign, callers);
             files.into_iter().filter(|it| is_production(&it.file))
         };
-        reach.fuzzer.extend(of(Callers::Fuzzer));
-        reach.tests.extend(of(Callers::Tests));
+        self.fuzzer.extend(of(Callers::Fuzzer));
+        self.tests.extend(of(Callers::Tests));
         let Some(campaign) = campaign else { return };
         for (id, span) in &campaign.succeeded(build, Callers::Tests) - &campaign.succeeded(build, Callers::Fuzzer) {
             let source = build.source(id);
@@ -48,19 +50,13 @@ impl Report {
                 && source.ast.function_at(span).is_some()
             {
                 let line = source.lines.line(span.start);
-                reach.only_in_tests.push((path(name, &source.name), line, function_name(build, (id, span))));
+                self.only_in_tests.push((path(name, &source.name), line, function_name(build, (id, span))));
             }
         }
         let (calls, reverts) = campaign.calls_and_reverts(build);
-        (reach.calls, reach.reverts) = (reach.calls + calls, reach.reverts + reverts);
+        (self.calls, self.reverts) = (self.calls + calls, self.reverts + reverts);
     }
-}
 
-fn has_line(file: &FileCoverage, line: u32) -> bool {
-    file.lines.get(&line) == Some(&BlockState::Reached)
-}
-
-impl Reach {
     /// The number of lines that the fuzzer and the tests have each reached, or not.
     fn lines(&self, by_fuzzer: bool, by_tests: bool) -> usize {
         let count = |(fuzzer, tests): (&FileCoverage, &FileCoverage)| {
@@ -103,4 +99,8 @@ impl Reach {
         }
         text
     }
+}
+
+fn has_line(file: &FileCoverage, line: u32) -> bool {
+    file.lines.get(&line) == Some(&BlockState::Reached)
 }

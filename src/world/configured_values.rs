@@ -2,7 +2,7 @@
 
 use super::{actors::ACTORS, ground::WorldError};
 use crate::{
-    input::{CallTable, Setup, Value, value_of_setting},
+    input::{CallTable, Setup, Value, call_text::value_of_setting},
     project::{WorldConfig, suggestion},
 };
 use alloy_primitives::Address;

@@ -91,7 +91,7 @@ fn a_callback_pays_each_token_what_it_is_told() {
 fn shifts_masks_and_remainders_are_inverted_across_a_call() {
     let calls = found(
         "function mix(uint x) external pure returns (uint) { return (x >> 13) % 1000003 * 7 / 3; }
-        function run(uint x) external view { assert(this.mix(x) != 777 * 7 || x & 0xff0 != 0xa50); }",
+        function run(uint64 x) external view { assert(this.mix(x) != 777 * 7 || x & 0xff0 != 0xa50); }",
     );
     let x: alloy_primitives::U256 = calls.trim_matches(|it: char| !it.is_ascii_digit()).parse().unwrap();
     assert_eq!((x.to::<u128>() >> 13) % 1_000_003, 2_331);

@@ -410,7 +410,8 @@ fn who_is_called_back_is_there_and_may_take_tokens() {
     let source = "contract Token {
             mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) public allowance;
             function approve(address to, uint256 n) external { allowance[msg.sender][to] = n; }
-            function mint(address to, uint256 n) external { balanceOf[to] += n; }
+            address minter = msg.sender;
+            function mint(address to, uint256 n) external { require(msg.sender == minter); balanceOf[to] += n; }
             function transferFrom(address from, address to, uint256 n) external {
                 allowance[from][msg.sender] -= n; balanceOf[from] -= n; balanceOf[to] += n;
             }

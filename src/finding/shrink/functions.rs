@@ -1,6 +1,6 @@
 //! Functions that serve alike: of those that take the same, the first one is called.
 
-use super::Attempt;
+use super::attempt::Attempt;
 use crate::input::{CallId, Function, FunctionKind, Type};
 
 impl Attempt<'_> {

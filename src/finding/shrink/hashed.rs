@@ -1,6 +1,6 @@
 //! What a hash was made of is lowered along with the hash: an answer that was committed to, and that is given.
 
-use super::Attempt;
+use super::attempt::Attempt;
 use crate::input::{CallTable, Sequence, set_word, words};
 use alloy_primitives::{U256, keccak256};
 use std::collections::BTreeSet;

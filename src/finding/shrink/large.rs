@@ -1,6 +1,6 @@
 //! Large numbers, of which the smallest that fails says nothing, become powers of two: what wraps around or is cut off is a matter of bits.
 
-use super::{Attempt, together::is_number};
+use super::{attempt::Attempt, together::is_number};
 use crate::input::{CallTable, Field, Transaction, brief::short};
 use alloy_primitives::U256;
 

@@ -1,6 +1,6 @@
 //! The passes of the shrinker, in the order of one round. Rounds are repeated until one changes nothing.
 
-use super::Attempt;
+use super::attempt::Attempt;
 use crate::input::Sequence;
 
 enum Pass {

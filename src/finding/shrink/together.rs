@@ -1,7 +1,10 @@
 //! Words that change together in a sequence that is made simple: because they are equal, or because their ratio, their sum or their
 //! difference is what matters.
 
-use super::{Attempt, LARGE, Toward, caller::Caller};
+use super::{
+    attempt::{Attempt, LARGE, Toward},
+    caller::Caller,
+};
 use crate::input::{
     CallId, CallTable, Field, Position, Sequence, Transaction, Type, ValuePart, replace_text, set_word, text_of, words,
 };

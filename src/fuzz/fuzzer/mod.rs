@@ -11,6 +11,7 @@ mod execute;
 mod guidance;
 mod invariants;
 mod keys;
+mod leads;
 mod literal_senders;
 mod model;
 mod mutations;

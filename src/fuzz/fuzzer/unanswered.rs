@@ -1,12 +1,6 @@
 //! An [`Unanswered`] call is one that might go on otherwise if somebody in it were a contract.
 
-use super::context::Context;
-use crate::{
-    corpus::State,
-    evm::{Failure, FailureKind, Observation},
-    input::Transaction,
-    world::is_actor,
-};
+use crate::{corpus::State, input::Transaction};
 use alloy_primitives::Address;
 use std::sync::Arc;
 
@@ -23,31 +17,4 @@ pub(super) struct Unanswered {
     pub(super) wants_code: bool,
     /// How many of the same calls there were so far, with this one.
     pub(super) times: u64,
-}
-
-impl Context {
-    /// Notes a call in which a person has no code.
-    pub(super) fn note_codeless(
-        &mut self,
-        observation: &Observation,
-        state: &Arc<State>,
-        transaction: &Transaction,
-        new_path: bool,
-    ) {
-        let is_person = |account: &&Address| is_actor(**account);
-        let asked = observation.codeless.iter().find(is_person).copied();
-        let called = |failure: &Failure| match failure.kind {
-            FailureKind::CallOut { to, pays, may_act, .. } if pays || may_act => Some(to).filter(|to| is_person(&to)),
-            _ => None,
-        };
-        let Some(person) = asked.or_else(|| observation.failures.iter().find_map(called)) else { return };
-        // Nobody in a test is somebody else than its author says.
-        let is_free = !self.session.harness.calls.has_handlers() && transaction.reaction.is_none();
-        self.unanswered.note(transaction.call, new_path, |times| {
-            is_free.then(|| {
-                let (state, transaction) = (state.clone(), transaction.clone());
-                Unanswered { state, transaction, person, wants_code: asked.is_some(), times }
-            })
-        });
-    }
 }

@@ -1,11 +1,8 @@
 //! [`Callers`] tells the coverage of the fuzzer's own calls from that of the project's tests.
 
 use super::model::Session;
-use crate::{code::ProgramId, corpus::Coverage, evm::Executor, harness::HarnessKind};
-use std::{collections::BTreeSet, sync::PoisonError};
-
-/// Functions that returned without a revert, each by its code and selector.
-pub(crate) type Succeeded = BTreeSet<(ProgramId, [u8; 4])>;
+use crate::{corpus::Coverage, evm::Executor, harness::HarnessKind};
+use std::sync::PoisonError;
 
 /// Whose calls count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 //! still to be replayed, and counters. It belongs to code, not to a build: as long as the code stays the same, the sessions of
 //! all builds share it.
 
-use super::{call_records::CallRecords, callers::Succeeded, reach_index::ReachIndex};
+use super::{call_records::CallRecords, reach_index::ReachIndex};
 use crate::{
     code::{BlockId, ProgramId},
     corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus},
@@ -51,7 +51,8 @@ pub(crate) struct SessionShared {
     pub(crate) started: Instant,
     /// How calls ended.
     pub(crate) call_records: Mutex<CallRecords>,
-    pub(crate) succeeded_functions: Mutex<Succeeded>,
+    /// The functions that returned without a revert, each by its code and selector.
+    pub(crate) succeeded_functions: Mutex<BTreeSet<(ProgramId, [u8; 4])>>,
     /// Whether all that can be run was run: nothing of it can be chosen.
     finished: AtomicBool,
     /// Whether the proofs for `unreachable` were started.

@@ -1,0 +1,54 @@
+//! Notes the calls that the `answer` and `pay-in` stages run again.
+
+use super::{context::Context, unanswered::Unanswered, unpaid::UnpaidCall};
+use crate::{
+    corpus::State,
+    evm::{Failure, FailureKind, Observation, Unpaid},
+    input::Transaction,
+    world::is_actor,
+};
+use alloy_primitives::Address;
+use std::sync::Arc;
+
+impl Context {
+    /// Notes a call in which a person has no code.
+    pub(super) fn note_codeless(
+        &mut self,
+        observation: &Observation,
+        state: &Arc<State>,
+        transaction: &Transaction,
+        new_path: bool,
+    ) {
+        let is_person = |account: &&Address| is_actor(**account);
+        let asked = observation.codeless.iter().find(is_person).copied();
+        let called = |failure: &Failure| match failure.kind {
+            FailureKind::CallOut { to, pays, may_act, .. } if pays || may_act => Some(to).filter(|to| is_person(&to)),
+            _ => None,
+        };
+        let Some(person) = asked.or_else(|| observation.failures.iter().find_map(called)) else { return };
+        // Nobody in a test is somebody else than its author says.
+        let is_free = !self.session.harness.calls.has_handlers() && transaction.reaction.is_none();
+        self.unanswered.note(transaction.call, new_path, |times| {
+            is_free.then(|| {
+                let (state, transaction) = (state.clone(), transaction.clone());
+                Unanswered { state, transaction, person, wants_code: asked.is_some(), times }
+            })
+        });
+    }
+
+    /// Notes a call in which a contract had too little ether.
+    pub(super) fn note_unpaid(
+        &mut self,
+        unpaid: Option<Unpaid>,
+        state: &Arc<State>,
+        transaction: &Transaction,
+        new_path: bool,
+    ) {
+        let Some(unpaid) = unpaid else { return };
+        // Nobody in a test is somebody else than its author says.
+        let is_free = self.session.harness.calls.rules().bare.is_none() && state.depth + 1 < self.max_depth;
+        self.unpaid.note(transaction.call, new_path, |_| {
+            is_free.then(|| UnpaidCall { state: state.clone(), transaction: transaction.clone(), unpaid })
+        });
+    }
+}
