@@ -128,7 +128,7 @@ pub struct CallTable {
     /// Whether the main instance may check signatures.
     pub(crate) signs: bool,
     /// The arguments of the main instance's constructor that a configuration fixes, by their index.
-    pub(crate) fixed_arguments: Vec<(usize, super::Value)>,
+    pub(crate) fixed_arguments: Vec<(usize, super::value::Value)>,
 }
 
 impl CallTable {

@@ -130,19 +130,19 @@ fn a_story_tells_who_called_what_when_and_what_that_changed() {
         assertion can fail: pay{value: 5 wei}(), check()
           1. owner: new Till(bob) → ok
                keeper: address(0) → bob
-          2. after 1 second, bob: pay{value: 5 wei}() → ok
+          2. bob: pay{value: 5 wei}() → ok
                paid[bob]: 0 → 5
                balance: 0 → 5 wei
-          3. after 259199 seconds, owner: check() → panic 0x01: assertion failed
+          3. after 3 days, owner: check() → panic 0x01: assertion failed
     "#]]
     .assert_eq(&format!("{}\n{}", finding.message, finding.story.to_text()));
     expect![[r#"
         1. **owner** deploys `new Till(bob)` → ok
            - `keeper`: address(0) → bob
-        2. *1 second later*, **bob** calls `pay{value: 5 wei}()` → ok
+        2. **bob** calls `pay{value: 5 wei}()` → ok
            - `paid[bob]`: 0 → 5
            - `balance`: 0 → 5 wei
-        3. *259199 seconds later*, **owner** calls `check()` → panic 0x01: assertion failed
+        3. *3 days later*, **owner** calls `check()` → panic 0x01: assertion failed
     "#]]
     .assert_eq(&finding.story.to_markdown());
 }

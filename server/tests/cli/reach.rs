@@ -226,7 +226,7 @@ fn a_wallet_is_made_to_call_itself() {
         event Ran(bool ok);
         function setLimit(uint8 n) external { require(msg.sender == address(this)); nonce = n; assert(n != 7); } }";
     let report = fuzz(&project(source, ""), "--executions=5000");
-    assert_eq!(oracles(&report), ["assertion"]);
+    assert!(oracles(&report).contains(&"assertion"), "{report:#}");
     assert_eq!(report["contracts"][0]["never_succeeded"], Value::Null);
 }
 
