@@ -134,6 +134,8 @@ pub(crate) struct HostAccess {
     pub(crate) root: PathBuf,
     /// forge's artifact folder.
     pub(crate) out: PathBuf,
+    /// `bind_json.out`: where `forge bind-json` writes, if not to its default.
+    pub(crate) json_bindings: Option<String>,
     /// `fs_permissions`: paths, and whether they may be read. The longest matching path decides.
     pub(crate) permissions: Vec<(PathBuf, bool)>,
     /// The variables of the process and of `.env`.

@@ -18,7 +18,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
         Keys::honoured(
             "src test script out cache_path libs include_paths remappings auto_detect_remappings extends solc solc_version
             evm_version optimizer optimizer_runs optimizer_details via_ir additional_compiler_profiles compilation_restrictions
-            fuzz.seed",
+            fuzz.seed bind_json.out",
             Kind::Any,
         ),
         Keys::honoured(
@@ -73,7 +73,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
             prompt_timeout disable_block_gas_limit unchecked_cheatcode_artifacts bypass_prevrandao broadcast transaction_timeout
             script_execution_protection rpc_endpoints rpc_storage_caching no_storage_caching no_rpc_rate_limit
             eth_rpc_accept_invalid_certs eth_rpc_no_proxy eth_rpc_jwt eth_rpc_timeout eth_rpc_headers eth_rpc_curl etherscan
-            etherscan_api_key fmt lint doc bind_json dependencies soldeer
+            etherscan_api_key fmt lint doc bind_json.include bind_json.exclude dependencies soldeer
             fuzz.runs fuzz.timeout fuzz.max_test_rejects fuzz.dictionary_weight fuzz.include_storage fuzz.include_push_bytes
             fuzz.max_fuzz_dictionary_addresses fuzz.max_fuzz_dictionary_values fuzz.max_fuzz_dictionary_literals
             fuzz.gas_report_samples fuzz.corpus_dir fuzz.corpus_gzip fuzz.corpus_min_mutations fuzz.corpus_min_size

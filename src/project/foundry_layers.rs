@@ -16,7 +16,7 @@ use std::{
 };
 
 /// Tables that may stand outside of all profiles, and that matter here.
-const SECTIONS: [&str; 4] = ["fuzz", "invariant", "symbolic", "vyper"];
+const SECTIONS: [&str; 5] = ["bind_json", "fuzz", "invariant", "symbolic", "vyper"];
 
 /// A table with the keys of a profile.
 pub(super) struct Layer {

@@ -78,7 +78,8 @@ impl Tests {
         let sources: Vec<_> =
             files.iter().map(read).chain(DATA.map(|(path, text)| (path.into(), text.into()))).collect();
         let tests = Self::configured(
-            "fs_permissions = [{ access = 'read', path = 'data' }]\nextra_output = ['storageLayout']",
+            "fs_permissions = [{ access = 'read', path = 'data' }]\nextra_output = ['storageLayout']\n\
+             [bind_json]\nout = 'data/bindings.txt'",
             &sources,
         );
         std::os::unix::fs::symlink("../.env", tests.sandbox.lock().unwrap().root().join("data/link")).unwrap();

@@ -12,7 +12,7 @@ use alloy_primitives::keccak256;
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "EIP-712",
     about: "A type is a definition such as `Mail(address to,string text)`, or a name in the output of \
-            `forge bind-json`. That file is `utils/JsonBindings.sol` unless the first argument names another.",
+            `forge bind-json`. That file is `bind_json.out` of `foundry.toml` unless the first argument names another.",
     cheatcodes: &[
         supported("eip712HashType(string)", "bytes32", hash_type::<0>, "The `typeHash` of a type."),
         supported("eip712HashType(string,string)", "bytes32", hash_type::<1>, ""),
@@ -29,7 +29,10 @@ fn definition(call: &mut CheatCall<'_>, arguments: Arguments<'_>, index: usize) 
         types::resolver(&name)?;
         return EncodeType::parse(&name).and_then(|it| it.canonicalize()).map_err(CheatError::context("invalid type"));
     }
-    let file = if index == 0 { "utils/JsonBindings.sol".into() } else { arguments.text(0)? };
+    let file = match index {
+        0 => host::access(call)?.json_bindings.clone().unwrap_or_else(|| "utils/JsonBindings.sol".into()),
+        _ => arguments.text(0)?.into_owned(),
+    };
     let bindings = host::read_text(call, &file)?;
     let found =
         bindings.split_once(&format!("string constant schema_{name} =")).and_then(|(_, rest)| rest.split('"').nth(1));

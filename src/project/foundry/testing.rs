@@ -47,6 +47,7 @@ pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
 
     if let Some(host) = &mut project.host {
         host.out.clone_from(&project.outputs[0]);
+        host.json_bindings = toml.get("bind_json.out").and_then(DocumentNode::text).map(str::to_owned);
         let configured = toml.get("fs_permissions").map(|list| list.items().iter().filter_map(permission).collect());
         let permissions: Vec<_> = configured.unwrap_or(vec![("out", true)]);
         host.permissions = permissions.into_iter().map(|(path, read)| (resolve(&project.root, path), read)).collect();

@@ -118,5 +118,6 @@ contract FilesTest {
         vm.loadAllocs("data/allocs.json");
         require(address(0x777).balance == 9 && address(0x777).code.length == 1, "allocs");
         require(vm.eip712HashType("data/bindings.txt", "Mail") == keccak256("Mail(uint256 id)"), "bindings");
+        require(vm.eip712HashType("Mail") == keccak256("Mail(uint256 id)"), "bindings of foundry.toml");
     }
 }
