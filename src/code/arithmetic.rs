@@ -166,7 +166,7 @@ impl Arithmetic {
 type Found = BTreeMap<usize, ArithmeticSite>;
 
 fn table(program: &Program, found: Found) -> ProgramArithmetic {
-    let mut table = ProgramArithmetic { at: vec![NONE; program.code.len()], sites: Vec::new() };
+    let mut table = ProgramArithmetic { at: vec![NONE; program.read_length()], sites: Vec::new() };
     for (index, site) in found {
         table.at[program.instructions[index].pc as usize] = table.sites.len() as u32;
         table.sites.push(site);

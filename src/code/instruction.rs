@@ -56,14 +56,19 @@ impl Instruction {
 
 /// Reads code from its first byte to its last. Data behind the code is read as instructions as well.
 pub fn disassemble(code: &[u8]) -> Vec<Instruction> {
-    let mut instructions = Vec::new();
+    instructions(code).collect()
+}
+
+/// The instructions of `code`, one at a time.
+pub(super) fn instructions(code: &[u8]) -> impl Iterator<Item = Instruction> {
     let mut pc = 0;
-    while let Some(&byte) = code.get(pc) {
+    std::iter::from_fn(move || {
+        let byte = *code.get(pc)?;
         let immediate = if (opcode::PUSH1..=opcode::PUSH32).contains(&byte) { byte - opcode::PUSH0 } else { 0 };
-        instructions.push(Instruction { pc: pc as u32, opcode: byte, immediate });
+        let instruction = Instruction { pc: pc as u32, opcode: byte, immediate };
         pc += 1 + usize::from(immediate);
-    }
-    instructions
+        Some(instruction)
+    })
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use super::{
     block::{self, Block, BlockId, Exit},
     condition::Conditions,
-    instruction::{Instruction, disassemble},
+    instruction::{self, Instruction, disassemble},
 };
 use crate::compile::{Bytecode, ContractId, Link, SourceElement};
 use alloy_primitives::{Bytes, U256, keccak256};
@@ -12,6 +12,10 @@ use std::{collections::BTreeSet, sync::OnceLock};
 
 /// No index.
 const NONE: u32 = u32::MAX;
+
+/// More data than this behind the code is not read as instructions. A test contract can hold megabytes of other contracts'
+/// code, and reading a byte takes about 25 bytes of tables.
+const MAX_DATA_READ: usize = 32 << 10;
 
 /// Identifies a program. A contract keeps the ids of its programs from build to build (see [`Numbering`](super::Numbering)).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -35,7 +39,7 @@ pub struct Program {
     pub stage: Stage,
     /// The bytes, as compiled.
     pub code: Bytes,
-    /// In order.
+    /// In order. A large amount of data behind the code is left out.
     pub instructions: Vec<Instruction>,
     /// In order.
     pub blocks: Vec<Block>,
@@ -56,15 +60,16 @@ impl Program {
     /// Reads the code of `contract`.
     pub fn new(contract: ContractId, stage: Stage, bytecode: &Bytecode) -> Self {
         let code = bytecode.code.clone();
-        let instructions = disassemble(&code);
+        let length = length_to_read(bytecode);
+        let instructions = disassemble(&code[..length]);
         let blocks = block::cut(&instructions);
         let conditions = Conditions::read(&code, &instructions, &blocks);
         let sites = conditions.sites();
-        let mut instruction_at = vec![NONE; code.len()];
+        let mut instruction_at = vec![NONE; length];
         for (index, instruction) in instructions.iter().enumerate() {
             instruction_at[instruction.pc as usize] = index as u32;
         }
-        let mut block_at = vec![NONE; code.len()];
+        let mut block_at = vec![NONE; length];
         for (index, block) in blocks.iter().enumerate() {
             for instruction in &instructions[block.instructions.start as usize..block.instructions.end as usize] {
                 block_at[instruction.pc as usize] = index as u32;
@@ -87,6 +92,11 @@ impl Program {
             hash: OnceLock::new(),
             written_jumps: OnceLock::new(),
         }
+    }
+
+    /// The number of bytes that were read as instructions.
+    pub(crate) fn read_length(&self) -> usize {
+        self.instruction_at.len()
     }
 
     /// The hash of the code as compiled, by which other processes know it: the first eight bytes of its Keccak-256.
@@ -210,5 +220,45 @@ impl Program {
     }
 }
 
+/// All of the code, or, if the source map leaves much data, the code and the `INVALID` that ends it.
+fn length_to_read(bytecode: &Bytecode) -> usize {
+    let Bytecode { code, map, .. } = bytecode;
+    match instruction::instructions(code).nth(map.len()) {
+        Some(Instruction { pc, opcode: opcode::INVALID, .. }) if code.len() - pc as usize > MAX_DATA_READ => {
+            pc as usize + 1
+        }
+        _ => code.len(),
+    }
+}
+
 /// The selector of `Panic(uint256)`.
 pub(crate) const PANIC_SELECTOR: u32 = 0x4e48_7b71;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::compile::{Jump, Span};
+
+    /// Three instructions and `data` bytes behind them. The source map covers the first `mapped` instructions.
+    fn program(mapped: usize, data: usize) -> Program {
+        let code = [&[opcode::PUSH1, 1, opcode::POP, opcode::STOP, opcode::INVALID][..], &vec![opcode::JUMPDEST; data]]
+            .concat();
+        let map = vec![SourceElement { source: None, span: Span::default(), jump: Jump::Regular }; mapped];
+        Program::new(ContractId(0), Stage::Runtime, &Bytecode { code: code.into(), links: Vec::new(), map })
+    }
+
+    #[test]
+    fn much_data_behind_the_code_is_not_read() {
+        let large = program(3, MAX_DATA_READ);
+        assert_eq!((large.instructions.len(), large.read_length(), large.code.len()), (4, 5, 5 + MAX_DATA_READ));
+        assert_eq!(large.block_of(5), None);
+        assert_eq!(program(3, 100).instructions.len(), 104);
+    }
+
+    #[test]
+    fn code_that_the_source_map_does_not_cover_is_read() {
+        for mapped in [0, 2] {
+            assert_eq!(program(mapped, MAX_DATA_READ).read_length(), 5 + MAX_DATA_READ);
+        }
+    }
+}

@@ -98,7 +98,7 @@ impl Table {
     }
 
     fn new(program: &Program) -> Self {
-        let size = program.code.len();
+        let size = program.read_length();
         let mut site = vec![NONE; size];
         for (index, pc) in program.sites.iter().enumerate() {
             site[*pc as usize] = index as u32;
@@ -483,7 +483,7 @@ impl Recorder {
     #[inline]
     pub(super) fn compare(&mut self, pc: usize, left: U256, right: U256) {
         let Some(table) = &self.table else { return };
-        let site = table.site[pc];
+        let site = table.site.get(pc).copied().unwrap_or(NONE);
         if site != NONE {
             self.clock += 1;
             self.seen[self.base + site as usize] = SeenOperands { clock: self.clock, left, right };
@@ -501,7 +501,7 @@ impl Recorder {
     #[inline]
     pub(super) fn branch(&mut self, pc: usize, condition: U256) {
         let Some(table) = &self.table else { return };
-        let index = table.branch[pc];
+        let index = table.branch.get(pc).copied().unwrap_or(NONE);
         if index == NONE {
             return;
         }
@@ -571,7 +571,7 @@ impl Recorder {
     /// The REVERT at `pc` belongs to a panic of the running program.
     #[inline]
     pub(super) fn is_panic(&self, pc: usize) -> bool {
-        self.table.as_ref().is_some_and(|table| table.panic[pc])
+        self.table.as_ref().is_some_and(|table| table.panic.get(pc) == Some(&true))
     }
 
     /// Whether an event with this first topic says that an assertion failed.
