@@ -83,8 +83,14 @@ impl Build {
 
     /// The name of the custom error with this selector, of any contract.
     pub fn error_name(&self, selector: [u8; 4]) -> Option<&str> {
+        self.error(selector).map(|error| error.name.as_str())
+    }
+
+    /// The custom error with this selector, of any contract. Contracts inherit most of their errors, so each is hashed once.
+    pub(crate) fn error(&self, selector: [u8; 4]) -> Option<&alloy_json_abi::Error> {
+        let mut seen = alloy_primitives::map::HashSet::<_>::default();
         let mut errors = self.contracts.iter().flat_map(|contract| contract.abi.errors());
-        errors.find(|error| error.selector() == selector).map(|error| error.name.as_str())
+        errors.find(|error| seen.insert(*error) && error.selector() == selector)
     }
 
     /// The id of the source at this absolute path.

@@ -120,8 +120,7 @@ impl Signatures {
 /// A custom error of any contract of the build: its name, and its arguments if it has some.
 pub(super) fn decoded_error(build: &Build, output: &[u8], names: Names<'_>) -> Option<String> {
     let (selector, data) = output.split_first_chunk::<4>()?;
-    let error =
-        build.contracts.iter().flat_map(|contract| contract.abi.errors()).find(|error| error.selector() == selector)?;
+    let error = build.error(*selector)?;
     let arguments = values(&parameters(&error.inputs), data, names).join(", ");
     Some(if error.inputs.is_empty() { error.name.clone() } else { format!("{}({arguments})", error.name) })
 }
