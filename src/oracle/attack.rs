@@ -2,7 +2,7 @@
 
 use super::{evidence::Replay, execution::Execution, violation::Cause, violations::Violations};
 use crate::{
-    evm::FailureKind,
+    evm::{CallTarget, FailureKind, TEST_ADDRESS},
     experiment::{Runner, Scenario},
     input::InstanceId,
     world::is_deployer,
@@ -17,6 +17,11 @@ pub(super) fn tell(
     mut is_sought: impl FnMut(FailureKind) -> bool,
     words: &'static str,
 ) {
+    // A `setUp()` or a test is no attack, and placing a call in a test contract's code is slow.
+    let (CallTarget::Account(to, _) | CallTarget::Create(to, _)) = execution.call.target;
+    if to == TEST_ADDRESS && execution.harness.is_some_and(|harness| harness.suite().is_some()) {
+        return;
+    }
     for (index, failure) in execution.observation().failures.iter().enumerate() {
         if is_sought(failure.kind)
             && let Some(place) = violations.call(execution, index)

@@ -59,19 +59,40 @@ fn learn_keys(generator: &mut Generator, step: &Step<'_>) {
     }
 }
 
+/// How far the search for a first deployment has come.
+#[derive(Default)]
+pub(super) struct Attempts {
+    made: u32,
+    refusals: Refusals,
+}
+
 impl Context {
-    /// Tries constructor arguments until the contract is deployed.
-    pub(super) fn first_deployments(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        self.try_deployments(executor, budget);
+    /// Tries constructor arguments until the contract is deployed, or `pauses` holds. `attempts` lets a later call go on.
+    pub(super) fn first_deployments(
+        &mut self,
+        executor: &mut Executor,
+        budget: &TransactionBudget<'_>,
+        attempts: &mut Attempts,
+        pauses: fn() -> bool,
+    ) {
+        self.try_deployments(executor, budget, attempts, pauses);
         self.deploy_with_small_numbers(executor, budget);
     }
 
-    fn try_deployments(&mut self, executor: &mut Executor, budget: &TransactionBudget<'_>) {
-        let mut refusals = Refusals::default();
-        let attempts = if self.has_choice() { MAX_DEPLOYMENTS } else { 1 };
-        for attempt in 0..attempts {
+    fn try_deployments(
+        &mut self,
+        executor: &mut Executor,
+        budget: &TransactionBudget<'_>,
+        Attempts { made, refusals }: &mut Attempts,
+        pauses: fn() -> bool,
+    ) {
+        let (first, most) = (*made, if self.has_choice() { MAX_DEPLOYMENTS } else { 1 });
+        for attempt in first..most {
             if budget.is_stopped() || self.deployment_gas > MAX_DEPLOYMENT_GAS {
                 break;
+            }
+            if attempt > first && self.roots.is_empty() && pauses() {
+                return;
             }
             if attempt == PATIENT_DEPLOYMENTS && self.roots.is_empty() {
                 // Perhaps one of the addresses has to be a contract, such as an implementation that a stand-in answers.
@@ -84,6 +105,7 @@ impl Context {
                 Ok(()) => {}
                 Err(refusal) => refusal.into_iter().for_each(|refusal| refusals.add(refusal)),
             }
+            *made = attempt + 1;
             // One deployment is enough to start; others are tried later.
             let is_enough = attempt >= EAGER_DEPLOYMENTS || self.setup_steps >= EAGER_STEPS;
             if is_enough && !self.roots.is_empty() {
@@ -241,7 +263,8 @@ impl Context {
             let judged = if step.left == 0 { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {
                 let sequence = || Sequence { setup: setup.clone(), transactions: Vec::new() };
-                session.claim(violation, None, || path, || session.confirm(&mut self.oracles, &sequence(), violation));
+                let confirm = || session.confirm_if_claimed(&mut self.oracles, &sequence(), None, violation);
+                session.claim(violation, None, || path, confirm);
             }
         });
         executor.keep_preimages(false);

@@ -229,8 +229,19 @@ impl Session {
         let sequence = state.sequence_with(transaction);
         let start = state.ancestors().last().unwrap_or(state).snapshot.clone();
         let last = LastCall { transaction, before: state.snapshot.clone(), start };
+        self.confirm_if_claimed(oracles, &sequence, Some(last), violation)
+    }
+
+    /// The same for any sequence. `last` is its last transaction, if it is more than a setup.
+    pub(crate) fn confirm_if_claimed(
+        &self,
+        oracles: &mut OracleSet,
+        sequence: &Sequence,
+        last: Option<LastCall<'_>>,
+        violation: Violation,
+    ) -> bool {
         let is_claimed = oracles
-            .weigh(&violation, &self.harness, &sequence, Some(last))
+            .weigh(&violation, &self.harness, sequence, last)
             .is_some_and(|(weight, notes)| notes.caveats.is_empty() || !self.findings.reports(&violation, weight.most));
         let runs = oracles.take_trial_runs();
         self.shared.count_trial_runs(runs);
@@ -238,7 +249,7 @@ impl Session {
             self.findings.put_off(violation, runs);
             return false;
         }
-        self.confirm(oracles, &sequence, violation)
+        self.confirm(oracles, sequence, violation)
     }
 
     /// Confirms a claimed violation and reports the finding with its full sequence, which is shrunk later. Returns whether it is

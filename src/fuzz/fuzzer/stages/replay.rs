@@ -5,7 +5,7 @@ use crate::{
     budget::catch,
     corpus::{PrefixHash, State},
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context, deployments::Attempts},
     input::{Sequence, Setup},
     search::KeepState,
 };
@@ -84,7 +84,8 @@ fn deploy_again(
         return Some(Arc::new(State::root(snapshot, setup.clone(), &cx.session.meter)));
     }
     if cx.roots.is_empty() {
-        cx.first_deployments(executor, budget);
+        // No pause: without a root, the stored entry would be dropped.
+        cx.first_deployments(executor, budget, &mut Attempts::default(), || false);
     }
     cx.roots.first().cloned()
 }
