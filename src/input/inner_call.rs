@@ -184,7 +184,7 @@ mod tests {
     use rand_chacha::ChaCha8Rng;
 
     use super::*;
-    use crate::input::{CallTable, Transaction};
+    use crate::input::{calls::CallTable, transaction::Transaction};
 
     /// How many of a hundred drawn transactions are as wanted.
     fn share(signature: &str, wanted: fn(&Generator, &Transaction) -> bool) -> usize {
