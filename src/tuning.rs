@@ -43,10 +43,6 @@ tuning! {
     call_from_state_weight: u32 = 20;
     /// Steps of 100 in which several calls are made, each from where the last one led.
     walk_weight: u32 = 30;
-    /// The weight of chaining calls that have succeeded.
-    recombine_weight: u32 = 50;
-    /// The weight of working on functions that have not succeeded.
-    unblock_weight: u32 = 40;
     /// Mutations of the last transaction of an entry when it is picked.
     mutations_per_entry: u32 = 16;
     /// Steps, on average, between two in which a user withdraws what they stored, once users were paid.

@@ -11,6 +11,8 @@ use crate::{
 use rand::RngExt;
 use std::sync::Arc;
 
+/// The weight of the stage. Heuristic.
+const WEIGHT: u32 = 50;
 /// The most calls before an example that are repeated for it. Heuristic.
 const MAX_ENABLERS: usize = 3;
 /// Examples that are drawn for the next call. Heuristic.
@@ -21,7 +23,7 @@ pub(super) struct Recombine;
 impl Stage for Recombine {
     fn weight(&self, cx: &Context) -> u32 {
         let is_useful = cx.successes.writer_count() > 1 && !cx.session.harness.calls.has_handlers();
-        if is_useful { cx.tuning.recombine_weight } else { 0 }
+        if is_useful { WEIGHT } else { 0 }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

@@ -12,6 +12,8 @@ use alloy_primitives::U256;
 use rand::{RngExt, seq::IndexedRandom};
 use std::{collections::VecDeque, sync::Arc};
 
+/// The weight of the stage at first. Heuristic.
+const WEIGHT: u32 = 40;
 /// Calls of one function in one step. Heuristic.
 const TRIES: usize = 4;
 /// The stage's weight halves after this many turns for each function, and again after as many more. Heuristic.
@@ -37,9 +39,9 @@ impl Unblock {
 }
 
 impl Stage for Unblock {
-    fn weight(&self, cx: &Context) -> u32 {
+    fn weight(&self, _: &Context) -> u32 {
         let halvings = self.in_vain.checked_div(PATIENCE * self.blocked.len());
-        halvings.map_or(0, |halvings| cx.tuning.unblock_weight >> halvings.min(3))
+        halvings.map_or(0, |halvings| WEIGHT >> halvings.min(3))
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
