@@ -59,40 +59,19 @@ fn learn_keys(generator: &mut Generator, step: &Step<'_>) {
     }
 }
 
-/// How far the search for a first deployment has come.
-#[derive(Default)]
-pub(super) struct Attempts {
-    made: u32,
-    refusals: Refusals,
-}
-
 impl Context {
-    /// Tries constructor arguments until the contract is deployed, or `pauses` holds. `attempts` lets a later call go on.
-    pub(super) fn first_deployments(
-        &mut self,
-        executor: &mut Executor,
-        budget: &TransactionBudget<'_>,
-        attempts: &mut Attempts,
-        pauses: fn() -> bool,
-    ) {
-        self.try_deployments(executor, budget, attempts, pauses);
+    /// Tries constructor arguments until the contract is deployed.
+    pub(super) fn first_deployments(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        self.try_deployments(executor, budget);
         self.deploy_with_small_numbers(executor, budget);
     }
 
-    fn try_deployments(
-        &mut self,
-        executor: &mut Executor,
-        budget: &TransactionBudget<'_>,
-        Attempts { made, refusals }: &mut Attempts,
-        pauses: fn() -> bool,
-    ) {
-        let (first, most) = (*made, if self.has_choice() { MAX_DEPLOYMENTS } else { 1 });
-        for attempt in first..most {
+    fn try_deployments(&mut self, executor: &mut Executor, budget: &TransactionBudget<'_>) {
+        let mut refusals = Refusals::default();
+        let attempts = if self.has_choice() { MAX_DEPLOYMENTS } else { 1 };
+        for attempt in 0..attempts {
             if budget.is_stopped() || self.deployment_gas > MAX_DEPLOYMENT_GAS {
                 break;
-            }
-            if attempt > first && self.roots.is_empty() && pauses() {
-                return;
             }
             if attempt == PATIENT_DEPLOYMENTS && self.roots.is_empty() {
                 // Perhaps one of the addresses has to be a contract, such as an implementation that a stand-in answers.
@@ -105,7 +84,6 @@ impl Context {
                 Ok(()) => {}
                 Err(refusal) => refusal.into_iter().for_each(|refusal| refusals.add(refusal)),
             }
-            *made = attempt + 1;
             // One deployment is enough to start; others are tried later.
             let is_enough = attempt >= EAGER_DEPLOYMENTS || self.setup_steps >= EAGER_STEPS;
             if is_enough && !self.roots.is_empty() {

@@ -2,10 +2,9 @@
 
 use super::stage::Stage;
 use crate::{
-    budget::has_taken_long,
     corpus::State,
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context, deployments::Attempts},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
 };
 use rand::RngExt;
 use std::sync::Arc;
@@ -13,7 +12,6 @@ use std::sync::Arc;
 #[derive(Default)]
 pub(super) struct Deploy {
     has_tried_plan: bool,
-    attempts: Attempts,
 }
 
 impl Stage for Deploy {
@@ -24,7 +22,7 @@ impl Stage for Deploy {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let harness = cx.session.harness.clone();
         if cx.roots.is_empty() {
-            cx.first_deployments(executor, budget, &mut self.attempts, has_taken_long);
+            cx.first_deployments(executor, budget);
         } else if *cx.roots[0].setup != harness.setup
             && let (_, Some(snapshot)) = cx.set_up(executor, &harness.setup)
         {

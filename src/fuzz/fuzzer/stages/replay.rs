@@ -5,7 +5,7 @@ use crate::{
     budget::catch,
     corpus::{PrefixHash, State},
     evm::Executor,
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context, deployments::Attempts},
+    fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{Sequence, Setup},
     search::KeepState,
 };
@@ -84,8 +84,7 @@ fn deploy_again(
         return Some(Arc::new(State::root(snapshot, setup.clone(), &cx.session.meter)));
     }
     if cx.roots.is_empty() {
-        // No pause: without a root, the stored entry would be dropped.
-        cx.first_deployments(executor, budget, &mut Attempts::default(), || false);
+        cx.first_deployments(executor, budget);
     }
     cx.roots.first().cloned()
 }
