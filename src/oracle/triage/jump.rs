@@ -2,6 +2,7 @@
 
 use super::checks::others;
 use crate::{
+    evm::FailureKind,
     experiment::{Intervention, Scenario},
     input::Transaction,
     oracle::{trial::Trial, violation::Violation},
@@ -20,7 +21,16 @@ pub(in crate::oracle) fn follows_deployer(
     violation: &Violation,
 ) -> bool {
     let Some(scenario) = trial.scenario_of(attack.to_vec()) else { return false };
-    (0..attack.len()).any(|at| is_deployer(attack[at].sender) && follows(trial, &scenario, at, violation))
+    let destination = trial.witness(&scenario, violation).and_then(|witness| match witness.failure.kind {
+        FailureKind::WildJump { to } => u32::try_from(to).ok(),
+        _ => None,
+    });
+    (0..attack.len()).filter(|at| is_deployer(attack[*at].sender)).any(|at| {
+        // Function pointers share a slot, and a small change of the word can leave the one that is called as it was.
+        let calldata = attack[at].calldata(&trial.harness.calls);
+        let is_passed = destination.is_some_and(|to| calldata.windows(4).any(|bytes| bytes == to.to_be_bytes()));
+        is_passed || follows(trial, &scenario, at, violation)
+    })
 }
 
 fn follows(trial: &mut Trial<'_>, scenario: &Scenario, at: usize, violation: &Violation) -> bool {
