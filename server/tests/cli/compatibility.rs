@@ -119,6 +119,10 @@ fn stored_findings_keep_their_ids_severities_and_ignores() {
 fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
     for project in projects() {
         let old = read(&project.path("report.json"));
+        // The search gets through every function of the samples, which would leave `never_succeeded` empty.
+        let closed = "pragma solidity ^0.8.20;\n\
+            contract Closed { uint256 count; function add() external { require(count > 0, \"closed\"); count++; } }";
+        std::fs::write(project.path("src/Closed.sol"), closed).unwrap();
         let new = run(&project, "fuzz . --workers 1 --seed 1 --executions 30000 --format json --quiet", 1);
         let new = serde_json::from_str(&new).unwrap();
         assert_keeps_keys(&old, &new);
