@@ -34,9 +34,16 @@ struct Stored {
     tests: Result<Tests, String>,
 }
 
+/// A project's test files, by whether forge may run them.
+pub(crate) struct TestFiles<'a> {
+    in_harness: Vec<&'a String>,
+    online: Vec<&'a String>,
+    pub(crate) offline: Vec<&'a String>,
+}
+
 pub(crate) struct Forge<'a> {
-    subject: &'a Subject,
-    arguments: &'a Arguments,
+    pub(crate) subject: &'a Subject,
+    pub(crate) arguments: &'a Arguments,
     /// The project's sources and tests, by their path from its root.
     files: BTreeMap<String, SolcInput>,
 }
@@ -54,12 +61,8 @@ impl<'a> Forge<'a> {
         let mut stored: BTreeMap<String, Stored> =
             fs::read(&store).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
         stored.retain(|file, it| self.files.contains_key(file) && it.key == self.key(file));
-        let harnesses = self.harness_files();
-        stored.retain(|file, _| !harnesses.contains(file));
-        let test_files = self.files.keys().filter(|file| self.is_test_file(file));
-        let (in_harness, test_files): (Vec<_>, Vec<_>) = test_files.partition(|file| harnesses.contains(*file));
-        let (online, mut open): (Vec<_>, Vec<_>) =
-            test_files.into_iter().partition(|file| self.mentions(file, &FORK_OR_FFI));
+        let TestFiles { in_harness, online, offline: mut open } = self.test_files();
+        stored.retain(|file, _| !in_harness.contains(&file));
         open.retain(|file| !stored.contains_key(*file));
         open.sort_by_cached_key(|file| self.sources(file).map(str::len).sum::<usize>());
 
@@ -97,6 +100,21 @@ impl<'a> Forge<'a> {
         results
     }
 
+    pub(crate) fn test_files(&self) -> TestFiles<'_> {
+        let harnesses = self.harness_files();
+        let test_files = self.files.keys().filter(|file| self.is_test_file(file));
+        let (in_harness, test_files): (Vec<_>, Vec<_>) = test_files.partition(|file| harnesses.contains(*file));
+        let (online, offline) = test_files.into_iter().partition(|file| self.mentions(file, &FORK_OR_FFI));
+        TestFiles { in_harness, online, offline }
+    }
+
+    /// Limits a command to the tests of these files, with few runs.
+    pub(crate) fn select(&self, forge: &mut Command, files: &[&String]) {
+        let paths = Vec::from_iter(files.iter().map(|file| file.as_str())).join(",");
+        forge.envs(RUNS).args(["--match-path", &format!("{{{paths}}}")]);
+        self.skip_unused(forge, files);
+    }
+
     /// The files of Echidna and Medusa harnesses and their imports, except those with a Foundry test contract.
     fn harness_files(&self) -> BTreeSet<String> {
         let report = self.subject.report().unwrap_or_default();
@@ -121,9 +139,7 @@ impl<'a> Forge<'a> {
         batch: &[&String],
         limit: Duration,
     ) -> Option<(Result<Tests, String>, Duration)> {
-        let paths = Vec::from_iter(batch.iter().map(|file| file.as_str())).join(",");
-        forge.envs(RUNS).args(["--match-path", &format!("{{{paths}}}")]);
-        self.skip_unused(&mut forge, batch);
+        self.select(&mut forge, batch);
         let run = watch(&mut forge, self.arguments.timeout(), limit);
         // Without tests forge succeeds, and its output is not a report.
         let results = results_in(&run.output)
@@ -161,7 +177,7 @@ impl<'a> Forge<'a> {
         sources.map(|(_, source)| text(&source["content"]))
     }
 
-    fn key(&self, file: &String) -> u64 {
+    pub(crate) fn key(&self, file: &String) -> u64 {
         let mut hasher = DefaultHasher::new();
         (self.subject.copy.read("foundry.toml"), self.arguments.seed, RUNS).hash(&mut hasher);
         self.sources(file).for_each(|text| text.hash(&mut hasher));
@@ -175,7 +191,7 @@ fn of_file(all: &Tests, file: &str) -> Tests {
     own.map(|(test, it)| (test.clone(), json!({ "status": it["status"], "reason": it["reason"] }))).collect()
 }
 
-fn first_error(output: &str) -> String {
+pub(crate) fn first_error(output: &str) -> String {
     let lines = output.lines().skip_while(|line| !line.starts_with("Error"));
     format!("forge failed: {}", Vec::from_iter(lines.take(3)).join(" "))
 }

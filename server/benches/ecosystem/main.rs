@@ -16,8 +16,11 @@ mod editor;
 #[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
 #[path = "../../../tests/support/forge.rs"]
 mod forge;
+mod forge_coverage;
 mod forge_results;
+
 mod fuzz;
+mod lcov;
 #[path = "../latency/process.rs"]
 mod process;
 mod progress;
@@ -60,7 +63,7 @@ struct Arguments {
     /// Seconds after which one part of one project is stopped.
     #[arg(long, default_value_t = 900)]
     timeout: u64,
-    /// CPU seconds per project that forge gets for the test files without stored results.
+    /// CPU seconds per project that forge gets for the test files without stored results, and again for their coverage.
     #[arg(long, default_value_t = 180)]
     forge_seconds: u64,
     /// Leaves out the run of `reach` with the tests deleted.

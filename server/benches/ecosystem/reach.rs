@@ -3,12 +3,15 @@
 use crate::{
     Arguments, Subject, commands,
     compare::{items, text},
+    forge_coverage::tested_lines,
+    forge_results::Forge,
+    lcov::{self, Lines},
     results::{Column, Measured},
     watch::watch,
 };
 use bellwether::project::FileRole;
 use serde_json::Value;
-use std::{collections::BTreeSet, fs, time::Duration};
+use std::{fs, time::Duration};
 
 const TESTED: Column = Column::new("lines that tests reach", 0);
 const REACHED: Column = Column::new("fuzzer too (%)", 1).at_least(80.0);
@@ -19,13 +22,19 @@ const REVERTS: Column = Column::new("calls that revert (%)", 0);
 
 pub(crate) const COLUMNS: &[Column] = &[TESTED, REACHED, ALONE, BEYOND, FUNCTIONS, REVERTS];
 
-type Lines = BTreeSet<(String, String)>;
-
 pub(crate) fn measure(subject: &Subject, arguments: &Arguments, measured: &mut Measured) {
     let Some((reach, lcov)) = fuzz(subject, arguments, "reach") else {
         return measured.fail("no report", "`fuzz --split-coverage` wrote none");
     };
-    let (tested, reached) = (lines(&lcov, "tests"), lines(&lcov, "fuzzer"));
+    let reached = lcov::reached(&lcov, "fuzzer");
+    let tested = match tested_lines(&Forge::new(subject, arguments)) {
+        // forge compiles without the optimizer, and counts lines that have no code in the project's own build.
+        Ok(lines) => &lines & &lcov::lines(&lcov, "fuzzer", |_| true),
+        Err(why) => {
+            measured.note("tests' coverage measured by Bellwether", &why);
+            lcov::reached(&lcov, "tests")
+        }
+    };
     let percent = |part: f64, whole: f64| 100.0 * part / whole.max(1.0);
     let [reverts, calls] = ["reverts", "calls"].map(|key| reach[key].as_f64().unwrap_or_default());
     measured.count(&TESTED, tested.len());
@@ -42,7 +51,7 @@ pub(crate) fn measure(subject: &Subject, arguments: &Arguments, measured: &mut M
     }
     if !arguments.keep_tests {
         match without_tests(subject, || fuzz(subject, arguments, "reach-without-tests")) {
-            Some((_, lcov)) => measured.set(&ALONE, share(&lines(&lcov, "fuzzer"))),
+            Some((_, lcov)) => measured.set(&ALONE, share(&lcov::reached(&lcov, "fuzzer"))),
             None => measured.fail("no report", "`fuzz` wrote none with the tests deleted"),
         }
     }
@@ -69,20 +78,4 @@ fn without_tests<T>(subject: &Subject, work: impl FnOnce() -> T) -> T {
     let result = work();
     texts.iter().for_each(|(text, file)| subject.copy.write(file, text));
     result
-}
-
-/// The files and lines that an lcov file counts as reached under a test name.
-fn lines(lcov: &str, test_name: &str) -> Lines {
-    let (mut name, mut file, mut lines) = ("", "", Lines::new());
-    for line in lcov.lines() {
-        match line.split_once(':') {
-            Some(("TN", value)) => name = value,
-            Some(("SF", value)) => file = value,
-            Some(("DA", value)) if name == test_name => {
-                lines.extend(value.strip_suffix(",1").map(|line| (file.to_owned(), line.to_owned())));
-            }
-            _ => {}
-        }
-    }
-    lines
 }

@@ -64,6 +64,11 @@ impl ProjectCopy {
 
     /// `forge test --json`, offline and without FFI.
     pub(crate) fn forge(&self) -> Command {
+        self.forge_with(&["test", "--json"])
+    }
+
+    /// A subcommand of forge that runs tests, offline and without FFI.
+    pub(crate) fn forge_with(&self, subcommand: &[&str]) -> Command {
         let needed = needed_compilers(&self.project(), false, &default_cache());
         let release = |wanted| if let WantedCompiler::Release(it) = wanted { Some(it.to_string()) } else { None };
         let mut versions: Vec<String> = needed.into_iter().filter_map(|needed| release(needed.wanted)).collect();
@@ -72,7 +77,7 @@ impl ProjectCopy {
             versions.extend(newest_compiler().0.split('+').next().map(str::to_owned));
         }
         let mut forge = forge_command(&self.root, &versions.iter().map(String::as_str).collect::<Vec<_>>());
-        forge.args(["test", "--json", "--threads", "1", "--root"]).arg(&self.root).env("FOUNDRY_FFI", "false");
+        forge.args(subcommand).args(["--threads", "1", "--root"]).arg(&self.root).env("FOUNDRY_FFI", "false");
         forge
     }
 }

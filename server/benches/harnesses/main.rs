@@ -15,10 +15,7 @@ mod tools;
 
 use clap::Parser;
 use copy::ProjectCopy;
-use std::{
-    collections::BTreeMap,
-    path::{Path, PathBuf},
-};
+use std::{collections::BTreeMap, path::PathBuf};
 use tools::{Attempt, Run};
 
 /// Smaller seeds were used for tuning.
@@ -34,6 +31,15 @@ struct Arguments {
     /// The time of each tool, for each harness and seed.
     #[arg(long, default_value_t = 5)]
     seconds: u64,
+    /// Another time for Bellwether.
+    #[arg(long)]
+    our_seconds: Option<u64>,
+    /// The executable to measure.
+    #[arg(long, value_name = "PATH", default_value = env!("CARGO_BIN_EXE_bellwether"))]
+    binary: PathBuf,
+    /// Holds the copy of the project.
+    #[arg(long, value_name = "DIR", default_value = concat!(env!("CARGO_TARGET_TMPDIR"), "/harnesses"))]
+    work: PathBuf,
     /// The number of seeds.
     #[arg(long, default_value_t = 8)]
     seeds: u64,
@@ -46,20 +52,20 @@ struct Arguments {
 }
 
 fn main() {
-    let Arguments { folder, harnesses, seconds, seeds, recon, .. } = Arguments::parse();
+    let Arguments { folder, harnesses, seconds, our_seconds, binary, work, seeds, recon, .. } = Arguments::parse();
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("harnesses").join(folder.file_name().unwrap());
-    let copy = ProjectCopy::new(&folder, work.join("project"));
+    let copy = ProjectCopy::new(&folder, work.join(folder.file_name().unwrap()));
     println!("| harness | tests | other tool | broken: ours | theirs | only theirs | calls a second: ours | theirs |");
     println!("|---|---:|---|---:|---:|---|---:|---:|");
     for harness in &harnesses {
         let (contract, config) = harness.split_once('=').map_or((&harness[..], None), |it| (it.0, Some(it.1)));
         // The first run includes compilation.
-        let (_, tests) = Attempt { copy: &copy, contract, config, seed: 0, seconds: 1 }.bellwether();
+        let (_, tests) = Attempt { copy: &copy, contract, config, seed: 0, seconds: 1 }.bellwether(&binary);
         let (ours, theirs): (Vec<Run>, Vec<Run>) = (FIRST_SEED..FIRST_SEED + seeds)
             .map(|seed| {
                 let attempt = Attempt { copy: &copy, contract, config, seed, seconds };
-                (attempt.bellwether().0, if config.is_some() { attempt.recon(&recon) } else { attempt.forge(tests) })
+                let (ours, _) = Attempt { seconds: our_seconds.unwrap_or(seconds), ..attempt }.bellwether(&binary);
+                (ours, if config.is_some() { attempt.recon(&recon) } else { attempt.forge(tests) })
             })
             .unzip();
         let mut missed: BTreeMap<&str, u64> = BTreeMap::new();

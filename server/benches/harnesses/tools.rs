@@ -33,8 +33,8 @@ pub(crate) struct Run {
 
 impl Attempt<'_> {
     /// Also returns the number of tests.
-    pub(crate) fn bellwether(&self) -> (Run, u64) {
-        let mut fuzz = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    pub(crate) fn bellwether(&self, binary: &Path) -> (Run, u64) {
+        let mut fuzz = Command::new(binary);
         fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json"]);
         fuzz.args([
             "--contract",

@@ -12,6 +12,11 @@ pub(crate) fn bellwether(binary: &Path, copy: &ProjectCopy, subcommand: &str) ->
 
 /// `forge test` for every test that forge still runs, or why the project cannot be tested offline.
 pub(crate) fn forge_tests(copy: &ProjectCopy, seed: u64) -> Result<Command, String> {
+    with_runnable_tests(copy.forge(), copy, seed)
+}
+
+/// Limits `forge test` or `forge coverage` in the same way.
+pub(crate) fn with_runnable_tests(mut forge: Command, copy: &ProjectCopy, seed: u64) -> Result<Command, String> {
     let output = forge_command(&copy.root, &[]).args(["config", "--json", "--root", "."]).output().unwrap();
     let config: Value = serde_json::from_slice(&output.stdout)
         .map_err(|_| format!("forge cannot read the configuration: {}", String::from_utf8_lossy(&output.stderr)))?;
@@ -20,7 +25,6 @@ pub(crate) fn forge_tests(copy: &ProjectCopy, seed: u64) -> Result<Command, Stri
     }
     // forge refuses a whole contract that has a `testFail*` function, unless those are filtered out.
     let excluded: Vec<&str> = config["no_match_test"].as_str().into_iter().chain(["^testFail"]).collect();
-    let mut forge = copy.forge();
     forge.args(["--fuzz-seed", &seed.to_string(), "--no-match-test", &excluded.join("|")]);
     Ok(forge)
 }
