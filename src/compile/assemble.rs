@@ -77,7 +77,7 @@ impl Assembler {
                 imports: file.imports.iter().filter_map(|name| numbers.get(name.as_str()).copied()).collect(),
                 ast: output.file.ast.clone(),
                 foreign: file.foreign || role != FileRole::Contract,
-                is_test: role == FileRole::Test,
+                is_test: role == FileRole::Test || role == FileRole::Script && graph.optional.contains(name),
             }));
             let read = self.read(output, numbers[name], &numbers);
             match &read.contracts {

@@ -172,11 +172,15 @@ impl Compiler {
         let Compilation { project, graph, reasons, mut failed, mut later, compiled, notes, mut pending, .. } =
             compilation;
         pending.values_mut().chain([&mut failed, &mut later]).for_each(|files| files.retain(|name| !is_wrapper(name)));
+        failed.retain(|name| !graph.optional.contains(name) || later.contains(name));
         self.failures.retain_used();
         let used = self.cache.take_used();
         self.cache.retain(&used);
         let mut diagnostics = reasons.diagnostics();
-        let on_disk = compiled.iter().filter(|(id, _)| !is_wrapper(graph.closures.name(**id)));
+        let on_disk = compiled.iter().filter(|(id, _)| {
+            let name = graph.closures.name(**id);
+            !is_wrapper(name) && !graph.optional.contains(name)
+        });
         diagnostics.extend(on_disk.flat_map(|(_, output)| output.file.warnings.iter().cloned()));
         let note = |(what, files): (&String, &BTreeSet<FileId>)| {
             let first = files.first().map_or("", |id| graph.closures.name(*id));

@@ -5,9 +5,10 @@ use super::{
     build::{Diagnostic, Severity},
     cache::hash,
     closures::{Closures, FileId},
+    file::File,
     header::Header,
     imports::{add_remappings, paths_config, relative_remappings, resolve, source_name},
-    wrappers,
+    optional, wrappers,
 };
 use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
 use crate::syntax::Span;
@@ -18,22 +19,6 @@ use std::{
     path::{Path, PathBuf},
     sync::Arc,
 };
-
-/// One file of the graph.
-#[derive(Debug, Clone)]
-pub(super) struct File {
-    /// Absolute path.
-    pub(super) path: PathBuf,
-    /// The text.
-    pub(super) text: Arc<str>,
-    /// A hash over name and text.
-    pub(super) digest: String,
-    pub(super) header: Header,
-    /// Names of the files that it imports.
-    pub(super) imports: BTreeSet<String>,
-    /// Whether it is outside the set of files whose contracts are fuzzed.
-    pub(super) foreign: bool,
-}
 
 /// An import that leads to no file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,13 +46,26 @@ pub(super) struct Graph {
     pub(super) closures: Closures,
     /// The code that could not be given a wrapper.
     pub(super) notes: Vec<String>,
+    /// The names of the files that are compiled only for worlds.
+    pub(super) optional: BTreeSet<String>,
 }
 
 impl Graph {
     /// Follows imports from the project's files, its tests included. In a workspace that is not `trusted` nothing outside of its own folders is read.
     pub(super) fn read(project: &Project, trusted: bool) -> Self {
         let files = project.files_and_tests();
-        Self::follow(project, trusted, files, &BTreeMap::new()).with_wrappers(project)
+        let follow = |optional: &dyn Fn(&Self) -> Vec<PathBuf>| {
+            Self::follow_with(project, trusted, files.clone(), &BTreeMap::new(), optional)
+        };
+        let mut graph = follow(&|graph| optional::files(project, &graph.files));
+        let (whole, broken): (Vec<_>, Vec<_>) =
+            graph.optional.iter().partition(|name| graph.files.contains_key(*name) && graph.is_whole(name));
+        if !broken.is_empty() {
+            let notes = Vec::from_iter(broken.iter().map(|name| optional::unused(name, "an import cannot be read")));
+            let whole = Vec::from_iter(whole.into_iter().map(|name| graph.files[name].path.clone()));
+            graph = Self { notes, ..follow(&|_| whole.clone()) };
+        }
+        graph.with_wrappers(project)
     }
 
     /// The same from one of the project's files. Production files are added where contracts may be named without an import.
@@ -115,13 +113,31 @@ impl Graph {
     }
 
     fn follow(project: &Project, trusted: bool, files: Vec<PathBuf>, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
+        Self::follow_with(project, trusted, files, texts, &|_| Vec::new())
+    }
+
+    /// Once `files` and their imports are read, `optional` chooses more.
+    fn follow_with(
+        project: &Project,
+        trusted: bool,
+        files: Vec<PathBuf>,
+        texts: &BTreeMap<PathBuf, Arc<str>>,
+        optional: &dyn Fn(&Self) -> Vec<PathBuf>,
+    ) -> Self {
         let paths = paths_config(project);
         let bounds = (!trusted).then(|| project.own_folders());
         let mut graph = Self { remappings: relative_remappings(project), ..Self::default() };
         let mut queue: Vec<(PathBuf, bool)> = files.into_iter().map(|path| (path, false)).collect();
         let mut edges: Vec<(MissingImport, String)> = Vec::new();
         let mut unreadable: BTreeMap<String, Diagnostic> = BTreeMap::new();
-        while let Some((path, foreign)) = queue.pop() {
+        let mut optional = Some(optional);
+        loop {
+            if let Some(choose) = optional.take_if(|_| queue.is_empty()) {
+                let chosen = choose(&graph);
+                graph.optional = chosen.iter().map(|path| source_name(&project.root, path)).collect();
+                queue.extend(chosen.into_iter().map(|path| (path, true)));
+            }
+            let Some((path, foreign)) = queue.pop() else { break };
             let name = source_name(&project.root, &path);
             if let Some(known) = graph.files.get_mut(&name) {
                 known.foreign &= foreign;
@@ -225,7 +241,7 @@ impl Graph {
         }
     }
 
-    /// The dependencies whose contracts tests deploy. They need code of their own, as targets and as artifacts.
+    /// The optional files, and the dependencies whose contracts tests deploy. They need code of their own, as targets and as artifacts.
     pub(super) fn deployed_dependencies(&self, project: &Project) -> Vec<&str> {
         let tests =
             self.files.values().filter(|file| matches!(project.role(&file.path), FileRole::Test | FileRole::Script));
@@ -235,7 +251,10 @@ impl Graph {
                 && file.header.contracts.iter().any(|name| deployed.contains(name))
                 && project.role(&file.path) == FileRole::Dependency
         };
-        let files = self.files.iter().filter(|(name, file)| is_deployed(file) && self.is_whole(name));
+        let files = self
+            .files
+            .iter()
+            .filter(|(name, file)| (is_deployed(file) || self.optional.contains(*name)) && self.is_whole(name));
         files.map(|(name, _)| name.as_str()).collect()
     }
 }

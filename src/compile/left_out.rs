@@ -7,6 +7,7 @@ use super::{
     graph::{Graph, MissingImport},
     imports::apply_remappings,
     message::Message,
+    optional,
     solc::NO_ANSWER,
     wrappers::{is_wrapper, not_fuzzed},
 };
@@ -27,8 +28,8 @@ pub(super) struct Reasons<'a> {
     errors: BTreeMap<FileId, Arc<[Message]>>,
     /// Messages about compilers that gave no answer.
     silent: BTreeSet<String>,
-    /// Notes on wrappers that do not compile.
-    wrappers: Vec<String>,
+    /// Notes on wrappers and optional files that do not compile.
+    notes: Vec<String>,
 }
 
 impl<'a> Reasons<'a> {
@@ -39,13 +40,16 @@ impl<'a> Reasons<'a> {
             compilers: BTreeMap::new(),
             errors: BTreeMap::new(),
             silent: BTreeSet::new(),
-            wrappers: Vec::new(),
+            notes: Vec::new(),
         }
     }
 
     /// Adds a file that has no compiler.
     pub(super) fn no_compiler(&mut self, id: FileId, why: String) {
-        if !is_wrapper(self.graph.closures.name(id)) {
+        let name = self.graph.closures.name(id);
+        if self.graph.optional.contains(name) {
+            self.notes.push(optional::unused(name, &why));
+        } else if !is_wrapper(name) {
             self.compilers.entry(why).or_default().insert(id);
         }
     }
@@ -58,18 +62,21 @@ impl<'a> Reasons<'a> {
     /// Adds a file that does not compile.
     pub(super) fn does_not_compile(&mut self, id: FileId, errors: Arc<[Message]>) {
         let name = self.graph.closures.name(id);
-        if !is_wrapper(name) {
+        let error = errors.first().and_then(|first| first.diagnostic.message.lines().next());
+        if self.graph.optional.contains(name) {
+            self.notes.extend(error.map(|it| optional::unused(name, &format!("it does not compile ({it})"))));
+        } else if is_wrapper(name) {
+            self.notes
+                .extend(error.map(|it| not_fuzzed(name, &format!("its generated wrapper does not compile ({it})"))));
+        } else {
             self.errors.insert(id, errors);
-        } else if let Some(first) = errors.first() {
-            let error = first.diagnostic.message.lines().next().unwrap_or_default();
-            self.wrappers.push(not_fuzzed(name, &format!("its generated wrapper does not compile ({error})")));
         }
     }
 
     /// Notes on code without a wrapper, unless its own file has errors.
     pub(super) fn wrapper_notes(&self) -> impl Iterator<Item = String> {
         let has_errors = |note: &str| self.errors.keys().any(|id| note.starts_with(self.graph.closures.name(*id)));
-        self.graph.notes.iter().chain(&self.wrappers).filter(move |note| !has_errors(note)).cloned()
+        self.graph.notes.iter().chain(&self.notes).filter(move |note| !has_errors(note)).cloned()
     }
 
     /// The diagnostics, at their places.

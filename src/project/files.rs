@@ -31,6 +31,11 @@ impl Project {
         self.files_of(&[FileRole::Contract, FileRole::Test], &folders)
     }
 
+    /// The Solidity files in the folder for scripts.
+    pub(crate) fn script_files(&self) -> Vec<PathBuf> {
+        self.files_of(&[FileRole::Script], self.scripts.as_slice())
+    }
+
     /// The files with these roles, in the order of the roles.
     fn files_of(&self, roles: &[FileRole], folders: &[PathBuf]) -> Vec<PathBuf> {
         let excludes = self.excludes();

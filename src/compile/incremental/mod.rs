@@ -308,9 +308,12 @@ impl IncrementalCompiler {
     }
 }
 
-/// The files that no save waits for: tests and their handlers. Plain mocks are not among them, since worlds are made of them.
+/// The files that no save waits for: tests, their handlers, and optional files. Plain mocks are not among them, since worlds are made of them.
 fn tests(project: &Project, graph: &Graph, inlining: &Inlining, units: &[PendingFile]) -> BTreeSet<FileId> {
-    let is_test = |id: &FileId| inlining.has_tests(*id) && project.role(&graph.file(*id).path) == FileRole::Test;
+    let is_test = |id: &FileId| {
+        inlining.has_tests(*id) && project.role(&graph.file(*id).path) == FileRole::Test
+            || graph.optional.contains(graph.closures.name(*id))
+    };
     let (tests, others): (Vec<_>, Vec<_>) = units.iter().map(|unit| unit.id).partition(is_test);
     let needed = graph.closures.union(others);
     tests.into_iter().filter(|id| !needed.contains(*id)).collect()

@@ -1,0 +1,83 @@
+//! Files that are compiled only to make better worlds: deploy scripts, and the implementations of interfaces from dependencies. An error
+//! in one of them is a note, never a diagnostic.
+
+use super::{file::File, header::Header};
+use crate::{
+    project::{FileRole, Project, read_text},
+    syntax::tokens::tokens,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+};
+
+/// Optional files of each kind, at most. Heuristic: each takes solc's time.
+const MAX_FILES: usize = 4;
+
+/// The project's contracts and tests with their imports, by name.
+type Files = BTreeMap<String, File>;
+
+/// The note on an optional file that is left out.
+pub(super) fn unused(name: &str, why: &str) -> String {
+    format!("{name}: not used for worlds: {why}")
+}
+
+/// The optional files of a project.
+pub(super) fn files(project: &Project, files: &Files) -> Vec<PathBuf> {
+    scripts(project, files).take(MAX_FILES).chain(implementations(project, files).into_iter().take(MAX_FILES)).collect()
+}
+
+fn with_role<'a>(project: &'a Project, files: &'a Files, role: FileRole) -> impl Iterator<Item = &'a File> {
+    let is_own = move |file: &&File| (role == FileRole::Script || !file.foreign) && project.role(&file.path) == role;
+    files.values().filter(is_own)
+}
+
+/// The scripts with a `run()` that deploy a production contract which no test deploys.
+fn scripts<'a>(project: &'a Project, files: &'a Files) -> impl Iterator<Item = PathBuf> {
+    let scripts = project.script_files();
+    let mut undeployed = BTreeSet::new();
+    if !scripts.is_empty() {
+        undeployed.extend(with_role(project, files, FileRole::Contract).flat_map(|file| &file.header.contracts));
+        let tests = with_role(project, files, FileRole::Test).chain(with_role(project, files, FileRole::Script));
+        undeployed = &undeployed - &tests.flat_map(|file| &file.header.deploys).collect();
+    }
+    scripts.into_iter().filter(move |path| {
+        let text = read_text(path).unwrap_or_default();
+        let deploys = |header: Header| header.deploys.iter().any(|name| undeployed.contains(name));
+        text.contains("function run()") && Header::read(&text).is_ok_and(deploys)
+    })
+}
+
+/// For each `IName.sol` of a dependency whose type production code uses, the file `Name.sol` beside it or in the folder above.
+fn implementations(project: &Project, files: &Files) -> BTreeSet<PathBuf> {
+    let mut found = BTreeSet::new();
+    for file in files.values().filter(|file| !file.foreign) {
+        for imported in file.imports.iter().filter_map(|name| files.get(name)).filter(|it| it.foreign) {
+            let interface = imported.path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default();
+            // The built-in mocks of token standards can mint, which a library's base contracts cannot.
+            let Some(name) = interface.strip_prefix('I').filter(|name| !name.starts_with("ERC")) else { continue };
+            let mut candidates = imported.path.ancestors().skip(1).take(2).map(|it| it.join(format!("{name}.sol")));
+            found.extend(candidates.find(|path| {
+                path.is_file()
+                    && project.role(&file.path) == FileRole::Contract
+                    && project.role(path) == FileRole::Dependency
+                    && uses_type(&file.text, interface)
+                    && defines(path, name)
+            }));
+        }
+    }
+    found
+}
+
+/// Whether a source converts to a type or declares a variable of it, and does not only inherit it.
+fn uses_type(text: &str, name: &str) -> bool {
+    let is_use = |next: &str| {
+        next == "(" || next.starts_with(char::is_alphabetic) && !["as", "from"].contains(&next) || next.starts_with('_')
+    };
+    tokens(text).windows(2).any(|pair| pair[0].text == name && is_use(pair[1].text))
+}
+
+fn defines(path: &Path, contract: &str) -> bool {
+    let header = read_text(path).ok().and_then(|text| Header::read(&text).ok());
+    header.is_some_and(|header| header.contracts.iter().any(|name| name == contract))
+}
