@@ -112,7 +112,7 @@ impl Replayed {
         let harness = Harness::with_config(build.clone(), programs, suite.unwrap_or(contract), &project.config)?;
         let harness = match suite {
             None => harness,
-            Some(suite) => Harness::made_in(&harness, contract).ok_or_else(|| {
+            Some(suite) => saved.harness_in(&harness, contract).ok_or_else(|| {
                 let (suite, contract) = (&build.contract(suite).name, &saved.contract);
                 anyhow!("setUp() of {suite} no longer creates a {contract}, so the finding cannot be replayed")
             })?,

@@ -1,6 +1,7 @@
 //! A [`CallTree`] is the calls of one transaction, each below the call that made it, with the storage that was touched and the logs that
 //! were emitted inside of it. It holds facts about accounts and words; which program ran, and what the facts mean, it does not say.
 
+use crate::code::ProgramId;
 use alloy_primitives::{Address, Bytes, Log, U256};
 
 /// Calls that are kept of one transaction; chosen by hand, above what any real transaction makes.
@@ -83,10 +84,21 @@ pub enum CallEvent {
     Log(usize),
 }
 
+/// The creation of a contract of the build.
+#[derive(Debug, Clone)]
+pub(crate) struct Constructor {
+    /// Its index in [`CallTree::nodes`].
+    pub(crate) call: usize,
+    pub(crate) program: ProgramId,
+    /// The encoded arguments.
+    pub(crate) arguments: Bytes,
+}
+
 /// The calls of one transaction.
 #[derive(Debug, Default)]
 pub struct CallTree {
     nodes: Vec<CallNode>,
+    pub(crate) constructors: Vec<Constructor>,
     /// What happens in which call, in order; empty where that is not kept.
     events: Vec<(usize, CallEvent)>,
     keeps_events: bool,
@@ -131,6 +143,7 @@ impl CallTree {
 
     pub(super) fn clear(&mut self) {
         self.nodes.clear();
+        self.constructors.clear();
         self.events.clear();
         self.failed_assertion = None;
         (self.accesses, self.logs, self.bytes) = (0, 0, 0);

@@ -36,6 +36,7 @@ pub use crate::deprecated::evm::*;
 
 pub use account_code::AccountCode;
 pub use account_state::AccountState;
+pub(crate) use call_tree::Constructor;
 pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};
 pub(crate) use changes::{Changes, ReadSet};
 pub use cheatcodes::{

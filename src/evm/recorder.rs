@@ -328,6 +328,11 @@ impl Recorder {
     pub(super) fn enter(&mut self, kind: CallKind, depth: u32, hash: B256, code: &[u8], call: Option<usize>) {
         let stage = if kind == CallKind::Create { Stage::Creation } else { Stage::Runtime };
         let program = self.recognise(hash, code, stage);
+        if let Some(call) = call.filter(|_| kind == CallKind::Create && program != NONE) {
+            let program = ProgramId(program);
+            let arguments = code.get(self.programs.get(program).code.len()..).unwrap_or_default().to_vec().into();
+            self.observation.calls.constructors.push(super::call_tree::Constructor { call, program, arguments });
+        }
         let outer = self.frames.last().map(|frame| (frame.base, frame.program));
         let base = outer.map_or(0, |(base, program)| base + self.sites_of(program));
         let failures = self.observation.failures.len();

@@ -75,6 +75,16 @@ impl Snapshot {
         self.accounts.iter().filter(|(_, account)| !account.info.is_empty_code_hash()).map(|(address, _)| *address)
     }
 
+    /// The accounts without code that have sent a transaction, in order.
+    pub(crate) fn deployers(&self) -> impl Iterator<Item = Address> {
+        let used = self.accounts.iter().filter(|(_, it)| it.info.is_empty_code_hash() && it.info.nonce > 0);
+        std::collections::BTreeSet::from_iter(used.map(|(address, _)| *address)).into_iter()
+    }
+
+    pub(crate) fn nonce(&self, address: Address) -> u64 {
+        self.accounts.get(&address).map_or(0, |account| account.info.nonce)
+    }
+
     /// Whether an account has code.
     pub fn has_code(&self, address: Address) -> bool {
         self.accounts.get(&address).is_some_and(|account| !account.info.is_empty_code_hash())

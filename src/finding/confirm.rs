@@ -16,11 +16,10 @@ use super::{
 };
 use crate::{
     code::{Line, Lines},
-    compile::Contract,
     compile::{SourceId, Span},
     evm::{BlockVisit, Executor},
     harness::{Checkpoints, Harness},
-    input::{Sequence, Transaction},
+    input::{Sequence, Setup, SetupStep, Transaction},
     oracle::{Cause, LastCall, OracleSet, Violation},
     project::Level,
 };
@@ -201,7 +200,7 @@ fn describe_as_it_is(
         path: source.path.clone(),
         span: place.span,
         lines: text_range(harness, place.source, place.span),
-        message: format!("{what}: {}{}", harness.suite().map(told_setup).unwrap_or_default(), story.calls(", ")),
+        message: format!("{what}: {}{}", told_setup(harness, &sequence.setup), story.calls(", ")),
         what,
         discovery,
         summary: summary.of(harness, &sequence, &story),
@@ -239,7 +238,14 @@ pub(super) fn text_range(harness: &Harness, source: SourceId, span: Span) -> Tex
     TextRange { line, column, end_line, end_column }
 }
 
-/// The call that makes the world of a finding, as it stands before the others.
-fn told_setup(suite: &Arc<Contract>) -> String {
-    format!("{}.setUp(), ", suite.name)
+/// The functions of test contracts that make the state of a finding, as they stand before its calls.
+fn told_setup(harness: &Harness, setup: &Setup) -> String {
+    let Some(suite) = harness.suite() else { return String::new() };
+    let whole = setup.steps().iter().filter_map(|step| match step {
+        SetupStep::Call(call) if harness.is_test_call(call.call) => {
+            Some(format!("{}.{}(), ", suite.name, harness.calls.function(call.call).name))
+        }
+        _ => None,
+    });
+    whole.chain(harness.repeated_test(setup).map(|test| format!("part of {}(), ", test.escape_debug()))).collect()
 }

@@ -13,6 +13,7 @@ mod divergence;
 mod escape;
 mod identity;
 mod ignore;
+mod impossible;
 mod line_values;
 mod mock_helpers;
 mod model;
@@ -49,6 +50,7 @@ pub use escape::{escape_markdown, escape_terminal};
 pub use ignore::{
     BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
 };
+pub(crate) use impossible::without_impossible_steps;
 pub use line_values::LineValues;
 pub(crate) use mock_helpers::MockCalls;
 pub use model::{Discovery, Finding, TextRange};

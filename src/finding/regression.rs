@@ -11,6 +11,7 @@ mod layout;
 mod pin;
 mod plan;
 mod replay;
+mod test_steps;
 mod verify;
 mod write;
 

@@ -10,8 +10,10 @@ use super::{
 };
 use crate::{
     compile::{Build, ContractId},
+    harness::Harness,
     input::{CallTable, InputError, Sequence},
     oracle::{self, Violation},
+    world::foundry::DEPLOY,
 };
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -188,6 +190,16 @@ impl Saved {
     /// If it does not exist any more.
     pub fn suite(&self, build: &Build) -> Result<Option<ContractId>, FindingError> {
         self.suite.as_ref().map(|(file, name)| find(build, file, name)).transpose()
+    }
+
+    /// The harness of its contract in the world of its test contract; none if that no longer creates the contract.
+    #[doc(hidden)]
+    pub fn harness_in(&self, suite: &Harness, contract: ContractId) -> Option<Harness> {
+        let created = self.sequence.as_array().into_iter().flatten().filter_map(|call| match call.get("address") {
+            Some(_) => call.get("target_contract").or(call.get("contract"))?.as_str(),
+            None => call["args"][0].as_str().filter(|_| call["function"] == DEPLOY)?.rsplit(':').next(),
+        });
+        Harness::made_for(suite, contract, &created.map(|name| name.trim_end_matches('"')).collect())
     }
 
     /// The sequence, for a world with these calls.

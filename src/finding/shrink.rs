@@ -14,6 +14,7 @@ mod hashed;
 mod large;
 mod passes;
 mod repeats;
+mod test_steps;
 mod together;
 
 use crate::{harness::Harness, input::Sequence};

@@ -74,7 +74,10 @@ impl Summary {
             (&one.call, &one.sender, &one.ending, &one.wait) == (&next.call, &next.sender, &next.ending, &next.wait)
         };
         let calls = calls.chunk_by(is_repeat).flat_map(folded);
-        Story { steps: setup_line(harness, sequence, setup).into_iter().chain(calls).collect() }
+        let repeated = harness.test_steps(&sequence.setup);
+        let (setup, of_test) = setup.split_at(setup.len().saturating_sub(repeated.len()));
+        let of_test = of_test.iter().zip(repeated).filter(|(_, step)| !harness.is_mark(step)).map(|(it, _)| it.clone());
+        Story { steps: setup_line(harness, sequence, setup).into_iter().chain(of_test).chain(calls).collect() }
     }
 
     fn relevant(&self, step: &Step, slots: &[Option<SlotAccess>]) -> Vec<Change> {

@@ -4,10 +4,14 @@
 
 mod checkpoints;
 mod members;
+mod recorded;
+mod set_up_world;
+mod start;
 mod step;
 
 pub use checkpoints::Checkpoints;
 pub use members::Member;
+pub(crate) use recorded::RecordedRun;
 pub use step::Step;
 
 pub use crate::world::Action;
@@ -23,8 +27,8 @@ use crate::{
         Account, Blueprint, Plan, Plans, World, WorldError,
         configured_values::{fixed_arguments, with_configured_calls},
         crytic::config_of,
-        foundry::{SetUpWorld, is_suite, only_sets_up},
-        inherited_definition, minimal_proxy_of,
+        foundry::{is_suite, only_sets_up},
+        implementation_of, inherited_definition,
     },
 };
 use alloy_primitives::{Address, Bytes};
@@ -34,9 +38,6 @@ use std::{
     ops::ControlFlow,
     sync::{Arc, OnceLock},
 };
-
-/// The state after a setup, and the call tree of each step with its block.
-pub(crate) type RecordedSetup = (Snapshot, Vec<(Moment, Vec<crate::evm::CallNode>)>);
 
 /// A contract, ready to be deployed and called.
 #[derive(Debug)]
@@ -62,8 +63,8 @@ pub struct Harness {
     reads_origin: bool,
     kind: HarnessKind,
     crytic: Option<Arc<CryticConfig>>,
-    /// The result of its setup with the calls inside, once a test was replayed. All sessions that it seeds share it.
-    pub(crate) recorded_setup: OnceLock<Option<RecordedSetup>>,
+    /// The steps of its setup with the calls inside, once a test was replayed. All sessions that it seeds share it.
+    pub(crate) recorded_setup: OnceLock<Option<Vec<RecordedRun>>>,
     /// The test contract whose `setUp()` makes the world, where the contract itself is none.
     suite: Option<ContractId>,
 }
@@ -181,43 +182,6 @@ impl Harness {
             suite: None,
             recorded_setup: OnceLock::new(),
             crytic,
-        })
-    }
-
-    /// The world of a test contract.
-    pub(crate) fn as_set_up_world(&self) -> SetUpWorld<'_> {
-        SetUpWorld { world: &self.world, calls: &self.calls, setup: &self.setup, blueprints: &self.blueprints }
-    }
-
-    /// The same world with one of the contracts that are made in it as the subject: that of a test contract, as its `setUp()` makes it.
-    /// `None` if the contract is not made there.
-    pub fn made_in(suite: &Self, contract: ContractId) -> Option<Self> {
-        let (Self { build, programs, .. }, set_up) = (suite, suite.as_set_up_world());
-        let Plan { world, calls, setup, configured_calls, blueprints } = set_up.with_main(contract, build, programs)?;
-        // Words of the tests are no words of the contracts, and neither are lines of tests to be reached.
-        let called = calls.calls().iter().map(|call| usize::from(call.target.0));
-        let called: BTreeSet<usize> = called.chain([usize::from(InstanceId::MAIN.0)]).collect();
-        let contracts: Vec<ContractId> = called.into_iter().flat_map(|at| blueprints[at].code()).collect();
-        let code = code_of(build, programs, &contracts);
-        let block_reads = block_reads(programs, &code);
-        let reads_origin = reads(programs, &code, opcode::ORIGIN);
-        let mut calls = calls.with_block_reads(block_reads);
-        calls.signs = checks_signatures(build, contract, &calls);
-        Some(Self {
-            build: build.clone(),
-            programs: programs.clone(),
-            contract,
-            world,
-            calls: Arc::new(calls),
-            setup,
-            configured_calls,
-            blueprints,
-            code,
-            reads_origin,
-            kind: HarnessKind::Contract,
-            crytic: None,
-            recorded_setup: OnceLock::new(),
-            suite: Some(suite.contract),
         })
     }
 
@@ -373,7 +337,7 @@ impl Harness {
 
     /// The instance that stands for created contracts with this code; none if the world expects none of it.
     pub fn created_kind(&self, code: &Bytes) -> Option<InstanceId> {
-        let contracts: Vec<ContractId> = match minimal_proxy_of(code) {
+        let contracts: Vec<ContractId> = match implementation_of(code) {
             Some(implementation) => {
                 self.calls.at(implementation).and_then(|id| self.contract_of(id)).into_iter().collect()
             }

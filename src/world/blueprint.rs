@@ -147,8 +147,3 @@ fn proxy_creation(implementation: Address) -> Bytes {
     let [before, after] = PROXY_CREATION;
     [before, implementation.as_slice(), after].concat().into()
 }
-
-/// Whether code holds a part of a minimal proxy, and so may clone: compilers and libraries split the rest in several ways.
-pub(super) fn holds_minimal_proxy(code: &[u8]) -> bool {
-    MINIMAL_PROXY.iter().any(|part| code.windows(part.len()).any(|window| window == *part))
-}

@@ -6,7 +6,8 @@ pub(super) mod alternatives;
 
 use super::{
     actors::ACTORS,
-    blueprint::{Blueprint, holds_minimal_proxy},
+    blueprint::Blueprint,
+    clones::may_clone,
     configured,
     ground::World,
     implementations::created_implementation,
@@ -211,7 +212,7 @@ impl Companions {
                 let held = held.filter(|held| stage == Stage::Runtime || held.stage == Stage::Creation);
                 kinds.extend(held.map(|held| held.contract).filter(|held| build.contract(*held).is_deployable()));
             }
-            if holds_minimal_proxy(&build.contract(*contract).runtime.code) {
+            if may_clone(build, programs, *contract) {
                 kinds.extend(&deployed);
             }
         }
@@ -265,6 +266,26 @@ impl Companions {
         self.interfaces[0] = Arc::new(interface_of(&proxy, choice));
         self.blueprints[0] = proxy;
         self.fit_all(choice);
+    }
+
+    /// Deploys the implementation that the factory clones, if the factory's constructor takes it.
+    pub(super) fn provide_cloned(&mut self, main: ContractId, choice: Choice<'_>) {
+        let factory = self.interfaces[1].as_ref().clone();
+        let named = parameter_of_implementation(&factory.constructor);
+        let takes_it = |name: &str, ty: &Type| match ty {
+            Type::Contract { name, .. } => fits(&self.blueprints[0], name, choice),
+            _ => Some(name) == named.as_deref(),
+        };
+        if !factory.constructor.inputs.iter().any(|input| takes_it(&input.name, &input.ty)) {
+            return;
+        }
+        let wanted = exactly(&choice.build.contract(main).name);
+        let typed = factory.clone().with_types_of_parameters(&|name, ty| takes_it(name, ty).then(|| wanted.clone()));
+        self.interfaces[1] = Arc::new(factory.with_constructor_of(Some(typed)));
+        let (before, implementation) = (self.blueprints.len(), self.add(Blueprint::Contract(main), choice));
+        self.complete(before, None, choice);
+        self.fit_all(choice);
+        self.fitting.insert(wanted, vec![implementation]);
     }
 
     /// Adds an instance of a contract whose code the main one runs in its own place.

@@ -1,7 +1,7 @@
 //! Factories: contracts of the build that create the main instance, where it cannot be deployed by itself because its constructor
 //! asks its deployer.
 
-use super::{action::Action, draft::Draft};
+use super::{action::Action, blueprint::minimal_proxy_of, clones::implementation_of, draft::Draft};
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
@@ -15,7 +15,7 @@ const TRIES: usize = 64;
 /// The numbers that replace a larger one, the first first: a half and a tenth with 18 decimals, and a percentage.
 const SMALLER: [u64; 3] = [500_000_000_000_000_000, 100_000_000_000_000_000, 100];
 /// Factories of one contract that are tried; chosen by hand.
-const MAX_FACTORIES: usize = 3;
+pub(super) const MAX_FACTORIES: usize = 3;
 
 /// The place of the factory among the instances.
 pub(super) const FACTORY: InstanceId = InstanceId(1);
@@ -91,10 +91,13 @@ impl Draft<'_> {
             return None;
         }
         let is_main = |at: &Address| {
-            let programs = self.programs.recognise(&after.code(*at), Stage::Runtime);
+            let code = after.code(*at);
+            // A clone without arguments behaves like the contract itself.
+            let cloned = implementation_of(&code).filter(|_| minimal_proxy_of(&code).is_none());
+            let programs = self.programs.recognise(&cloned.map_or(code, |it| after.code(it)), Stage::Runtime);
             programs.iter().any(|id| self.programs.get(*id).contract == self.main)
         };
-        self.companions.created_at = Some(after.created().find(is_main)?);
+        self.companions.created_at = Some(after.created().filter(|at| !state.has_code(*at)).find(is_main)?);
         self.renew_calls();
         Some(after)
     }

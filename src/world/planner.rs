@@ -5,9 +5,10 @@
 
 use super::{
     blueprint::Blueprint,
+    clones::cloners,
     companions::{Choice, Companions},
     configured, crytic,
-    factories::factories,
+    factories::{MAX_FACTORIES, factories},
     foundry::{self, is_suite, only_sets_up},
     ground::{World, WorldError},
     implementations::implementations,
@@ -54,6 +55,12 @@ pub(super) fn find_plan(
 fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
     let Planner { build, programs, main, .. } = *planner;
     let plain = planner.settled(Making::Deploy)?;
+    for factory in cloners(build, programs, main).into_iter().take(MAX_FACTORIES) {
+        let Ok(cloned) = planner.settled(Making::Clone(factory)) else { continue };
+        if cloned.is_deployed {
+            return Ok(cloned);
+        }
+    }
     // A constructor may keep its deployer, and call it later.
     if !plain.is_deployed || programs.contract_types(build).uses_deployer(build, main) {
         for factory in factories(build, programs, main) {
@@ -134,7 +141,7 @@ impl Planner<'_> {
         let Self { build, programs, main, config, .. } = *self;
         loop {
             let (factory, asked) = match making {
-                Making::Factory(factory) => (Some(factory), None),
+                Making::Factory(factory) | Making::Clone(factory) => (Some(factory), None),
                 Making::Among(asked) => (None, Some(asked)),
                 Making::Deploy | Making::Proxy(_) | Making::Delegator(_) => (None, None),
             };
@@ -142,6 +149,9 @@ impl Planner<'_> {
             let mut companions = Companions::of(main, factory, choice);
             if let Making::Proxy(by) = making {
                 companions.put_behind_proxy(main, by, choice);
+            }
+            if let Making::Clone(_) = making {
+                companions.provide_cloned(main, choice);
             }
             if let Making::Delegator(code) = making {
                 companions.delegate_to(main, code, choice);
@@ -193,6 +203,8 @@ enum Making<'a> {
     Delegator(ContractId),
     /// An instance of this contract creates it.
     Factory(ContractId),
+    /// An instance of this contract creates a clone of it with immutable arguments.
+    Clone(ContractId),
     /// It is deployed, with contracts for all addresses, on which these functions are called.
     Among(&'a JsonAbi),
 }

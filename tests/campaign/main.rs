@@ -21,4 +21,5 @@ mod targets;
 mod techniques;
 mod traces;
 mod unreached;
+mod world_sources;
 mod wrappers;

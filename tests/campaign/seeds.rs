@@ -59,15 +59,15 @@ fn a_bug_one_call_beyond_a_test_is_found_with_its_sender_value_and_time() {
 }
 
 #[test]
-fn a_state_that_needs_cheatcodes_is_reached_through_the_test() {
+fn a_state_that_needs_cheatcodes_is_a_starting_point() {
     assert_eq!(
         sequences("vm.deal(address(0xFEE), 1);", "vm.deal(address(0xFEE), 0); open(address(this));"),
-        [["test_open", "close"]]
+        [["open", "close"]]
     );
 }
 
 #[test]
-fn a_test_that_calls_as_a_contract_is_no_seed() {
+fn a_failure_that_needs_a_call_as_a_contract_is_not_reported() {
     assert_eq!(sequences("", "open(token);"), [[""; 0]; 0]);
 }
 

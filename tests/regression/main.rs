@@ -9,6 +9,7 @@ mod inherited;
 mod oracles;
 mod placement;
 mod projects;
+mod starting_points;
 #[path = "../support/mod.rs"]
 mod support;
 mod verify;

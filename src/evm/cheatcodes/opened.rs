@@ -140,8 +140,15 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         CallInput::Bytes(_) => input.as_ref(),
         CallInput::SharedBuffer(range) => memory.get(range.clone()).unwrap_or_default(),
     };
+    let test = machine.journaled_state.database.test_address();
+    if depth == 0 && (call.target_address == test || cheats.only_in_tests) {
+        // As in forge, neither a test nor the calls in it use up a nonce: the addresses of new contracts depend on it.
+        let mut sender = account(machine, call.caller);
+        let nonce = sender.nonce().saturating_sub(1);
+        sender.set_nonce(nonce);
+    }
     if matches!(call.target_address, CHEATCODE_ADDRESS | SVM_ADDRESS)
-        && cheats.are_allowed(machine.tx.kind, machine.journaled_state.database.test_address())
+        && (depth == 0 || cheats.are_allowed(machine.tx.kind, test))
     {
         return answer(machine, cheats, call, input, depth);
     }
@@ -153,12 +160,6 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
             machine.chain.recorder.say(text);
         }
         return ended_with(call, InstructionResult::Return, Bytes::new(), left).into();
-    }
-    if depth == 0 && call.target_address == machine.journaled_state.database.test_address() {
-        // As in forge, calling `setUp()` or a test does not use up a nonce: addresses under `startBroadcast()` depend on it.
-        let mut sender = account(machine, call.caller);
-        let nonce = sender.nonce().saturating_sub(1);
-        sender.set_nonce(nonce);
     }
     // Also of calls that have no frame.
     closed::enter(cheats, depth);

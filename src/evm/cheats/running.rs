@@ -139,7 +139,7 @@ impl Cheats {
         self.state_mut().diff.as_mut().map(Arc::make_mut)
     }
 
-    /// Whether a transaction may use cheatcodes. If not, their account behaves like any other.
+    /// Whether a transaction may use cheatcodes inside its call. If not, their account behaves like any other.
     pub(in crate::evm) fn are_allowed(&self, transaction: TxKind, test_contract: Address) -> bool {
         !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != test_contract)
     }

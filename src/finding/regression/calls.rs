@@ -8,7 +8,7 @@ use super::{
     write::{Call, CallBack, Does, Expect, Form, QUESTION, Reacting, Suite},
 };
 use crate::{
-    evm::{DEFAULT_SENDER, Snapshot, signatures::Signature},
+    evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER, Snapshot, signatures::Signature},
     finding::story::wait,
     harness::{Action, Harness},
     input::{Deed, FunctionKind, InstanceId, Parameter, Reaction, Transaction, Value},
@@ -154,8 +154,9 @@ impl<'a> Writer<'a> {
                 Form::LowLevel(step.signatures.iter().fold(self.data(transaction), signed))
             }
             false => {
-                let is_typed =
-                    step.before.has_code(callee) && !matches!(expect, Expect::Finding(it) if reads_result(it));
+                let is_typed = step.before.has_code(callee)
+                    && callee != CHEATCODE_ADDRESS
+                    && !matches!(expect, Expect::Finding(it) if reads_result(it));
                 let typed = is_typed.then(|| self.typed(transaction, created.is_some())).flatten();
                 typed.unwrap_or_else(|| Form::LowLevel(self.data(transaction)))
             }

@@ -9,6 +9,7 @@ use super::{
     layout::Data,
     pin::{Assertion, Pin},
     replay::Replayed,
+    test_steps::deployed_sources,
     write::{
         Account, Call, Code, Creation, Does, Expect, Given, Import, Other, Place, Preparation, QUESTION, Suite, Test,
     },
@@ -128,10 +129,13 @@ impl Plan {
             }
             None => importing(path, harness),
         };
-        if suite.parent.is_none() {
-            let sources = artifacts::sources(harness).into_iter();
-            suite.artifacts = sources.map(|id| import_path(path, &harness.build.source(id).path)).collect();
-        }
+        let sources = match suite.parent {
+            None => artifacts::sources(harness),
+            Some(_) => {
+                deployed_sources(harness, &sequence.setup).filter(|id| harness.build.source(*id).foreign).collect()
+            }
+        };
+        suite.artifacts = sources.into_iter().map(|id| import_path(path, &harness.build.source(id).path)).collect();
         let alias = alias(&contract.name, &suite.accounts);
 
         let mut writer = Writer::new(harness, &suite);
@@ -144,7 +148,18 @@ impl Plan {
         }
         let steps = &replay.steps[setup.len()..];
         let start = steps.first().map_or(&replay.last.after, |step| &step.before);
-        let given = suite.parent.is_some().then(|| given(&mut writer, transactions, start));
+        let is_inherited = |step: &&SetupStep| match step {
+            SetupStep::Call(call) => harness.calls.function(call.call).signature == "setUp()",
+            SetupStep::Deploy(_) => true,
+        };
+        let inherited = setup.iter().take_while(is_inherited).count();
+        let set_up = replay.steps[..setup.len()].get(inherited).map_or(start, |step| &step.before);
+        let given = suite.parent.is_some().then(|| given(&mut writer, transactions, [set_up, start]));
+        for (step, replayed) in setup.iter().zip(&replay.steps).skip(inherited).filter(|_| given.is_some()) {
+            if let SetupStep::Call(call) = step {
+                after.push(Preparation::Call(Box::new(writer.test_step(call, replayed))));
+            }
+        }
         for (step, replayed) in setup.iter().zip(&replay.steps).filter(|_| given.is_none()) {
             let prepared = match step {
                 SetupStep::Deploy(deployment)
@@ -282,11 +297,12 @@ fn expectations(finding: Option<&Finding>, transactions: &[Transaction], evidenc
     preparing.iter().map(expect).chain([Expect::Finding(evidence)]).collect()
 }
 
-/// Names the contracts of an inherited `setUp()` that no variable holds, and funds the fuzzer's accounts.
-fn given(writer: &mut Writer<'_>, transactions: &[Transaction], start: &Snapshot) -> Given {
+/// Names the contracts of an inherited `setUp()` that no variable holds, and funds the fuzzer's accounts. The states are those after
+/// `setUp()` and before the first transaction.
+fn given(writer: &mut Writer<'_>, transactions: &[Transaction], [set_up, start]: [&Snapshot; 2]) -> Given {
     let harness = writer.harness;
-    let known = writer.inherit(start).clone();
-    let mut getters = inheriting::getters(harness, start, &known);
+    let known = writer.inherit(set_up).clone();
+    let mut getters = inheriting::getters(harness, set_up, &known);
     let mut instances = Vec::new();
     for (id, instance) in (0..).map(InstanceId).zip(harness.calls.instances()) {
         if start.has_code(instance.address) && !known.contains_key(&instance.address) {
@@ -305,7 +321,7 @@ fn given(writer: &mut Writer<'_>, transactions: &[Transaction], start: &Snapshot
             instances.push((format!("{name}Account"), address.to_string()));
         }
         if acts(address) {
-            balances.push((writer.address(address), start.balance(address)));
+            balances.push((writer.address(address), set_up.balance(address)));
         }
     }
     Given { instances, balances }

@@ -179,6 +179,9 @@ pub(super) enum Form {
     Internal(String, Vec<String>),
     /// An inherited test function whose revert is caught. A delegatecall keeps `msg.sender`.
     Delegated(Data),
+    /// A deployment that a test of the project makes.
+    Deployment(Box<Other>),
+    Comment(String),
 }
 
 /// How a call must end.
@@ -276,7 +279,8 @@ impl Suite {
         }
         let (interface, vm) = self.vm();
         let _ = writeln!(text, "interface {interface} {{");
-        for cheatcode in CHEATCODES {
+        let used = Vec::from_iter(test.cheatcodes());
+        for cheatcode in CHEATCODES.into_iter().chain(MOCKS.into_iter().filter(|it| used.contains(&name_of(it)))) {
             let _ = writeln!(text, "    function {cheatcode};");
         }
         let base = self.parent.as_ref().map(|parent| format!(" is {parent}")).unwrap_or_default();
@@ -368,6 +372,14 @@ const CHEATCODES: [&str; 15] = [
     "warp(uint256 timestamp) external",
 ];
 
+/// The cheatcodes that a file declares only if its first test uses them.
+const MOCKS: [&str; 4] = [
+    "clearMockedCalls() external",
+    "mockCall(address callee, bytes calldata data, bytes calldata result) external",
+    "mockCall(address callee, uint256 value, bytes calldata data, bytes calldata result) external",
+    "mockCallRevert(address callee, bytes calldata data, bytes calldata result) external",
+];
+
 fn name_of(declaration: &str) -> &str {
     declaration.split('(').next().unwrap_or_default()
 }
@@ -380,7 +392,7 @@ impl Test {
     /// The cheatcodes that it needs, among those that its file declares.
     pub(super) fn cheatcodes(&self) -> impl Iterator<Item = &'static str> {
         let body = self.body();
-        CHEATCODES.into_iter().map(name_of).filter(move |name| body.contains(&format!("vm.{name}(")))
+        CHEATCODES.into_iter().chain(MOCKS).map(name_of).filter(move |name| body.contains(&format!("vm.{name}(")))
     }
 
     /// The support functions that it calls.

@@ -67,13 +67,15 @@ impl Attempt<'_> {
         fails
     }
 
-    /// Whether a test function that seeds a sequence is not called as forge calls it: first, and by the default sender.
+    /// Whether a test function that seeds a sequence is not called as forge calls it: first, and by the default sender. Or whether
+    /// the sequence ends with a step of a test.
     fn misplaces_test(&self, sequence: &Sequence) -> bool {
         let is_misplaced = |(index, call): (usize, &Transaction)| {
             self.harness.calls.instance(call.call.target).address == self.harness.test_address()
                 && (index > 0 || call.sender != DEFAULT_SENDER)
         };
-        self.harness.suite().is_some() && sequence.transactions.iter().enumerate().any(is_misplaced)
+        let ends_in_test = sequence.transactions.is_empty() && !self.harness.test_steps(&sequence.setup).is_empty();
+        ends_in_test || self.harness.suite().is_some() && sequence.transactions.iter().enumerate().any(is_misplaced)
     }
 
     /// Removes the instances of a large world that no call reaches, at once. Everything that follows replays the setup, too.

@@ -11,8 +11,9 @@ enum Pass {
     Call(fn(&mut Attempt<'_>, usize)),
 }
 
-const PASSES: [Pass; 16] = [
+const PASSES: [Pass; 17] = [
     Pass::Setup(|it| it.drop_unused_instances()),
+    Pass::Sequence(|it| it.drop_test_steps()),
     Pass::Sequence(|it| it.drop_calls()),
     Pass::Sequence(|it| it.drop_reactions()),
     Pass::Sequence(|it| it.rename_accounts()),

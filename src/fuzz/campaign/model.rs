@@ -46,6 +46,8 @@ pub struct Campaign {
     pub(super) numbering: Mutex<Numbering>,
     /// How the worlds of the last build were planned.
     pub(super) plans: Plans,
+    /// The deploy scripts of the last build that fail.
+    pub(super) unused_scripts: Mutex<Vec<Remark>>,
     /// The builds that storage layouts are compared with.
     pub(super) baseline: Mutex<Baseline>,
     /// The last behaviour diff, and what keeps its tasks running.
@@ -92,6 +94,7 @@ impl Campaign {
             retired: Mutex::default(),
             numbering: Mutex::default(),
             plans: Plans::default(),
+            unused_scripts: Mutex::default(),
             baseline: Mutex::default(),
             diff: Mutex::default(),
             queue,
@@ -239,7 +242,8 @@ impl Campaign {
     /// What there is to say of each contract beside its findings.
     pub fn remarks(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
-        sessions.iter().flat_map(|session| session.remarks()).collect()
+        let scripts = self.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        sessions.iter().flat_map(|session| session.remarks()).chain(scripts).collect()
     }
 
     /// The verdicts on the tests of each harness.

@@ -4,9 +4,10 @@ use crate::{
     budget::{Budget, Interrupted, Stop},
     code::Programs,
     compile::{Build, ContractId},
+    fuzz::session::remarks::Remark,
     harness::Harness,
     project::Config,
-    world::{Plans, WorldError},
+    world::{Plans, WorldError, foundry::is_script},
 };
 use rayon::iter::{IntoParallelRefIterator, ParallelBridge, ParallelIterator};
 use std::{
@@ -21,6 +22,23 @@ const MAX_WAIT: Duration = Duration::from_secs(1);
 
 /// A contract with its world, or the reason why it has none.
 pub(super) type Planned = (ContractId, Result<Result<Harness, WorldError>, Interrupted>);
+
+/// Why a deploy script gives no world, if it fails.
+pub(super) fn unused_script(build: &Build, (id, planned): &Planned) -> Option<Remark> {
+    let error = planned.as_ref().ok()?.as_ref().err().filter(|_| is_script(build, *id))?;
+    let contract = build.contract(*id);
+    let source = build.source(contract.source);
+    let message = format!(
+        "the deploy script `{}` is not used as a world: {error}; give it defaults with `vm.envOr`, or deploy the contracts in a `setUp()`",
+        contract.name
+    );
+    Some(Remark {
+        path: source.path.clone(),
+        file: source.name.clone(),
+        line: source.lines.line(contract.span.start),
+        message,
+    })
+}
 
 /// What the worlds of one build are planned from.
 #[derive(Clone)]

@@ -11,7 +11,7 @@
 use super::{
     model::Campaign,
     oversize::oversize,
-    planning::{Planned, Planning},
+    planning::{Planned, Planning, unused_script},
     seed_sources::SeedSources,
     suite_choice,
 };
@@ -233,9 +233,10 @@ impl Rebase<'_> {
         let products = self.config.products();
         let is_product = |id: &ContractId| is_product(self.build, &products, *id);
         for id in self.options.contracts_of(self.build).into_iter().filter(is_product) {
-            for harness in
-                self.worlds_for(id, &suites, old).filter_map(|suite| Harness::made_in(suite, id)).map(Arc::new)
-            {
+            let seeding = suite_choice::seeding(&suites, id);
+            let worlds =
+                self.worlds_for(id, &suites, old).filter_map(|suite| Harness::made_by_tests(suite, id, &seeding));
+            for harness in worlds.map(Arc::new) {
                 let key = harness.key();
                 let lineage = self.lineage(&key, old.remove(&key), &harness);
                 contracts.push(Contract { key, harness, lineage });
@@ -277,8 +278,7 @@ impl Rebase<'_> {
         let harness = session.harness.clone();
         session.is_outdated = !Arc::ptr_eq(&harness.build, self.build);
         if harness.suite().is_some() && !session.is_outdated {
-            let deploys = |suite: &&Arc<Harness>| suite.members_made_by_setup().any(|made| made == harness.contract);
-            session.suites = self.suites.iter().filter(deploys).cloned().collect();
+            session.suites = suite_choice::seeding(&self.suites, harness.contract);
         }
         Arc::new(session)
     }
@@ -295,7 +295,10 @@ impl Rebase<'_> {
         let is_known = |id: ContractId| known.iter().any(|suite| suite.contract == id);
         let is_suite = |id: &ContractId| HarnessKind::of(self.build, *id) == HarnessKind::Test && !is_known(*id);
         let suites: Vec<ContractId> = self.build.contract_ids().filter(is_wanted).filter(is_suite).collect();
-        self.planning.all(&suites).into_iter().filter_map(|(_, planned)| planned.ok()?.ok().map(Arc::new)).collect()
+        let planned = self.planning.all(&suites);
+        *self.campaign.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner) =
+            planned.iter().filter_map(|planned| unused_script(self.build, planned)).collect();
+        planned.into_iter().filter_map(|(_, planned)| planned.ok()?.ok().map(Arc::new)).collect()
     }
 
     /// Opens a session for each of these contracts.

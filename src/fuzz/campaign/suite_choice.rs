@@ -6,11 +6,22 @@ use std::sync::Arc;
 /// The branches from which on a contract gets a second world. Heuristic.
 const LARGE: usize = 24;
 
+/// The test contracts whose tests are seeds for a contract: they deploy it in `setUp()` or can do so in a test.
+pub(super) fn seeding(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Arc<Harness>> {
+    let deploys = |suite: &&Arc<Harness>| {
+        suite.can_create(contract) || suite.members_made_by_setup().any(|made| made == contract)
+    };
+    suites.iter().filter(deploys).cloned().collect()
+}
+
 /// Of the test contracts that deploy a contract: one that is named after it, or else the one that deploys most. For a large contract also
-/// the one with the most tests, since only a world's own tests are starting points in it.
+/// the one with the most tests, since a world's own tests are repeated most faithfully. If no `setUp()` deploys the contract, the
+/// test contracts that can create it take their place.
 pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<ContractId> {
     // Of equals the last one is taken, so the first of all comes last.
-    let deploying = || suites.iter().rev().filter(|suite| suite.members_made_by_setup().any(|made| made == contract));
+    let sets_up = |suite: &Harness| suite.members_made_by_setup().any(|made| made == contract);
+    let is_set_up = suites.iter().any(|suite| sets_up(suite));
+    let deploying = || suites.iter().rev().filter(|it| if is_set_up { sets_up(it) } else { it.can_create(contract) });
     let rank = |suite: &&Arc<Harness>| {
         let is_named = suite.compiled().name.contains(&suite.build.contract(contract).name);
         (is_named, suite.members_made_by_setup().count())

@@ -21,7 +21,7 @@ use crate::{
     world::{INITIAL_BALANCE, STRANGERS_CONTRACT, World},
 };
 use alloy_primitives::{
-    Address, U256,
+    Address, B256, U256,
     map::{HashMap, HashSet},
 };
 use rand::{RngExt, SeedableRng};
@@ -68,8 +68,8 @@ pub(super) struct Context {
     pub(super) first_setup: Checkpoints,
     /// Steps of setups that were run.
     pub(super) setup_steps: usize,
-    /// The instance that stands for the contract at each address where a run created one.
-    pub(super) created_kinds: HashMap<Address, Option<InstanceId>>,
+    /// The instance that stands for the contract at each address where a run created one, by the hash of its code.
+    pub(super) created_kinds: HashMap<(Address, B256), Option<InstanceId>>,
     pub(super) keys: KnownKeys,
     pub(super) cost: Cost,
     pub(super) credit: Credit,

@@ -61,6 +61,11 @@ impl Context {
     /// The instance that stands for all created contracts with the code at an address.
     fn kind_of(&mut self, snapshot: &Snapshot, at: Address) -> Option<InstanceId> {
         let harness = &self.session.harness;
-        *self.created_kinds.entry(at).or_insert_with(|| harness.created_kind(&snapshot.code(at)))
+        // What `setUp()` created has an instance of its own, or is an implementation that is not called.
+        if harness.suite().is_some() && harness.calls.at(at).is_some() {
+            return None;
+        }
+        let kind = || harness.created_kind(&snapshot.code(at));
+        *self.created_kinds.entry((at, snapshot.code_hash(at))).or_insert_with(kind)
     }
 }

@@ -12,18 +12,31 @@ pub(super) struct Credit {
     copied: HashSet<u64>,
     /// The sets of edges that were credited.
     known: HashSet<u64>,
+    /// The edges of the last call that was copied from a test.
+    last_copy: Option<u64>,
 }
 
 impl Credit {
     /// Notes a call of a test.
     pub(super) fn exclude(&mut self, transaction: &Transaction) {
         insert(&mut self.copied, hash(transaction));
+        self.last_copy = None;
+    }
+
+    /// Whether no call of the fuzzer has taken the branches of the test's last call.
+    pub(super) fn lacks_last_copy(&self) -> bool {
+        self.last_copy.is_some_and(|edges| !self.known.contains(&edges))
     }
 
     /// Credits the executor's last call, which was this transaction or else a step of a setup.
     pub(super) fn add(&mut self, session: &Session, executor: &Executor, transaction: Option<&Transaction>) {
         let edges = executor.observation().edges ^ u64::from(executor.returned().len() as u32);
-        if !self.known.contains(&edges) && transaction.is_none_or(|it| !self.copied.contains(&hash(it))) {
+        if self.known.contains(&edges) {
+            return;
+        }
+        if transaction.is_some_and(|it| self.copied.contains(&hash(it))) {
+            self.last_copy = Some(edges);
+        } else {
             insert(&mut self.known, edges);
             session.credit(executor);
         }

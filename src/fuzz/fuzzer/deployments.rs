@@ -238,7 +238,8 @@ impl Context {
                 self.cost.largest_step = self.cost.largest_step.max(step.outcome.gas);
             }
             // A finding is shown by the last step of its sequence.
-            let judged = if step.left == 0 { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
+            let is_judged = step.left == 0 && session.harness.test_steps(setup).is_empty();
+            let judged = if is_judged { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {
                 let sequence = || Sequence { setup: setup.clone(), transactions: Vec::new() };
                 let confirm = || session.confirm_if_claimed(&mut self.oracles, &sequence(), None, violation);

@@ -11,12 +11,12 @@ use super::{
 use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status, spread},
-    fuzz::session::{Session, seeds::as_forge_calls},
+    fuzz::session::Session,
     harness::{Action, Harness, HarnessKind},
     input::{CallId, CallTable, InstanceId, PropertyKind, Transaction},
     oracle::{SAMPLED, WriteGoal, is_stated},
     search::KeepState,
-    world::is_deployer,
+    world::{foundry::as_forge_calls, is_deployer},
 };
 use alloy_primitives::{Address, Bytes, U256};
 use rand::RngExt;

@@ -19,6 +19,7 @@ mod pick;
 mod properties;
 mod receive;
 mod refusal;
+mod repetition;
 mod rerun;
 mod reuse;
 mod sampling;

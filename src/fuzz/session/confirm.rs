@@ -89,9 +89,13 @@ impl Session {
         discovery: Discovery,
     ) -> Result<Finding, Unproven> {
         let level = self.level(&violation);
-        let described = finding::describe(&self.harness, oracles, sequence, violation, level, discovery);
         let config = self.config();
         let products = config.products();
+        let (steps, is_stated) = (sequence.setup.steps().len(), oracle::is_stated(violation.oracle));
+        let sequence = finding::without_impossible_steps(&self.harness, &products, sequence, is_stated);
+        let is_changed = sequence.setup.steps().len() < steps;
+        let described = finding::describe(&self.harness, oracles, sequence, violation, level, discovery);
+        let described = described.map_err(|why| if is_changed { Unproven::NotClaimed } else { why });
         let described = described.and_then(|finding| self.without_mock_helpers(oracles, finding, &products));
         self.shared.count_trial_runs(oracles.take_trial_runs());
         Ok(self.weigh_support(described?, &products).under(&config))

@@ -1,38 +1,51 @@
-//! A [`Recording`] holds the calls that a test makes into the contracts under test, as plain transactions of another
-//! harness: with the sender that was pranked, the ether that was sent and the time that was warped.
+//! A [`Recording`] holds what a test does to the contracts under test, as transactions of another harness: its calls, with the sender
+//! that was pranked, the ether that was sent and the time that was warped; its deployments; and the cheatcodes that change state.
 
 use crate::{
-    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Moment, TEST_ADDRESS},
-    harness::Harness,
-    input::{EnvStep, InstanceId, Transaction},
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Constructor, Moment, TEST_ADDRESS},
+    harness::{Harness, RecordedRun},
+    input::{EnvStep, InstanceId, Transaction, Value},
+    world::foundry::{CheatStep, DEPLOY, may_cheat},
 };
-use alloy_primitives::{Address, U256, keccak256};
+use alloy_primitives::{Address, U256};
 use std::{collections::BTreeMap, sync::Arc};
+
+/// `warp(uint256)` and `roll(uint256)`.
+const WARP: [u8; 4] = [0xe5, 0xd6, 0xbf, 0x02];
+const ROLL: [u8; 4] = [0x1f, 0x7b, 0x4f, 0x30];
+/// The calls of one view function that are kept of a test. Heuristic.
+const MAX_VIEWS: usize = 3;
 
 /// A call of a test, and how it ended there.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct RecordedCall {
     pub(crate) transaction: Transaction,
     pub(crate) succeeded: bool,
+    /// Whether only a test can make it: it calls a cheatcode, or its sender is a contract.
+    pub(crate) is_cheat: bool,
+    /// The contracts that it created, each with the length of its code.
+    pub(crate) creates: Vec<(Address, usize)>,
 }
 
 /// The calls of one test contract, translated into the world of `to`.
-pub(crate) struct Recording<'a> {
-    to: &'a Harness,
+#[derive(Clone)]
+pub(crate) struct Recording {
     /// The instance of `to` for each address in the test's world.
     instances: BTreeMap<Address, InstanceId>,
+    /// The kind of each contract that a recorded call created.
+    created: BTreeMap<Address, InstanceId>,
     /// The block of the last recorded call.
-    last: Moment,
+    pub(super) last: Moment,
     pub(crate) calls: Vec<RecordedCall>,
     /// Whether the test overwrote the contract's storage or code, or called as an account that cannot send transactions.
-    /// What fails after that is no bug.
+    /// What fails after the whole test is then no bug.
     pub(super) is_unrealistic: bool,
 }
 
-impl<'a> Recording<'a> {
+impl Recording {
     /// Instances of the same contract correspond in the order of their creation.
-    pub(crate) fn new(suite: &Harness, to: &'a Harness, start: Moment) -> Self {
-        let is_callable = |id: &InstanceId| to.calls.calls().iter().any(|call| call.target == *id);
+    pub(crate) fn new(suite: &Harness, to: &Harness) -> Self {
+        let is_callable = |id: &InstanceId| to.is_called(to.calls.instance(*id).address);
         let mut free: Vec<_> = (0..to.calls.instances().len() as u16).map(InstanceId).filter(is_callable).collect();
         let is_own = to.suite().is_some_and(|own| Arc::ptr_eq(own, suite.compiled()));
         let instances = suite.as_set_up_world().contracts().into_iter().filter_map(|(address, contract)| {
@@ -43,62 +56,164 @@ impl<'a> Recording<'a> {
             let at = free.iter().position(fits)?;
             Some((address, free.remove(at)))
         });
-        Self { to, instances: instances.collect(), last: start, calls: Vec::new(), is_unrealistic: false }
+        Self {
+            instances: instances.collect(),
+            created: BTreeMap::new(),
+            last: suite.world.genesis.moment(),
+            calls: Vec::new(),
+            is_unrealistic: false,
+        }
     }
 
-    /// Adds the calls in the call tree of a run that began in this block.
-    pub(crate) fn add(&mut self, mut now: Moment, nodes: &[CallNode]) {
-        // Whether each call is one of a contract under test, or inside of one.
-        let mut is_inside = vec![false; nodes.len()];
-        for (at, node) in nodes.iter().enumerate() {
+    /// Adds the calls of a run.
+    pub(crate) fn add(&mut self, to: &Harness, run: &RecordedRun) {
+        let mut now = run.moment;
+        // Whether each call is recorded or belongs to the world, or is inside such a call.
+        let mut is_inside = vec![false; run.nodes.len()];
+        for (at, node) in run.nodes.iter().enumerate() {
             is_inside[at] = node.parent.is_some_and(|parent| is_inside[parent]);
             if node.target == CHEATCODE_ADDRESS {
-                self.follow_cheatcode(node, &mut now);
-            } else if let Some(&instance) = self.instances.get(&node.target).filter(|_| !is_inside[at]) {
-                is_inside[at] = true;
-                if matches!(node.kind, CallKind::Call | CallKind::Static) {
-                    self.add_call(node, instance, now);
+                follow_clock(node, &mut now);
+            }
+            if is_inside[at] {
+                continue;
+            }
+            let instance = self.instances.get(&node.target).copied();
+            let transaction = match (node.kind, instance, self.created.get(&node.target)) {
+                _ if node.target == CHEATCODE_ADDRESS => {
+                    self.add_cheatcode(to, node);
+                    continue;
                 }
+                (CallKind::Call | CallKind::Static, Some(id), _) => {
+                    Transaction::decode(&node.input, id, &to.calls).ok()
+                }
+                (CallKind::Call | CallKind::Static, None, Some(kind)) => {
+                    let call = Transaction::decode(&node.input, *kind, &to.calls).ok();
+                    call.map(|call| Transaction { at: Some(node.target), ..call })
+                }
+                (CallKind::Create, None, _) if node.success && node.parent.is_some() => self.deployment(to, run, at),
+                _ => None,
+            };
+            is_inside[at] = instance.is_some() || transaction.is_some();
+            if let Some(transaction) = transaction {
+                self.add_call(to, transaction, (run, at), now);
             }
         }
     }
 
-    fn follow_cheatcode(&mut self, node: &CallNode, now: &mut Moment) {
-        let Some(word) = node.input.get(4..36).map(U256::from_be_slice) else { return };
-        let is = |signature: &str| node.input.starts_with(&keccak256(signature)[..4]);
-        if is("warp(uint256)") {
-            now.timestamp = word.saturating_to();
-        } else if is("roll(uint256)") {
-            now.number = word.saturating_to();
-        } else if is("store(address,bytes32,bytes32)") || is("etch(address,bytes)") {
-            self.is_unrealistic |= self.instances.get(&Address::from_word(word.into())) == Some(&InstanceId::MAIN);
+    fn add_cheatcode(&mut self, to: &Harness, node: &CallNode) {
+        let step = CheatStep::called(&node.input).filter(|it| !matches!(it, CheatStep::Mark | CheatStep::Deploy));
+        let Some((step, vm)) = step.zip(to.cheatcodes()).filter(|_| node.success) else { return };
+        let Ok(mut transaction) = Transaction::decode(&node.input, vm, &to.calls) else { return };
+        transaction.sender = TEST_ADDRESS;
+        self.translate(to, &mut transaction);
+        if matches!(step, CheatStep::Store | CheatStep::Etch) {
+            self.is_unrealistic |= transaction.arguments[0] == Value::Address(to.calls.main().address);
         }
+        if step == CheatStep::Store {
+            // forge-std finds a slot by writing to it several times.
+            let is_probe = |it: &RecordedCall| {
+                it.transaction.call == transaction.call || !to.calls.can_change_state(it.transaction.call)
+            };
+            let start = self.calls.len() - self.calls.iter().rev().take_while(|it| is_probe(it)).count();
+            let is_overwritten = |it: &mut RecordedCall| {
+                it.transaction.call == transaction.call && it.transaction.arguments[..2] == transaction.arguments[..2]
+            };
+            self.calls.extract_if(start.., is_overwritten).for_each(drop);
+        }
+        self.calls.push(RecordedCall { transaction, succeeded: true, is_cheat: true, creates: Vec::new() });
     }
 
-    fn add_call(&mut self, node: &CallNode, instance: InstanceId, now: Moment) {
-        let calls = &self.to.calls;
-        let Ok(mut transaction) = Transaction::decode(&node.input, instance, calls) else { return };
+    /// The creation at `at` as a call of `deployCode`. Handlers and scripts are not deployed: their own calls are recorded.
+    fn deployment(&self, to: &Harness, run: &RecordedRun, at: usize) -> Option<Transaction> {
+        let Constructor { program, arguments, .. } = run.constructors.iter().find(|it| it.call == at)?;
+        let program = to.programs.get(*program);
+        if may_cheat(&program.code) {
+            return None;
+        }
+        let (file, name) = to.build.qualified_name(program.contract);
+        let (artifact, value) = (Value::String(format!("{file}:{name}")), Value::Uint(run.nodes[at].value, 256));
+        to.cheat_call(DEPLOY, vec![artifact, Value::Bytes(arguments.to_vec()), value])
+    }
+
+    fn add_call(&mut self, to: &Harness, mut transaction: Transaction, (run, at): (&RecordedRun, usize), now: Moment) {
+        let (calls, node) = (&to.calls, &run.nodes[at]);
         let changes_state = calls.can_change_state(transaction.call);
-        if node.caller.is_zero() || self.instances.contains_key(&node.caller) {
-            self.is_unrealistic |= changes_state && node.success;
+        let is_impossible = node.caller.is_zero()
+            || self.instances.contains_key(&node.caller)
+            || self.created.contains_key(&node.caller);
+        if is_impossible && !(changes_state && node.success) {
             return;
         }
-        if !changes_state && self.calls.iter().any(|known| known.transaction.call == transaction.call) {
-            return;
-        }
-        transaction.replace_arguments(calls, |word| {
-            let instance = self.instances.get(&Address::from_word(word.into())).filter(|_| word.bit_len() <= 160)?;
-            Some(calls.instance(*instance).address.into_word().into())
-        });
-        // A handler's address may be that of a contract under test in the other world.
-        let is_taken = self.instances.values().any(|id| calls.instance(*id).address == node.caller);
-        (transaction.sender, transaction.value) = (if is_taken { TEST_ADDRESS } else { node.caller }, node.value);
+        self.is_unrealistic |= is_impossible;
+        let is_deployment = node.kind == CallKind::Create;
+        self.translate(to, &mut transaction);
+        transaction.sender = match self.instances.get(&node.caller) {
+            Some(id) => calls.instance(*id).address,
+            // A handler's address may be that of a contract under test in the other world.
+            None if self.instances.values().any(|id| calls.instance(*id).address == node.caller) => TEST_ADDRESS,
+            None => node.caller,
+        };
+        transaction.value = if is_deployment { U256::ZERO } else { node.value };
         let blocks = now.number.saturating_sub(self.last.number);
         let step = EnvStep::default().with_seconds(now.timestamp.saturating_sub(self.last.timestamp));
         transaction.env = if blocks > 0 { step.with_blocks(blocks) } else { step };
+        if !changes_state && self.repeats_view(to, &transaction) {
+            return;
+        }
         if changes_state && node.success {
             self.last = now;
         }
-        self.calls.push(RecordedCall { transaction, succeeded: node.success });
+        let inner = run.nodes[at + 1..].iter().take_while(|it| it.depth > node.depth);
+        let made = [node].into_iter().chain(inner).filter(|it| it.kind == CallKind::Create && node.success);
+        let creates = Vec::from_iter(made.map(|it| (it.target, run.after.code(it.target).len())));
+        for (address, _) in creates.iter().filter(|(address, _)| !self.instances.contains_key(address)) {
+            self.created.extend(to.created_kind(&run.after.code(*address)).map(|kind| (*address, kind)));
+        }
+        let is_cheat = is_deployment || is_impossible;
+        self.calls.push(RecordedCall { transaction, succeeded: node.success, is_cheat, creates });
+    }
+
+    /// Whether a view call was recorded on the same state, or its function often enough.
+    fn repeats_view(&self, to: &Harness, view: &Transaction) -> bool {
+        let known = || self.calls.iter().rev().map(|it| &it.transaction);
+        known().take_while(|it| !to.calls.can_change_state(it.call)).any(|it| it == view)
+            || known().filter(|it| it.call == view.call).count() >= MAX_VIEWS
+    }
+
+    fn translate(&self, to: &Harness, transaction: &mut Transaction) {
+        let moved = |address| self.instances.get(&address).map(|id| to.calls.instance(*id).address);
+        move_addresses(to, transaction, moved);
+    }
+}
+
+/// Replaces addresses in the arguments of a call, also in the ABI-encoded bytes that cheatcodes take.
+pub(crate) fn move_addresses(to: &Harness, transaction: &mut Transaction, moved: impl Fn(Address) -> Option<Address>) {
+    let other = |word: U256| moved(Address::from_word(word.into())).filter(|_| word.bit_len() <= 160);
+    if to.cheat_step(transaction.call).is_none() {
+        transaction.replace_arguments(&to.calls, |word| other(word).map(|it| it.into_word().into()));
+        return;
+    }
+    for argument in &mut transaction.arguments {
+        match argument {
+            Value::Address(address) => *address = moved(*address).unwrap_or(*address),
+            // From the end, because calldata starts with a selector.
+            Value::Bytes(bytes) => {
+                for word in bytes.rchunks_exact_mut(32) {
+                    if let Some(address) = other(U256::from_be_slice(word)) {
+                        word[12..].copy_from_slice(address.as_slice());
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn follow_clock(node: &CallNode, now: &mut Moment) {
+    match (node.selector(), node.input.get(4..36).map(U256::from_be_slice)) {
+        (Some(WARP), Some(word)) => now.timestamp = word.saturating_to(),
+        (Some(ROLL), Some(word)) => now.number = word.saturating_to(),
+        _ => {}
     }
 }

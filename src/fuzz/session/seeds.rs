@@ -3,12 +3,11 @@
 
 use super::recording::{RecordedCall, Recording};
 use crate::{
-    evm::{CallNode, DEFAULT_SENDER, Executor, Moment, Snapshot, Status},
-    harness::{Action, Harness, Key},
-    input::{EnvStep, Generator, InstanceId, Property, PropertyKind, Transaction},
-    world::World,
+    evm::{Executor, Snapshot, Status},
+    harness::{Action, Harness, Key, RecordedRun, Step},
+    input::{Generator, InstanceId, Property, PropertyKind, Transaction},
+    world::{World, foundry::as_forge_calls},
 };
-use alloy_primitives::U256;
 use rand::Rng;
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -21,6 +20,11 @@ const HANDLER_CALLS: usize = 8;
 
 /// The calls of one run of a test.
 pub(crate) struct Seed {
+    pub(crate) suite: Key,
+    /// The name of the test.
+    pub(crate) name: String,
+    /// What the `setUp()` of its contract does beyond that of the world.
+    pub(crate) set_up: Arc<[RecordedCall]>,
     pub(crate) calls: Vec<RecordedCall>,
     /// The test itself as a transaction, if it passed and its final state may be fuzzed.
     pub(crate) test: Option<Transaction>,
@@ -39,8 +43,16 @@ struct Suite {
     /// The tests that the current pass has left.
     left: Vec<Property>,
     passes: usize,
-    /// The state after `setUp()`, and the calls that it made.
-    set_up: Option<(Snapshot, Vec<RecordedCall>)>,
+    set_up: Option<SetUp>,
+}
+
+/// The result of a `setUp()`.
+#[derive(Clone)]
+struct SetUp {
+    state: Snapshot,
+    /// Knows its contracts, and has no calls yet.
+    recording: Recording,
+    calls: Arc<[RecordedCall]>,
 }
 
 impl Seeds {
@@ -66,24 +78,19 @@ impl Seeds {
     /// Runs the next test, on an executor that keeps call trees, and records its calls for `to`.
     pub(crate) fn next(&mut self, to: &Harness, executor: &mut Executor, rng: &mut impl Rng) -> Option<Seed> {
         let is_own = |suite: &Suite| to.suite().is_some_and(|own| Arc::ptr_eq(own, suite.harness.compiled()));
-        let (_, done) = self.suites.values_mut().find(|suite| is_own(suite))?.set_up(to, executor)?;
+        let done = self.suites.values_mut().find(|suite| is_own(suite))?.set_up(to, executor, &[])?.calls;
         let open = self.suites.values_mut().filter(|suite| !suite.left.is_empty());
         let suite = open.min_by_key(|suite| (suite.passes, !is_own(suite)))?;
         let test = suite.left.pop()?;
         if suite.left.is_empty() {
             (suite.left, suite.passes) = (tests(&suite.harness, false), suite.passes + 1);
         }
-        // What its `setUp()` does beyond that of the world comes first.
-        let (mut state, mut calls) = suite.set_up(to, executor)?;
-        calls.retain(|call| !done.contains(call));
-
-        let harness = &suite.harness;
-        let (mut recording, mut passed) = (Recording::new(harness, to, state.moment()), None);
+        let SetUp { mut state, mut recording, calls } = suite.set_up(to, executor, &done)?;
+        let (harness, mut passed) = (&suite.harness, None);
         for transaction in transactions(harness, test, rng) {
             let (outcome, after) = harness.world.act(executor, &harness.calls, Action::Call(&transaction), &state);
             if outcome.status == Status::Success {
-                let (now, nodes) = call_tree(executor);
-                recording.add(now, nodes);
+                recording.add(to, &RecordedRun::of(executor, after.clone()));
                 (state, passed) = (after, Some(transaction));
             }
         }
@@ -92,38 +99,42 @@ impl Seeds {
             test.call.target = to.calls.at(harness.calls.instance(InstanceId::MAIN).address)?;
             Some(test)
         });
-        calls.append(&mut recording.calls);
-        Some(Seed { calls, test: passed, is_unit_test: test.kind == PropertyKind::UnitTest })
+        Some(Seed {
+            suite: harness.key(),
+            name: harness.calls.function(test.call).name.clone(),
+            set_up: if is_own(suite) { Arc::default() } else { calls },
+            calls: recording.calls,
+            test: passed,
+            is_unit_test: test.kind == PropertyKind::UnitTest,
+        })
     }
 }
 
 impl Suite {
-    /// Prepares the executor for this test contract. Returns the result of its `setUp()`, which is run once.
-    fn set_up(&mut self, to: &Harness, executor: &mut Executor) -> Option<(Snapshot, Vec<RecordedCall>)> {
+    /// Prepares the executor for this test contract. Returns the result of its `setUp()`, which is run once, without the calls that
+    /// are `done` in the world.
+    fn set_up(&mut self, to: &Harness, executor: &mut Executor, done: &[RecordedCall]) -> Option<SetUp> {
         let harness = &self.harness;
         harness.world.prepare(executor);
         if self.set_up.is_none() {
             // Not `get_or_init`: a long setup yields to other fuzzers on this thread, which may want it too.
             if harness.recorded_setup.get().is_none() {
-                let mut trees = Vec::new();
-                let (_, state) = harness.set_up(executor, &harness.setup, |step| {
-                    let (now, nodes) = call_tree(step.executor);
-                    trees.push((now, nodes.to_vec()));
-                });
-                let _ = harness.recorded_setup.set(state.map(|state| (state, trees)));
+                let mut runs = Vec::new();
+                let record = |step: &Step<'_>| runs.push(RecordedRun::of(step.executor, step.after.clone()));
+                let (_, state) = harness.set_up(executor, &harness.setup, record);
+                let _ = harness.recorded_setup.set(state.map(|_| runs));
             }
-            let (state, trees) = harness.recorded_setup.get()?.as_ref()?;
-            let mut recording = Recording::new(harness, to, harness.world.genesis.moment());
-            trees.iter().for_each(|(now, nodes)| recording.add(*now, nodes));
-            self.set_up = Some((state.clone(), recording.calls));
+            let (runs, mut recording) = (harness.recorded_setup.get()?.as_ref()?, Recording::new(harness, to));
+            runs.iter().for_each(|run| recording.add(to, run));
+            let (state, mut calls) = (runs.last()?.after.clone(), std::mem::take(&mut recording.calls));
+            let mut done = Vec::from_iter(done.iter().map(|call| &call.transaction));
+            calls
+                .retain(|call| done.iter().position(|it| **it == call.transaction).map(|at| done.remove(at)).is_none());
+            (recording.last, recording.is_unrealistic) = (state.moment(), false);
+            self.set_up = Some(SetUp { state, recording, calls: calls.into() });
         }
         self.set_up.clone()
     }
-}
-
-/// The block and the calls of the executor's last run.
-fn call_tree(executor: &Executor) -> (Moment, &[CallNode]) {
-    (executor.call().map_or(executor.before().moment(), |call| call.moment), executor.observation().calls.nodes())
 }
 
 /// The tests of one pass. A unit test does the same each time, and all invariants have the same handlers.
@@ -140,9 +151,4 @@ fn transactions(suite: &Harness, test: Property, rng: &mut impl Rng) -> Vec<Tran
         return (0..HANDLER_CALLS).filter_map(|_| generator.state_changing_transaction(rng)).collect();
     }
     vec![as_forge_calls(generator.transaction(rng, test.call))]
-}
-
-/// A call of a test with nothing chosen but its arguments.
-pub(crate) fn as_forge_calls(test: Transaction) -> Transaction {
-    Transaction { sender: DEFAULT_SENDER, value: U256::ZERO, env: EnvStep::default(), reaction: None, ..test }
 }

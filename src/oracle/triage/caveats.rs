@@ -185,7 +185,10 @@ pub(in crate::oracle) fn open_until_initialized(trial: &mut Trial<'_>, initializ
             && [opcode::CREATE, opcode::CREATE2].iter().any(|it| program.has_opcode(*it))
     };
     let is_left_open = harness.suite().is_some() || harness.calls.is_created(target);
-    if !is_left_open && !selector.is_zero() && (is_proxy || harness.build.contract_ids().any(is_factory)) {
+    // The test may initialize its contract in its next step, or use it as an implementation.
+    let is_of_test = harness.calls.is_created(target) && harness.repeated_test(&trial.sequence.setup).is_some();
+    if is_of_test || !is_left_open && !selector.is_zero() && (is_proxy || harness.build.contract_ids().any(is_factory))
+    {
         let reason =
             format!("it works only until the first `{}`, so call that in the deploying transaction", function.name);
         trial.lower(Level::Information, reason);

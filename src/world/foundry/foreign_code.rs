@@ -11,7 +11,7 @@ use revm::bytecode::opcode;
 const CHEATCODE_PHRASE: &[u8] = b"hevm cheat code";
 
 /// Whether code names the contract of the cheatcodes, so that it may reach states that no chain reaches.
-pub(in crate::world) fn may_cheat(code: &[u8]) -> bool {
+pub(crate) fn may_cheat(code: &[u8]) -> bool {
     let has = |part: &[u8]| memmem::find(code, part).is_some();
     has(CHEATCODE_ADDRESS.as_slice()) || has(CHEATCODE_PHRASE)
 }

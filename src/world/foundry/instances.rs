@@ -7,7 +7,8 @@ use crate::{
     evm::{DEFAULT_SENDER, Snapshot},
     input::{BlockReads, CallTable, Fitting, Instance, InstanceId, Origin},
     world::{
-        blueprint::{Blueprint, minimal_proxy_of},
+        blueprint::Blueprint,
+        clones::implementation_of,
         companions::{Choice, interface, name},
         ground::World,
     },
@@ -131,7 +132,7 @@ fn names_in_storage(
     names
 }
 
-/// The contract that is used at an address: the one whose code it is, the one behind a minimal proxy, or, where that code has other
+/// The contract that is used at an address: the one whose code it is, the one behind a clone, or, where that code has other
 /// functions, as those of proxies do, the one that a variable with the address is of.
 fn contract_at(
     state: &Snapshot,
@@ -141,7 +142,7 @@ fn contract_at(
     programs: &Programs,
 ) -> Option<ContractId> {
     let code = state.code(address);
-    let code = minimal_proxy_of(&code).map_or(code, |implementation| state.code(implementation));
+    let code = implementation_of(&code).map_or(code, |implementation| state.code(implementation));
     let own = programs.recognise(&code, Stage::Runtime).first().map(|id| programs.get(*id).contract);
     let has = |of: ContractId, wanted: &Function| {
         build

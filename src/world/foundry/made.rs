@@ -1,15 +1,25 @@
 //! The world of a test contract, as one of the contracts sees it that its `setUp()` makes: that one is the main instance, and whatever the
 //! setup made beside it is called as well. Of the test contract nothing is called but what makes the world.
 
-use super::{foreign_code::may_cheat, instances::fitting};
+use super::{
+    cheat_steps,
+    foreign_code::may_cheat,
+    instances::{Instances, fitting},
+};
 use crate::{
     code::{Programs, Stage},
     compile::{Build, ContractId},
     evm::TEST_ADDRESS,
     input::{BlockReads, CallId, CallRules, CallTable, Instance, InstanceId, Setup, SetupStep},
-    world::{blueprint::Blueprint, companions::name, ground::World, plan::Plan},
+    project::WorldConfig,
+    world::{
+        blueprint::Blueprint,
+        companions::{Choice, name},
+        ground::World,
+        plan::Plan,
+    },
 };
-use alloy_primitives::Address;
+use alloy_primitives::{Address, Bytes};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The world that a test contract sets up, and its instances.
@@ -52,6 +62,17 @@ impl SetUpWorld<'_> {
     /// The same world with one of the contracts that are made in it as the main instance: the first one of several, and a proxy before its
     /// implementation. `None` if none of it is made there.
     pub fn with_main(self, contract: ContractId, build: &Build, programs: &Arc<Programs>) -> Option<Plan> {
+        self.with_main_and_kinds(contract, &[], build, programs)
+    }
+
+    /// The same, in which calls and test steps may create contracts of these kinds.
+    pub(crate) fn with_main_and_kinds(
+        self,
+        contract: ContractId,
+        kinds: &[ContractId],
+        build: &Build,
+        programs: &Arc<Programs>,
+    ) -> Option<Plan> {
         let all = self.instances();
         let candidates = (0..all.len()).filter(|at| self.blueprints[all[*at].0] == Blueprint::SetUp(contract));
         let main = candidates.min_by_key(|at| is_implementation(self.world, all[*at].1.address))?;
@@ -61,7 +82,17 @@ impl SetUpWorld<'_> {
             InstanceId(at as u16)
         };
         let (likes, instances): (Vec<usize>, Vec<Instance>) = order.iter().map(|was| all[*was].clone()).unzip();
-        let blueprints: Vec<Blueprint> = likes.iter().map(|like| self.blueprints[*like].clone()).collect();
+        let (refused, config) = (BTreeSet::new(), WorldConfig::default());
+        let mut all =
+            Instances::new(Choice { build, programs, refused: &refused, asked: None, configured: (contract, &config) });
+        (all.instances, all.blueprints) =
+            (instances, likes.iter().map(|like| self.blueprints[*like].clone()).collect());
+        for kind in kinds.iter().map(|kind| Blueprint::Created(*kind)) {
+            if !all.blueprints.contains(&kind) {
+                all.add(kind, World::address(InstanceId(all.instances.len() as u16)), None);
+            }
+        }
+        let Instances { mut instances, mut blueprints, .. } = all;
         let steps = self.setup.steps().iter().cloned().map(|mut step| {
             match &mut step {
                 SetupStep::Deploy(deployment) => deployment.instance = now(deployment.instance),
@@ -71,9 +102,14 @@ impl SetUpWorld<'_> {
         });
         let setup = Setup::new(steps.collect()).expect("only the test contract is deployed");
         let fitting = fitting(&instances, &blueprints, build, programs);
-        let calls = CallTable::new(instances, fitting, BlockReads::default());
+        let cheatcodes = InstanceId(instances.len() as u16);
+        instances.push(cheat_steps::instance(&instances));
+        blueprints.push(Blueprint::StandIn("Vm".to_owned()));
+        let calls =
+            CallTable::new(instances, fitting, BlockReads::default()).restricted([cheatcodes].into(), |_, _| true);
         let rules = rules(&calls, &blueprints, self.world, programs);
-        let world = self.world.of_what_is_made(&likes);
+        let mut world = self.world.of_what_is_made(&likes);
+        world.creations.resize(blueprints.len(), Bytes::new());
         Some(Plan { world, calls: calls.with_rules(rules), setup, configured_calls: 1, blueprints })
     }
 }

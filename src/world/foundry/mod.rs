@@ -1,6 +1,8 @@
 //! The world of a test contract of Foundry: its `setUp()` is run, the contracts that it creates become instances, and the contract itself
 //! says what invariants call. What the calls of such a world find is not known here.
 
+mod after_test;
+mod cheat_steps;
 mod failed_setup;
 mod foreign_code;
 mod inputs;
@@ -15,12 +17,14 @@ mod suite;
 mod symbolic;
 mod targets;
 
-pub(super) use foreign_code::may_cheat;
+pub(crate) use after_test::as_forge_calls;
+pub(crate) use cheat_steps::{CheatStep, DEPLOY, MARK};
+pub(crate) use foreign_code::may_cheat;
 pub(super) use instances::{Instances, artifact};
 pub use made::SetUpWorld;
 pub(super) use plan::plan;
 pub(super) use run_setup::set_up;
 pub(crate) use settings::is_deselected;
 pub use suite::is_suite;
-pub(crate) use suite::only_sets_up;
+pub(crate) use suite::{is_script, only_sets_up};
 pub(crate) use symbolic::symbolic_tests;

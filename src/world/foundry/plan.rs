@@ -6,6 +6,7 @@ use super::{
     instances::Instances,
     run_setup::set_up,
     senders::{crowd, senders},
+    suite::is_script,
     symbolic::symbolic_tests,
     targets::Targets,
 };
@@ -52,7 +53,8 @@ pub(in crate::world) fn plan(
     let (config, mut chain) = super::settings::of_suite(build, main, &tests);
     let world = World::of_tests_on(&chain, build, programs, &blueprints, config)?;
     let table = CallTable::new(vec![test.clone()], Fitting::new(), BlockReads::default());
-    let setup = setup(&test.interface);
+    let is_script = is_script(build, main);
+    let setup = setup(&test.interface, is_script);
     let mut executor = world.executor(programs);
     let mut result = set_up(&mut executor, &world, &table, &setup, build, programs);
     let reverts = matches!(&result, Err((WorldError::SetUp { told, .. }, false)) if told != "out of gas");
@@ -87,7 +89,11 @@ pub(in crate::world) fn plan(
     };
 
     let inputs = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.read(&mut properties);
-    let people = all.add_made(&state);
+    let mut people = all.add_made(&state);
+    if is_script {
+        let deployers = state.deployers().filter(|it| people.iter().all(|(known, _)| known != it)).collect::<Vec<_>>();
+        people.extend(deployers.into_iter().map(|address| (address, format!("{}.deployer", test.contract))));
+    }
     let targets = Targets::ask(&mut executor, &state);
     for (address, names) in targets.interfaces.iter().filter(|(other, _)| **other != address) {
         all.set_interfaces(*address, names);
@@ -111,8 +117,8 @@ pub(in crate::world) fn plan(
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
 }
 
-/// The test contract is deployed, and set up if it says how.
-fn setup(interface: &Interface) -> Setup {
+/// The test contract is deployed, and set up if it says how. A script is then run.
+fn setup(interface: &Interface, is_script: bool) -> Setup {
     let deployment =
         Deployment { instance: InstanceId::MAIN, arguments: Vec::new(), sender: DEFAULT_SENDER, value: U256::ZERO };
     let call = |function: FunctionId| Transaction {
@@ -124,7 +130,8 @@ fn setup(interface: &Interface) -> Setup {
         at: None,
         reaction: None,
     };
-    let set_up = interface.by_signature("setUp()").map(|function| SetupStep::Call(call(function.id)));
+    let functions = ["setUp()"].into_iter().chain(is_script.then_some("run()"));
+    let set_up = functions.filter_map(|it| interface.by_signature(it)).map(|it| SetupStep::Call(call(it.id)));
     let steps = std::iter::once(SetupStep::Deploy(deployment)).chain(set_up).collect();
     Setup::new(steps).expect("the test contract is deployed once")
 }

@@ -27,7 +27,7 @@ pub(in crate::world) fn set_up(
         let (outcome, after) = world.act(executor, calls, action, &state);
         if outcome.status != Status::Success {
             let what = match action {
-                Action::Call(_) => "setUp()".to_owned(),
+                Action::Call(call) => format!("{}()", calls.function(call.call).name),
                 Action::Deploy(it) if it.instance == InstanceId::MAIN => "its constructor".to_owned(),
                 Action::Deploy(it) => format!("the constructor of {}", calls.instance(it.instance).contract),
             };

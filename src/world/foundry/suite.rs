@@ -1,6 +1,6 @@
 //! Which contracts are test contracts of Foundry.
 
-use super::symbolic::symbolic_tests;
+use super::{foreign_code::may_cheat, symbolic::symbolic_tests};
 use crate::{
     compile::{Build, ContractId},
     input::PropertyKind,
@@ -20,12 +20,21 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
     contract.is_deployable() && takes_nothing && is_tested && is_marked()
 }
 
-/// Whether a contract in a test file has a `setUp()` and no tests. Its world serves the contracts that it deploys.
+/// Whether a contract in a test file has a `setUp()` and no tests, or is a deploy script. Its world serves the contracts that it deploys.
 pub(crate) fn only_sets_up(build: &Build, id: ContractId) -> bool {
+    has_no_tests_but(build, id, "setUp") || is_script(build, id)
+}
+
+/// Whether a contract is a deploy script: it has a `run()` and uses cheatcodes.
+pub(crate) fn is_script(build: &Build, id: ContractId) -> bool {
+    has_no_tests_but(build, id, "run") && may_cheat(&build.contract(id).runtime.code)
+}
+
+fn has_no_tests_but(build: &Build, id: ContractId, function: &str) -> bool {
     let contract = build.contract(id);
     contract.is_deployable()
         && build.source(contract.source).is_test
-        && contract.abi.function("setUp").is_some_and(|overloads| overloads.iter().any(|it| it.inputs.is_empty()))
+        && contract.abi.function(function).is_some_and(|overloads| overloads.iter().any(|it| it.inputs.is_empty()))
         && contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty())
         && !is_suite(build, id)
 }

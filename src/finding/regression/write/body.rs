@@ -197,6 +197,8 @@ impl Test {
                 ("call", data)
             }
             Form::Delegated(data) => ("delegatecall", data),
+            Form::Deployment(other) => return self.deploy(other, body),
+            Form::Comment(text) => return body.line(&format!("// {text}")),
         };
         let has_result = call.creates.is_some()
             || matches!(

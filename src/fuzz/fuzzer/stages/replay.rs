@@ -45,6 +45,9 @@ impl Stage for Replay {
 fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget: &mut TransactionBudget<'_>) {
     let session = cx.session.clone();
     let sequence = session.harness.conform(sequence);
+    if cx.roots.is_empty() && !session.harness.test_steps(&sequence.setup).is_empty() {
+        cx.first_deployments(executor, budget);
+    }
     let rerun = &session.shared.replays;
     let mut way = PrefixHash::of(&sequence.setup);
     let Some(mut state) = rerun.state(way).or_else(|| deploy_again(cx, executor, &sequence.setup, budget)) else {
@@ -52,7 +55,8 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
     };
     rerun.note(way, &state);
     cx.know_instances();
-    if cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
+    let is_planned = session.harness.test_steps(&state.setup).is_empty();
+    if is_planned && cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
         cx.roots.push(state.clone());
     }
     for transaction in &sequence.transactions {
@@ -81,7 +85,11 @@ fn deploy_again(
 ) -> Option<Arc<State>> {
     if let (_, Some(snapshot)) = cx.set_up(executor, setup) {
         cx.know_created(&snapshot);
-        return Some(Arc::new(State::root(snapshot, setup.clone(), &cx.session.meter)));
+        let (setup, meter) = (setup.clone(), &cx.session.meter);
+        return Some(Arc::new(match cx.roots.first().filter(|_| cx.session.harness.has_fixed_setup()) {
+            Some(base) => State::root_beside(base, snapshot, setup, meter),
+            None => State::root(snapshot, setup, meter),
+        }));
     }
     if cx.roots.is_empty() {
         cx.first_deployments(executor, budget);

@@ -1,29 +1,30 @@
-//! Replays the calls of one of the project's tests, and fuzzes onward from where they lead.
+//! Repeats one of the project's tests, and fuzzes onward from the states along it.
 
 use super::stage::Stage;
 use crate::{
-    corpus::State,
     evm::{Executor, Instruments},
     fuzz::{
-        fuzzer::{budget::TransactionBudget, context::Context},
-        session::{Session, recording::RecordedCall, seeds::Seeds},
+        fuzzer::{budget::TransactionBudget, context::Context, repetition::Repetition},
+        session::{Session, seeds::Seeds},
     },
+    harness::Key,
     search::KeepState,
-    world::World,
 };
-use std::sync::Arc;
+use std::collections::BTreeMap;
 
 /// Calls that are tried right after a test. Heuristic.
 const CALLS_BEYOND: usize = 8;
-/// The senders of a fuzzer, beyond which those of unit tests are not added. Heuristic.
-const MAX_SENDERS: usize = 16;
 
 #[derive(Default)]
-pub(super) struct FromTests(Seeds);
+pub(super) struct FromTests {
+    seeds: Seeds,
+    /// Where the `setUp()` of each test contract leads in this world.
+    set_up: BTreeMap<Key, Repetition>,
+}
 
 impl Stage for FromTests {
     fn is_due(&mut self, _: &mut Context) -> bool {
-        self.0.is_due()
+        self.seeds.is_due()
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -31,34 +32,31 @@ impl Stage for FromTests {
         budget.spend();
         cx.session.count();
         executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
-        let seed = self.0.next(&harness, executor, &mut cx.rng);
+        let seed = self.seeds.next(&harness, executor, &mut cx.rng);
         harness.world.prepare(executor);
         executor.set_instruments(cx.oracles.instruments());
-        let Some(mut seed) = seed.filter(|seed| !seed.calls.is_empty()) else { return };
-        replace_unfunded_senders(cx, &root, &mut seed.calls);
+        let Some(seed) = seed.filter(|seed| !seed.calls.is_empty()) else { return };
 
-        let (mut state, mut is_faithful) = (root.clone(), true);
-        for RecordedCall { transaction, succeeded } in seed.calls {
-            if budget.is_spent() || !cx.generator.allows(&transaction) {
+        let suite = &seed.suite.name;
+        if !self.set_up.contains_key(&seed.suite) {
+            let mut repetition = Repetition::new(root.clone());
+            if repetition.follow(cx, executor, (&format!("{suite}.setUp"), &seed.set_up), true, budget).is_break() {
                 return;
             }
-            let senders = &mut cx.generator.senders;
-            if seed.is_unit_test && senders.len() < MAX_SENDERS && !senders.contains(&transaction.sender) {
-                senders.push(transaction.sender);
-                cx.generator.accounts.push(transaction.sender);
-            }
-            cx.credit.exclude(&transaction);
-            let executed = cx.execute(executor, &state, transaction, KeepState::Yes, budget);
-            is_faithful &= executed.succeeded || !succeeded;
-            state = executed.next.unwrap_or(state);
+            self.set_up.insert(seed.suite.clone(), repetition);
         }
-        // Its calls depend on cheatcodes such as `deal`, or on contracts that it creates: only the test leads there.
-        if let Some(test) = seed.test.filter(|_| !is_faithful && !budget.is_spent())
+        let (mut repetition, name) = (self.set_up[&seed.suite].clone(), format!("{suite}.{}", seed.name));
+        if repetition.follow(cx, executor, (&name, &seed.calls), seed.is_unit_test, budget).is_break() {
+            return;
+        }
+        let mut state = repetition.state;
+        // Its calls depend on something that is not repeated, such as the test contract's own storage.
+        if let Some(test) = seed.test.filter(|_| !repetition.is_faithful && !budget.is_spent())
             && let Some(after) = cx.execute(executor, &root, test, KeepState::Yes, budget).next
         {
             state = after;
         }
-        if seed.is_unit_test && state.depth > 0 {
+        if seed.is_unit_test && !std::sync::Arc::ptr_eq(&state, &root) {
             cx.keep_state(&state);
         }
         for _ in 0..CALLS_BEYOND {
@@ -69,20 +67,7 @@ impl Stage for FromTests {
     }
 
     fn join(&mut self, session: &Session) {
-        self.0.set_suites(&session.suites);
-    }
-}
-
-/// Lets a funded actor play each account that sends ether which only `vm.deal` gave it.
-fn replace_unfunded_senders(cx: &Context, root: &Arc<State>, calls: &mut [RecordedCall]) {
-    let mut actors = World::senders();
-    actors.retain(|actor| *actor != World::owner() && calls.iter().all(|call| call.transaction.sender != *actor));
-    for at in 0..calls.len() {
-        let (sender, value) = (calls[at].transaction.sender, calls[at].transaction.value);
-        if let Some(actor) = actors.pop_if(|_| root.snapshot.balance(sender) < value) {
-            for call in &mut *calls {
-                call.transaction.put_in_place(sender, actor, &cx.session.harness.calls);
-            }
-        }
+        self.seeds.set_suites(&session.suites);
+        self.set_up.clear();
     }
 }

@@ -1,0 +1,137 @@
+//! A [`Repetition`] makes the recorded calls of a test in a session's world. A step that only a test can make goes into the setup, with
+//! all calls before it, so that no stage mutates it and no oracle takes it for an attack.
+
+use super::{budget::TransactionBudget, context::Context};
+use crate::{
+    corpus::State,
+    evm::{Executor, Snapshot, Status},
+    fuzz::session::recording::{RecordedCall, move_addresses},
+    harness::Action,
+    input::{Setup, SetupStep, Transaction},
+    search::KeepState,
+};
+use alloy_primitives::Address;
+use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
+
+/// The senders of a fuzzer, beyond which those of tests are not added. Heuristic.
+const MAX_SENDERS: usize = 16;
+/// The steps of a setup, at most. Heuristic.
+const MAX_STEPS: usize = 128;
+/// Mutations that are tried of a test's call whose branches the fuzzer has not taken by itself. Heuristic.
+const MAX_VARIANTS: usize = 6;
+
+/// How far a test was repeated.
+#[derive(Clone)]
+pub(super) struct Repetition {
+    pub(super) state: Arc<State>,
+    /// Whether every call succeeded that succeeded in the test.
+    pub(super) is_faithful: bool,
+    /// The address here of each contract that the test created at another one.
+    moved: BTreeMap<Address, Address>,
+}
+
+impl Repetition {
+    pub(super) fn new(state: Arc<State>) -> Self {
+        Self { state, is_faithful: true, moved: BTreeMap::new() }
+    }
+
+    /// Makes the calls of the named test. Breaks if the budget is spent, or the world does not allow a call.
+    pub(super) fn follow(
+        &mut self,
+        cx: &mut Context,
+        executor: &mut Executor,
+        (name, calls): (&str, &[RecordedCall]),
+        has_fixed_senders: bool,
+        budget: &mut TransactionBudget<'_>,
+    ) -> ControlFlow<()> {
+        let harness = cx.session.harness.clone();
+        for recorded in calls {
+            let mut call = recorded.transaction.clone();
+            let moved = |address| self.moved.get(&address).copied();
+            move_addresses(&harness, &mut call, moved);
+            (call.sender, call.at) =
+                (moved(call.sender).unwrap_or(call.sender), call.at.map(|at| moved(at).unwrap_or(at)));
+            if budget.is_spent() || !cx.generator.allows(&call) {
+                return ControlFlow::Break(());
+            }
+            let next = if recorded.is_cheat {
+                budget.spend();
+                self.cheat(cx, executor, name, call)
+            } else {
+                let senders = &mut cx.generator.senders;
+                if has_fixed_senders && senders.len() < MAX_SENDERS && !senders.contains(&call.sender) {
+                    senders.push(call.sender);
+                    cx.generator.accounts.push(call.sender);
+                }
+                self.call(cx, executor, call, budget)
+            };
+            self.is_faithful &= next.is_some() || !recorded.succeeded;
+            if let Some(next) = next {
+                self.note_created(&recorded.creates, &next.snapshot);
+                self.state = next;
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Makes a call, and then mutations of it from the same state. Returns the state after it if it succeeds.
+    fn call(
+        &self,
+        cx: &mut Context,
+        executor: &mut Executor,
+        call: Transaction,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Option<Arc<State>> {
+        cx.credit.exclude(&call);
+        let executed = cx.execute(executor, &self.state, call.clone(), KeepState::Yes, budget);
+        for _ in 0..MAX_VARIANTS {
+            if budget.is_spent() || !cx.credit.lacks_last_copy() {
+                break;
+            }
+            let mut variant = call.clone();
+            let field = cx.mutations.mutate(&cx.generator, &mut cx.rng, &mut variant);
+            let succeeded = cx.execute(executor, &self.state, variant, KeepState::IfNewPath, budget).succeeded;
+            field
+                .filter(|_| executed.succeeded)
+                .into_iter()
+                .for_each(|it| cx.mutations.count(call.call, it, succeeded));
+        }
+        executed.succeeded.then(|| executed.next.unwrap_or_else(|| self.state.clone()))
+    }
+
+    /// The state after a step that only a test can make, as the state after a longer setup.
+    fn cheat(&self, cx: &mut Context, executor: &mut Executor, name: &str, step: Transaction) -> Option<Arc<State>> {
+        let (harness, state) = (cx.session.harness.clone(), &self.state);
+        if state.setup.steps().len() + state.depth >= MAX_STEPS {
+            return None;
+        }
+        cx.session.count();
+        let mark = (harness.repeated_test(&state.setup) != Some(name)).then(|| harness.mark(name)).flatten();
+        let mut snapshot = state.snapshot.clone();
+        for step in mark.iter().chain([&step]) {
+            let (outcome, after) = harness.world.act(executor, &harness.calls, Action::Call(step), &snapshot);
+            cx.cost.total += outcome.gas.min(super::cost::gas_of(&outcome, executor.observation()));
+            snapshot = (outcome.status == Status::Success).then_some(after)?;
+        }
+        cx.know_created(&snapshot);
+        let added = state.last_calls(state.depth).into_iter().cloned().chain(mark).chain([step]).map(SetupStep::Call);
+        let setup = Setup::new(state.setup.steps().iter().cloned().chain(added).collect())?;
+        Some(Arc::new(State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter)))
+    }
+
+    /// Pairs the contracts that a call created in the test with those that it created here, by the length of their code.
+    fn note_created(&mut self, in_test: &[(Address, usize)], after: &Snapshot) {
+        if in_test.is_empty() {
+            return;
+        }
+        let mut new = Vec::from_iter(after.contracts().filter(|at| !self.state.snapshot.has_code(*at)));
+        new.sort_unstable();
+        let elsewhere = Vec::from_iter(in_test.iter().filter(|(was, _)| !new.contains(was)));
+        new.retain(|at| in_test.iter().all(|(was, _)| was != at));
+        for (was, length) in elsewhere {
+            if let Some(at) = new.iter().position(|at| after.code(*at).len() == *length) {
+                self.moved.insert(*was, new.remove(at));
+            }
+        }
+    }
+}
