@@ -71,6 +71,7 @@ impl Oracle for Overflow {
         for (index, failure) in execution.observation().failures.iter().enumerate() {
             if let FailureKind::Wrap(wrap) = failure.kind
                 && is_ordinary(&wrap, call)
+                && !is_compilers_offset(execution, failure, &wrap)
                 && let Some(place) = place(execution.build, execution.programs, failure)
             {
                 let place = violations.arithmetic(execution, index, place);
@@ -141,6 +142,22 @@ fn cause(kind: OperationKind) -> Cause {
         OperationKind::Power => "power can wrap around",
         OperationKind::Narrow => "conversion can lose digits",
     })
+}
+
+/// Whether a sum of optimized via-IR code is one of the compiler's own. It subtracts an ABI offset by adding its negation, which it
+/// may have put on the stack long before.
+fn is_compilers_offset(execution: &Execution<'_>, failure: &Failure, wrap: &Wrap) -> bool {
+    let contract = execution.build.contract(execution.programs.get(failure.program).contract);
+    wrap.kind == OperationKind::Add
+        && wrap.operands.iter().any(is_negated_offset)
+        && contract.is_through_ir()
+        && contract.is_optimized()
+}
+
+/// Offsets are made of selectors and words, so they are multiples of 4.
+fn is_negated_offset(word: &U256) -> bool {
+    let offset = word.wrapping_neg();
+    (1..=16).contains(&offset.bit_len()) && offset.trailing_zeros() >= 2
 }
 
 /// Whether somebody may have these numbers: amounts that exist, or words that the caller passes.
@@ -221,4 +238,16 @@ fn place(build: &Build, programs: &Programs, failure: &Failure) -> Option<Place>
     let mut inside = operations.filter(|known| is_it(known) && function.contains(known.span));
     let only = inside.next().filter(|_| inside.next().is_none());
     Some(Place::of(build, *source, only.map_or(*function, |only| only.span)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_small_multiples_of_four_are_offsets() {
+        let is_offset = |offset: u64| is_negated_offset(&U256::from(offset).wrapping_neg());
+        assert_eq!([4, 32, 36, 0x120].map(is_offset), [true; 4]);
+        assert_eq!([0, 1, 5, 1 << 16].map(is_offset), [false; 4]);
+    }
 }
