@@ -59,7 +59,9 @@ impl Repetition {
                 self.cheat(cx, executor, name, call)
             } else {
                 let senders = &mut cx.generator.senders;
-                if has_fixed_senders && senders.len() < MAX_SENDERS && !senders.contains(&call.sender) {
+                // A test's helper contract would make calls that its code does not.
+                let is_account = has_fixed_senders && !self.state.snapshot.has_code(call.sender);
+                if is_account && senders.len() < MAX_SENDERS && !senders.contains(&call.sender) {
                     senders.push(call.sender);
                     cx.generator.accounts.push(call.sender);
                 }
