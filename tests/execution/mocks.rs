@@ -185,16 +185,22 @@ fn a_function_that_never_succeeds_costs_the_check_mark() {
 
 #[test]
 fn a_function_that_only_a_test_gets_through_is_covered_like_its_lines() {
-    let mut sandbox = Sandbox::new("//- foundry.toml\n//- src/C.sol\npragma solidity ^0.8.20;
-         contract C { uint256 n; function f(bytes32 key) external { require(keccak256(abi.encode(key)) == HASH); n++; }
-           bytes32 immutable HASH = keccak256(abi.encode(sha256(abi.encode(address(this))))); }\n\
+    // A test that calls as address zero is no world. In the world after the other one, `f` is known to revert for the fuzzer.
+    for (prank, never_succeeded) in [("Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).prank(address(0));", 0), ("", 1)]
+    {
+        let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n//- src/C.sol\npragma solidity ^0.8.20;
+         contract C {{ uint256 n; function f(bytes32 key) external {{ require(keccak256(abi.encode(key)) == HASH); n++; }}
+           bytes32 immutable HASH = keccak256(abi.encode(sha256(abi.encode(address(this))))); }}\n\
          //- test/C.t.sol\npragma solidity ^0.8.20; import '../src/C.sol';
-         contract CTest { bool public IS_TEST = true; function test_f() external { C c = new C(); c.f(sha256(abi.encode(c))); } }");
-    let survey = Running::at_rest(1, &mut sandbox).campaign.survey();
-    let contract = survey.contracts.iter().find(|it| it.harness.compiled().name == "C").unwrap();
-    let function = &contract.functions[0];
-    assert_eq!((function.branches.covered, function.branches.known, &function.always_reverted), (2, 2, &None));
-    assert_eq!(contract.never_succeeded, []);
+         interface Vm {{ function prank(address) external; }}
+         contract CTest {{ bool public IS_TEST = true;
+           function test_f() external {{ C c = new C(); bytes32 key = sha256(abi.encode(c)); {prank} c.f(key); }} }}"));
+        let survey = Running::at_rest(1, &mut sandbox).campaign.survey();
+        let contract = survey.contracts.iter().find(|it| it.harness.compiled().name == "C").unwrap();
+        let function = &contract.functions[0];
+        assert_eq!((function.branches.covered, function.branches.known, &function.always_reverted), (2, 2, &None));
+        assert_eq!(contract.never_succeeded.len(), never_succeeded, "{prank}");
+    }
 }
 
 #[test]

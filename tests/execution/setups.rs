@@ -161,7 +161,7 @@ fn what_a_setup_makes_is_fuzzed_there_as_well() {
     check(
         &ended.findings,
         expect![[r#"
-            Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), token.mint(VaultTest, 777), deposit(777)
+            Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), deposit(777)
               An assertion states what always holds, and this sequence breaks it.
             Vault in VaultTest, line 49: ether-theft: anyone can take ether: VaultTest.setUp(), collect{value: 1 wei}(), empty(alice)
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
@@ -314,23 +314,16 @@ fn a_finding_there_is_a_test_that_inherits_the_test_contract() {
 
             // Finding ba09e3d3a5caef8a: assertion can fail, src/Vault.sol:42.
             //   1. forge: VaultTest.setUp() → ok
-            //   2. VaultTest: token.mint(VaultTest, 777) → ok
-            //        token: balanceOf[VaultTest]: 0 → 777
-            //   3. VaultTest: deposit(777) → panic 0x01: assertion failed
+            //   2. VaultTest.alice: deposit(777) → panic 0x01: assertion failed
             //        before the revert, total: 1200 → 1977
             function test_regression_assertion_deposit() public {
-                TokenAbi(address(token)).mint(address(this), 777);
-
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
+                BELLWETHER_VM.prank(alice);
                 try VaultAbi(address(vault)).deposit(777) {}
                 catch (bytes memory reason) {
                     require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:42");
                 }
             }
-        }
-
-        interface TokenAbi {
-            function mint(address, uint256) external;
         }
 
         interface VaultAbi {
