@@ -154,10 +154,9 @@ fn is_compilers_offset(execution: &Execution<'_>, failure: &Failure, wrap: &Wrap
         && contract.is_optimized()
 }
 
-/// Offsets are made of selectors and words, so they are multiples of 4.
+/// Adding the largest word stays an overflow: it is the usual input for one.
 fn is_negated_offset(word: &U256) -> bool {
-    let offset = word.wrapping_neg();
-    (1..=16).contains(&offset.bit_len()) && offset.trailing_zeros() >= 2
+    (2..=16).contains(&word.wrapping_neg().bit_len())
 }
 
 /// Whether somebody may have these numbers: amounts that exist, or words that the caller passes.
@@ -245,9 +244,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_small_multiples_of_four_are_offsets() {
+    fn only_small_numbers_are_offsets() {
         let is_offset = |offset: u64| is_negated_offset(&U256::from(offset).wrapping_neg());
-        assert_eq!([4, 32, 36, 0x120].map(is_offset), [true; 4]);
-        assert_eq!([0, 1, 5, 1 << 16].map(is_offset), [false; 4]);
+        assert_eq!([4, 31, 32, 0x120].map(is_offset), [true; 4]);
+        assert_eq!([0, 1, 1 << 16].map(is_offset), [false; 3]);
     }
 }
