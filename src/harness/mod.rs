@@ -299,7 +299,10 @@ impl Harness {
     /// The instances of its world, the main one first.
     pub fn members(&self) -> Vec<Member> {
         let ids = (0..self.calls.instances().len() as u16).map(InstanceId);
-        ids.filter(|id| self.calls.is_used(*id)).map(|id| self.member(id)).collect()
+        // In a test contract's world, kinds are only guesses at what its tests create.
+        let is_member =
+            |id: &InstanceId| self.calls.is_used(*id) && !(self.suite.is_some() && self.calls.is_created(*id));
+        ids.filter(is_member).map(|id| self.member(id)).collect()
     }
 
     /// The planned setup that `setup` is a variation of. A stored finding may use dependencies that mocks have replaced since.
