@@ -216,8 +216,10 @@ fn the_server_opens_an_old_cache_and_keeps_its_methods() {
         client.open(&file);
         while !client.diagnostics(&file).iter().any(|diagnostic| diagnostic["data"] == old["id"]) {}
 
+        // With a stored corpus the fuzzer may be done before this test looks.
+        let has_started = |status: &Value| status["state"] == "fuzzing" || status["state"] == "quiet";
         let status = json!({ "state": "", "contracts": 0, "notFuzzed": 0, "executionsPerSecond": 0, "findings": 0 });
-        assert_keeps_keys(&status, &client.status("fuzzing"));
+        assert_keeps_keys(&status, &client.status_with(has_started, "status of the fuzzer"));
         let id = json!({ "id": old["id"] });
         assert_eq!(client.request("bellwether/finding", id.clone())["executions"], old["executions"]);
         assert_keeps_keys(&json!({ "title": "", "text": "" }), &client.request("bellwether/trace", id));
