@@ -399,9 +399,9 @@ mod tests {
         let address = "shared".parse().unwrap();
         let mut fleet = fleet();
         let lines = [
-            "shared: 2 machines · 150 k/s · 40 sequences and 3 findings shared · 1.25 spent",
-            "  0: 3f2a9c01d4e5 for 10 s · 500,000 transactions (50 k/s) · 0.1 % of them replayed · 1 finding",
-            "  2: evil[2J for 5 s · 500,000 transactions (100 k/s) · 0.1 % of them replayed · 1 finding",
+            "shared: 2 machines · 150,000/s · 40 sequences and 3 findings shared · 1.25 spent",
+            "  0: 3f2a9c01d4e5 for 10 s · 500,000 transactions (50,000/s) · 0.1 % of them replayed · 1 finding",
+            "  2: evil[2J for 5 s · 500,000 transactions (100,000/s) · 0.1 % of them replayed · 1 finding",
             "  src/Vault.sol:Vault · 50/64 branches · 6/9 blocks · 1,000,000 transactions · 2 machines",
             "  ▂▅▅▅▅▅▅▅▅▅▅▅▅███████ 50 branches in 10 s, the last after 7 s",
             "  assertion src/Vault.sol:12 (Vault) · 29a30643673cf355 · 2 machines have it",

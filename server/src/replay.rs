@@ -7,8 +7,8 @@ use bellwether::{
     compile::{Compiler, cache_folder},
     corpus::store::{FORM, Kind},
     finding::{
-        Finding, FindingError, LAST_COMMIT, LayoutChecks, Saved, TestChange, Verified, describe, last_violations,
-        regression_path, regression_test, regression_test_at, trace, upgrade_findings,
+        FileChange, Finding, FindingError, LAST_COMMIT, LayoutChecks, RegressionError, Saved, TestFiles, Verified,
+        describe, last_violations, regression_path, trace, upgrade_findings,
     },
     harness::Harness,
     input::Sequence,
@@ -269,28 +269,32 @@ fn write_test_of(finding: &Finding, project: &Project, out: Option<&Path>, trust
         Some(path) => std::path::absolute(path)?,
         None => regression_path(finding, project),
     };
-    let existing = user_file::read(&path).map_err(|why| {
-        anyhow!(
-            "{} {why}, so no test can be added to it; repair it, move it away, or name another file with --out",
-            path.display()
-        )
+    if out.is_none() && !project.may_write_test(&path) {
+        return Err(RegressionError::Outside { path }.into());
+    }
+    let files = TestFiles::read(&path, project, |path| {
+        user_file::read(path).map_err(|why| {
+            anyhow!(
+                "{} {why}, so no test can be added to it; repair it, move it away, or name another file with --out",
+                path.display()
+            )
+        })
     })?;
-    let test = match out {
-        Some(_) => regression_test_at(&path, finding, project, existing.as_deref())?,
-        None => regression_test(finding, project, existing.as_deref())?,
-    };
-    if test.change == TestChange::Present {
-        output::line(&format!("{} is already in {}", test.name, path.display()));
+    let drafts = files.drafts(finding, project)?;
+    if let Some(twin) = drafts.iter().find(|draft| draft.changes.is_empty()) {
+        output::line(&format!("{} is already in {}", twin.name, path.display()));
         return Ok(());
     }
     let mut compiler = Compiler::new(&cache_folder(project), &project.root, trusted);
-    let verified = test.verify(finding, project, existing.as_deref(), &mut compiler);
-    let verified = verified.with_context(|| format!("finding {}", finding.id))?;
-    if let Some(folder) = path.parent() {
-        std::fs::create_dir_all(folder).with_context(|| format!("{} cannot be made", folder.display()))?;
+    let verified = files.verified(drafts, finding, project, &mut compiler);
+    let (test, verified) = verified.with_context(|| format!("finding {}", finding.id))?;
+    // The support file comes first: without it the test would break the project's build.
+    for FileChange { path, after, .. } in test.changes.iter().rev() {
+        if let Some(folder) = path.parent() {
+            std::fs::create_dir_all(folder).with_context(|| format!("{} cannot be made", folder.display()))?;
+        }
+        user_file::write(path, after).with_context(|| format!("{} cannot be written", path.display()))?;
     }
-    user_file::write(&path, &test.change.apply(existing.as_deref().unwrap_or_default()))
-        .with_context(|| format!("{} cannot be written", path.display()))?;
     output::line(&format!("{} written to {}", test.name, path.display()));
     if let Verified::NotRun(why) = verified {
         output::line(&format!("{} was not run: {why}; run `forge test` to see it fail", test.name));

@@ -37,6 +37,7 @@ pub(crate) use forwarding::forwards_calls;
 pub use instruction::{Instruction, disassemble};
 pub(crate) use layout::Declarers;
 pub(crate) use layout::Lineage;
+pub(crate) use layout::named_layout;
 pub use layout::{
     Change as LayoutChange, ChangeKind, Clash, Derivation, DerivationStep, GetterArgument, Layout, Leaf, Part,
     Type as StorageType,

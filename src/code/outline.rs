@@ -30,6 +30,24 @@ pub struct FunctionOutline {
     pub branches: Vec<u32>,
 }
 
+impl FunctionOutline {
+    /// Whether a run that `entered` these blocks ran the function. The optimizer shares blocks between functions, so any block of it is
+    /// not enough: it must be its entry, or, if it was inlined, code of its body.
+    pub(crate) fn ran(&self, program: &Program, entered: impl Fn(BlockId) -> bool) -> bool {
+        let mut entries = self.blocks.iter().filter(|block| program.function_entries().contains(block)).peekable();
+        if entries.peek().is_some() {
+            return entries.any(|block| entered(*block));
+        }
+        let (source, whole) = self.definition;
+        let is_of_body = |block: &&BlockId| {
+            let mut ranges =
+                program.instructions_of(program.block(**block)).iter().filter_map(|it| program.range(it.pc));
+            ranges.any(|(of, span)| of == source && span != whole && whole.contains(span))
+        };
+        self.blocks.iter().filter(|block| entered(**block)).any(|block| is_of_body(&block))
+    }
+}
+
 impl ProgramOutline {
     /// Of a program of a build.
     pub fn of(build: &Build, programs: &Programs, id: ProgramId) -> Self {
@@ -58,7 +76,7 @@ fn functions(build: &Build, program: &Program) -> Vec<FunctionOutline> {
             let Some(function) = program.range(instruction.pc).and_then(&mut function_at) else { continue };
             let (blocks, branches) = found.entry(function).or_default();
             blocks.insert(block);
-            if program.conditions.branches.contains_key(&instruction.pc) && program.is_written_jump(instruction.pc) {
+            if program.source_jumps(build).binary_search(&instruction.pc).is_ok() {
                 branches.push(instruction.pc);
             }
         }

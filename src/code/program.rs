@@ -5,7 +5,7 @@ use super::{
     condition::Conditions,
     instruction::{self, Instruction, disassemble},
 };
-use crate::compile::{Bytecode, ContractId, Link, SourceElement};
+use crate::compile::{Bytecode, ContractId, Jump, Link, SourceElement};
 use alloy_primitives::{Bytes, U256, keccak256};
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, sync::OnceLock};
@@ -54,6 +54,8 @@ pub struct Program {
     constants: OnceLock<BTreeSet<U256>>,
     hash: OnceLock<u64>,
     pub(super) written_jumps: OnceLock<Vec<u32>>,
+    pub(super) source_jumps: OnceLock<Vec<u32>>,
+    function_entries: OnceLock<BTreeSet<BlockId>>,
 }
 
 impl Program {
@@ -91,6 +93,8 @@ impl Program {
             constants: OnceLock::new(),
             hash: OnceLock::new(),
             written_jumps: OnceLock::new(),
+            source_jumps: OnceLock::new(),
+            function_entries: OnceLock::new(),
         }
     }
 
@@ -141,6 +145,17 @@ impl Program {
     pub fn jumps_to(&self, block: &Block) -> Option<BlockId> {
         let [.., push, _] = self.instructions_of(block) else { return None };
         self.jump_target(push.pushed(&self.code)?)
+    }
+
+    /// The blocks at which internal functions begin.
+    pub(super) fn function_entries(&self) -> &BTreeSet<BlockId> {
+        self.function_entries.get_or_init(|| {
+            let is_call = |block: &&Block| {
+                let last = self.instructions_of(block).last().and_then(|last| self.element(last.pc));
+                last.is_some_and(|element| element.jump == Jump::In)
+            };
+            self.blocks.iter().filter(is_call).filter_map(|block| self.jumps_to(block)).collect()
+        })
     }
 
     /// All block ids, in order.
@@ -237,7 +252,7 @@ pub(crate) const PANIC_SELECTOR: u32 = 0x4e48_7b71;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compile::{Jump, Span};
+    use crate::compile::Span;
 
     /// Three instructions and `data` bytes behind them. The source map covers the first `mapped` instructions.
     fn program(mapped: usize, data: usize) -> Program {

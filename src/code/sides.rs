@@ -2,11 +2,14 @@
 //! condition that is. Compilers negate conditions as they like, so it is read off the code that follows.
 
 use super::program::Program;
-use crate::compile::{Ast, Decision, SourceId, SourceRange};
+use crate::compile::{Ast, Build, Decision, SourceId, SourceRange};
+use std::collections::BTreeSet;
 
 /// Codes of `Panic(uint256)`.
 const OVERFLOW: u8 = 0x11;
 const ALLOCATION: u8 = 0x41;
+/// The statements of inline assembly that branch. The AST has no decisions for them.
+const YUL_BRANCHES: [&str; 4] = ["if", "switch", "case", "for"];
 
 impl Program {
     /// The branches that the user wrote: the byte offsets of their JUMPIs, with their places in the source, in the order of the code.
@@ -14,15 +17,37 @@ impl Program {
         self.written_jumps().filter_map(|pc| Some((pc, self.range(pc)?)))
     }
 
-    /// The byte offsets of the JUMPIs that count for branch coverage, in order.
+    /// The JUMPIs that count for branch coverage, in order: those of an `if`, a loop, `? :`, `&&`, `||`, `try`, `require` or `assert`.
+    /// The checks that the compiler adds to calls, indices and parameters have source ranges too, and are left out.
+    pub(crate) fn source_jumps(&self, build: &Build) -> &[u32] {
+        self.source_jumps.get_or_init(|| {
+            let sources: BTreeSet<SourceId> = self.written_branches().map(|(_, (source, _))| source).collect();
+            let mut decisions = BTreeSet::new();
+            for (id, source) in sources.into_iter().map(|id| (id, build.source(id))) {
+                for Decision { span, condition, .. } in &source.ast.decisions {
+                    decisions.insert((id, *span));
+                    // Via-IR may give the jump the range of its condition. A call or an index has checks of its own there.
+                    decisions.extend((!condition.text(&source.text).ends_with([')', ']'])).then_some((id, *condition)));
+                }
+            }
+            let is_written = |(_, (id, span)): &(u32, SourceRange)| {
+                let source = build.source(*id);
+                let keyword = span.text(&source.text).split([' ', '\t', '\r', '\n', '{']).next().unwrap_or_default();
+                decisions.contains(&(*id, *span)) || YUL_BRANCHES.contains(&keyword) || source.ast.nodes.is_empty()
+            };
+            self.written_branches().filter(is_written).map(|(pc, _)| pc).collect()
+        })
+    }
+
+    /// The byte offsets of the JUMPIs with a source range, in order.
     pub(crate) fn written_jumps(&self) -> impl Iterator<Item = u32> {
         let find = || self.conditions.branches.keys().copied().filter(|pc| self.is_written_jump(*pc)).collect();
         self.written_jumps.get_or_init(find).iter().copied()
     }
 
-    /// Whether a JUMPI counts for branch coverage. Via-IR inlines the compiler's overflow and allocation checks, and gives them
+    /// Whether a JUMPI has a source range of its own. Via-IR inlines the compiler's overflow and allocation checks, and gives them
     /// the range of any code nearby, even of a string constant.
-    pub(super) fn is_written_jump(&self, pc: u32) -> bool {
+    fn is_written_jump(&self, pc: u32) -> bool {
         let is_check = |to| [OVERFLOW, ALLOCATION].iter().any(|code| self.panics_with(self.block(to), *code));
         self.is_in_source(pc) && !self.block_of(pc).and_then(|id| self.jumps_to(self.block(id))).is_some_and(is_check)
     }

@@ -178,6 +178,11 @@ pub struct Source {
 }
 
 impl Source {
+    /// Whether it holds regression tests that Bellwether wrote.
+    pub(crate) fn is_generated_test(&self) -> bool {
+        self.name.ends_with(".bellwether.t.sol")
+    }
+
     /// The code on a line, from 1, without the space around it; `None` if there is no such line.
     pub fn code_on(&self, line: u32) -> Option<Span> {
         let start = self.lines.start(line)?;

@@ -40,7 +40,7 @@ pub(super) const PACKAGES: &str = "solc";
 #[derive(Debug)]
 pub struct Compiler {
     pub(super) toolchain: ProjectToolchain,
-    trusted: bool,
+    pub(super) trusted: bool,
     pub(super) cache: Cache,
     pub(super) failures: Failures,
     assembler: Assembler,

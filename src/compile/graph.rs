@@ -7,7 +7,7 @@ use super::{
     closures::{Closures, FileId},
     file::File,
     header::Header,
-    imports::{add_remappings, paths_config, relative_remappings, resolve, source_name},
+    imports::{add_remappings, normalize, paths_config, relative_remappings, resolve, source_name},
     optional, wrappers,
 };
 use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
@@ -53,9 +53,14 @@ pub(super) struct Graph {
 impl Graph {
     /// Follows imports from the project's files, its tests included. In a workspace that is not `trusted` nothing outside of its own folders is read.
     pub(super) fn read(project: &Project, trusted: bool) -> Self {
+        Self::read_with(project, trusted, &BTreeMap::new())
+    }
+
+    /// The same with these texts in place of what is on disk.
+    pub(super) fn read_with(project: &Project, trusted: bool, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
         let files = project.files_and_tests();
         let follow = |optional: &dyn Fn(&Self) -> Vec<PathBuf>| {
-            Self::follow_with(project, trusted, files.clone(), &BTreeMap::new(), optional)
+            Self::follow_with(project, trusted, files.clone(), texts, optional)
         };
         let mut graph = follow(&|graph| optional::files(project, &graph.files));
         let (whole, broken): (Vec<_>, Vec<_>) =
@@ -151,7 +156,7 @@ impl Graph {
                 };
                 match text.unwrap_or_else(|| read_source(&path, bounds.as_deref())).and_then(with_header) {
                     Ok(source) => {
-                        graph.add(project, &paths, (name, path, foreign), source, &mut queue, &mut edges);
+                        graph.add((project, &paths), texts, (name, path, foreign), source, &mut queue, &mut edges);
                         continue;
                     }
                     Err(error) => drop(unreadable.insert(name.clone(), error)),
@@ -175,8 +180,8 @@ impl Graph {
     /// Adds a file, and queues what it imports.
     fn add(
         &mut self,
-        project: &Project,
-        paths: &ProjectPathsConfig,
+        (project, paths): (&Project, &ProjectPathsConfig),
+        texts: &BTreeMap<PathBuf, Arc<str>>,
         (name, path, foreign): (String, PathBuf, bool),
         (text, header): (String, Header),
         queue: &mut Vec<(PathBuf, bool)>,
@@ -187,7 +192,9 @@ impl Graph {
             let target = &super::unescape::import_path(Path::new(written));
             let statement =
                 MissingImport { importer: name.clone(), span: *span, target: target.to_string_lossy().into_owned() };
-            let Some(found) = resolve(paths, &self.remappings, project, &path, target) else {
+            let beside = || Some(normalize(&path.parent()?.join(target)));
+            let unwritten = || beside().filter(|beside| written.starts_with('.') && texts.contains_key(beside));
+            let Some(found) = resolve(paths, &self.remappings, project, &path, target).or_else(unwritten) else {
                 self.missing.push(statement);
                 continue;
             };

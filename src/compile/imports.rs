@@ -84,7 +84,7 @@ pub(super) fn resolve(
 }
 
 /// Removes `.` and `..` without following links, as the compiler does with names.
-fn normalize(path: &Path) -> PathBuf {
+pub(super) fn normalize(path: &Path) -> PathBuf {
     let mut parts = PathBuf::new();
     for part in path.components() {
         match part {

@@ -62,6 +62,8 @@ pub(crate) use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;
 pub(crate) use forgotten::{StoredFile, folders, surplus};
 pub use incremental::{CompilerEvent, IncrementalCompiler};
+#[doc(hidden)]
+pub use incremental::{Unsaved, is_complete};
 pub use needed::{NeededCompiler, WantedCompiler};
 pub use progress::{CompileStage, Listener};
 pub use search_path::{command, programs_in};

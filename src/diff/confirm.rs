@@ -136,7 +136,7 @@ fn message(kind: ChangeKind, before: &str, after: &str) -> String {
         ChangeKind::AccessOpened => {
             format!("now succeeds for anyone; for unprivileged accounts it reverted with {before}")
         }
-        ChangeKind::AssetGain => format!("now leaves an unprivileged account with more: {after}, was {before}"),
+        ChangeKind::AssetGain => format!("now benefits an unprivileged account: {after}, was {before}"),
         ChangeKind::NowSucceeds => format!("now succeeds where it reverted with {before}"),
         ChangeKind::NowReverts => format!("now reverts with {after} where it succeeded"),
         ChangeKind::Assets => format!("now moves assets differently: {after}, was {before}"),

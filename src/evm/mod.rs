@@ -4,6 +4,7 @@
 mod account_code;
 mod account_state;
 mod block_history;
+mod block_set;
 mod call_tree;
 mod changes;
 mod cheatcodes;
@@ -36,6 +37,7 @@ pub use crate::deprecated::evm::*;
 
 pub use account_code::AccountCode;
 pub use account_state::AccountState;
+pub(crate) use block_set::BlockSet;
 pub(crate) use call_tree::Constructor;
 pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};
 pub(crate) use changes::{Changes, ReadSet};

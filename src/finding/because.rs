@@ -41,9 +41,9 @@ fn told(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String
         Grounds::Always(sentence) => (*sentence).to_owned(),
         Grounds::Compared(left, right) if comparison.values.is_empty() => {
             let [left, right] = [left, right].map(|word| short(&side(*word)));
-            format!("An assertion states what always holds; here it compares {left} with {right}.")
+            format!("The assertion compares {left} with {right}, and fails.")
         }
-        Grounds::Compared(..) => "An assertion states what always holds.".to_owned(),
+        Grounds::Compared(..) => "These calls make the assertion fail.".to_owned(),
         Grounds::RefusesSender { accepted, .. } => format!(
             "The assertion acts as access control: a call by {} passes. Use `require` for that.",
             story::name(harness, *accepted).unwrap_or_else(|| accepted.to_string())
@@ -151,6 +151,7 @@ fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
         (Status::Success, Expected::Success) => "It records a failed assertion.".to_owned(),
         (Status::Success, Expected::True) => "It returns false.".to_owned(),
         (Status::Success, Expected::Revert) => "It has to revert, but succeeds.".to_owned(),
+        (Status::Revert, _) if ended.output.is_empty() => "It reverts without a reason.".to_owned(),
         _ => format!("It ends with {}.", ending(harness, ended)),
     }
 }

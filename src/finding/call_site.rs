@@ -35,7 +35,12 @@ pub(super) fn call_site(harness: &Harness, observation: &Observation, place: Pla
 }
 
 fn is_dependency(source: &Source) -> bool {
-    source.foreign && !source.is_test && source.name.split('/').any(|folder| DEPENDENCIES.contains(&folder))
+    !source.is_test && is_installed(source)
+}
+
+/// Whether a file belongs to a package, be it a test library.
+pub(super) fn is_installed(source: &Source) -> bool {
+    source.foreign && source.name.split('/').any(|folder| DEPENDENCIES.contains(&folder))
 }
 
 /// An expression, and the frame and block of the trace in which it ran.

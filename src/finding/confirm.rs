@@ -4,6 +4,7 @@ use super::{
     because::because,
     call_site::call_site,
     compared::compared,
+    failing_check::failing_check,
     identity,
     ignore::ignored,
     model::{Discovery, Finding, TextRange},
@@ -17,10 +18,10 @@ use super::{
 use crate::{
     code::{Line, Lines},
     compile::{SourceId, Span},
-    evm::{BlockVisit, Executor},
+    evm::{BlockSet, BlockVisit, Executor},
     harness::{Checkpoints, Harness},
     input::{Sequence, Setup, SetupStep, Transaction},
-    oracle::{Cause, LastCall, OracleSet, Violation},
+    oracle::{Cause, LastCall, Notes, OracleSet, Violation},
     project::Level,
 };
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
@@ -157,7 +158,7 @@ fn describe_as_it_is(
     }
     let (mut executor, mut is_shown) = (harness.executor(), false);
     let (mut steps, mut start, mut before) = (0, None, None);
-    let (mut passed, mut entered) = (Vec::new(), Vec::new());
+    let (mut passed, mut entered, mut blocks) = (Vec::new(), Vec::new(), BlockSet::default());
     executor.set_instruments(oracles.instruments());
     let mut summary = Summary::default();
     let story = tell_each(harness, &sequence, &mut executor, |step, slots, names| {
@@ -168,6 +169,9 @@ fn describe_as_it_is(
         }
         if step.left == 0 {
             entered.clone_from(&step.executor.observation().blocks);
+        }
+        if step.left == 0 || steps >= sequence.setup.steps().len() {
+            blocks.add(&step.executor.observation().blocks);
         }
         steps += 1;
         before = Some(step.before.clone());
@@ -185,6 +189,7 @@ fn describe_as_it_is(
     let source = harness.build.source(place.source);
     let what = breach.map_or_else(|| told_cause(harness, violation.cause), |it| it.title.to_owned());
     let comparison = compared(harness, &violation, &weight.grounds);
+    let failing_check = failing_check(harness, executor.observation(), &weight.grounds);
     let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &passed), &violation);
     let finding = Finding {
         id: identity::id(harness, &violation),
@@ -193,7 +198,7 @@ fn describe_as_it_is(
         most: weight.most,
         ignored: ignored(&harness.build, &violation, &[]),
         because: because(harness, &weight, &notes, &comparison),
-        notes: Arc::new(notes),
+        notes: Arc::new(Notes { failing_check, ..notes }),
         comparison,
         contract: harness.compiled().name.clone(),
         file: source.name.clone(),
@@ -207,6 +212,7 @@ fn describe_as_it_is(
         call_site,
         sequence,
         passed: lines_of(harness, &entered),
+        blocks,
         line_values: Arc::default(),
         shrunk: false,
         story,

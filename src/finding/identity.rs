@@ -5,7 +5,7 @@ use crate::{harness::Harness, oracle::Violation};
 use alloy_primitives::keccak256;
 
 /// Sixteen hex digits.
-pub(super) fn id(harness: &Harness, violation: &Violation) -> String {
+pub(crate) fn id(harness: &Harness, violation: &Violation) -> String {
     let source = harness.build.source(violation.place.source);
     let text = violation.place.span.text(&source.text);
     let function = source.ast.function_at(violation.place.span).map_or("", |node| node.name.as_str());

@@ -11,6 +11,8 @@ mod decided;
 mod distinct;
 mod divergence;
 mod escape;
+mod failing_check;
+mod fix;
 mod identity;
 mod ignore;
 mod impossible;
@@ -47,6 +49,7 @@ pub use compared::{ComparedValue, Comparison};
 pub use confirm::{Unproven, describe, last_violations, shows, shows_while};
 pub use distinct::distinct;
 pub use escape::{escape_markdown, escape_terminal};
+pub(crate) use identity::id as finding_id;
 pub use ignore::{
     BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
 };
@@ -55,6 +58,8 @@ pub use line_values::LineValues;
 pub(crate) use mock_helpers::MockCalls;
 pub use model::{Discovery, Finding, TextRange};
 pub use pattern::{Pattern, patterns};
+#[doc(hidden)]
+pub use regression::{FileChange, GeneratedTest, TestFiles};
 pub use regression::{
     RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
     regression_test_at,
@@ -66,3 +71,5 @@ pub(crate) use story::{ending, told_call};
 pub use trace::trace;
 pub use turning_point::TurningPoint;
 pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};
+#[doc(hidden)]
+pub mod scaffold;

@@ -10,6 +10,7 @@ use super::{
 use crate::{
     code::Line,
     compile::{SourceRange, Span},
+    evm::BlockSet,
     harness::Harness,
     input::Sequence,
     oracle::{Notes, OracleMeta, Place, StoredRead, Violation, is_layout_change},
@@ -82,6 +83,8 @@ pub struct Finding {
     pub sequence: Sequence,
     /// The lines that its last call ran, in order.
     pub passed: Vec<Line>,
+    /// The blocks that its calls entered; without calls, those of the failing step of its setup.
+    pub(crate) blocks: BlockSet,
     /// The values on the lines that it ran, once somebody asked for them.
     pub(crate) line_values: Arc<OnceLock<Vec<LineValues>>>,
     /// Whether shrinking has finished: until then a shorter sequence may follow, under the same id.
@@ -124,6 +127,12 @@ impl Finding {
     /// Other code that contributes to the bug, each with its role.
     pub fn related(&self) -> &[(SourceRange, &'static str)] {
         &self.notes.related
+    }
+
+    /// The assertion or call at which a test fails.
+    #[doc(hidden)]
+    pub fn failing_check(&self) -> Option<SourceRange> {
+        self.notes.failing_check
     }
 
     /// Whether its level was lowered for a reason that another sequence may not have.

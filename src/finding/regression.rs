@@ -2,29 +2,41 @@
 //! exists, and passes once it is gone. Changes to the test file are returned; no file is written.
 
 mod abi;
+mod append;
 mod artifacts;
 mod calls;
+mod deployments;
 mod error;
 mod existing;
+mod generate;
 mod inheriting;
 mod layout;
 mod pin;
 mod plan;
 mod replay;
+mod source_types;
+mod style;
+mod support;
+mod support_file;
 mod test_steps;
 mod verify;
 mod write;
 
 use super::model::Finding;
-use crate::{compile::Compiler, harness::Harness, input::Sequence, project::Project, syntax::tokens::renamed};
+use crate::{compile::Compiler, harness::Harness, input::Sequence, project::Project};
+pub use append::TestChange;
+use append::add_test;
 pub use error::RegressionError;
-use existing::Existing;
+#[doc(hidden)]
+pub use generate::{FileChange, GeneratedTest, TestFiles};
 pub(crate) use pin::Assertion;
 use plan::Plan;
+pub(crate) use plan::import_path;
+pub(crate) use source_types::source_type;
 use std::path::{Path, PathBuf};
+use style::Style;
 pub(crate) use verify::verify_pin;
 pub use verify::{Verified, VerifyError};
-use write::{Suite, Test};
 
 /// A finding as a Solidity test.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,34 +70,7 @@ impl RegressionTest {
             return inside.verify(finding, project, None, compiler);
         }
         let text = self.change.apply(existing.unwrap_or_default());
-        verify::verify(finding, project, compiler, (&self.path, &text), &self.name)
-    }
-}
-
-/// The change that adds a test to a file.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TestChange {
-    /// The file is absent or empty; this is its whole text.
-    Create(String),
-    /// Insert a text at an offset.
-    Insert {
-        /// Bytes of the existing text before the insertion.
-        offset: usize,
-        /// The inserted text.
-        text: String,
-    },
-    /// The file already has an equivalent test.
-    Present,
-}
-
-impl TestChange {
-    /// The file's text with the change made.
-    pub fn apply(&self, existing: &str) -> String {
-        match self {
-            Self::Create(text) => text.clone(),
-            Self::Insert { offset, text } => [&existing[..*offset], text, &existing[*offset..]].concat(),
-            Self::Present => existing.to_owned(),
-        }
+        verify::verify(finding, project, compiler, &[(&self.path, &text)], &self.name)
     }
 }
 
@@ -139,7 +124,8 @@ pub fn regression_test_at(
     project: &Project,
     existing: Option<&str>,
 ) -> Result<RegressionTest, RegressionError> {
-    add_test(path, Plan::new(path, finding, project)?, existing)
+    let (name, change) = add_test(path, Plan::new((path, plain_style(existing)), finding, project)?, existing)?;
+    Ok(RegressionTest { path: path.to_owned(), name, change })
 }
 
 /// A test that makes the calls of a sequence and checks `assertions` after the last. `titles` are its name and what it expects.
@@ -154,67 +140,17 @@ pub(crate) fn pinning_test(
     if !project.may_write_test(&path) {
         return Err(RegressionError::Outside { path });
     }
-    add_test(&path, Plan::pinning(&path, calls, titles, assertions, project)?, existing)
+    let plan = Plan::pinning((&path, plain_style(existing)), calls, titles, assertions, project)?;
+    let (name, change) = add_test(&path, plan, existing)?;
+    Ok(RegressionTest { path, name, change })
 }
 
-fn add_test(
-    path: &Path,
-    Plan { suite, mut test }: Plan,
-    existing: Option<&str>,
-) -> Result<RegressionTest, RegressionError> {
-    let change = match existing.filter(|text| !text.trim().is_empty()) {
-        None => TestChange::Create(suite.file(&test)),
-        Some(text) => {
-            append(text, &suite, &mut test).map_err(|why| RegressionError::Existing { path: path.to_owned(), why })?
-        }
-    };
-    Ok(RegressionTest { path: path.to_owned(), name: test.name, change })
-}
-
-/// Adds a test to a file, under a name that is still free.
-fn append(text: &str, suite: &Suite, test: &mut Test) -> Result<TestChange, String> {
-    let existing = Existing::read(text, &suite.name)?;
-    // A declaration gets another name if the file has a different one of that name.
-    let (mut renames, mut declarations) = (Vec::new(), String::new());
-    let rename = |text: String, renames: &[(String, String)]| {
-        renames.iter().fold(text, |text, (from, to)| renamed(&text, from, to))
-    };
-    for mut declaration in test.abi.declarations() {
-        declaration.members = declaration.members.into_iter().map(|member| rename(member, &renames)).collect();
-        let name = existing.name_for(&declaration);
-        renames.push((std::mem::replace(&mut declaration.name, name.clone()), name));
-        if !existing.mentions(&declaration.name) {
-            declarations += &format!("\n{}", declaration.text());
-        }
-    }
-    let function = rename(suite.function(test), &renames);
-    if let Some(twin) = existing.twin_test(&function) {
-        test.name = twin;
-        return Ok(TestChange::Present);
-    }
-    let (interface, vm) = suite.vm();
-    if !existing.declares(vm) && (suite.parent.is_some() || !existing.inherits()) {
-        return Err(format!("has a contract without `{vm}`"));
-    }
-    if let Some(cheatcode) = test.cheatcodes().find(|cheatcode| existing.lacks(interface, cheatcode)) {
-        return Err(format!("has an interface {interface} without `{cheatcode}`"));
-    }
-    if let Some(import) = &suite.import
-        && !existing.knows(&import.alias, &import.path)
-    {
-        return Err(format!("does not import {} from \"{}\"", import.alias, import.path));
-    }
-    if let Some(path) = suite.artifacts.iter().find(|path| !existing.mentions(&layout::path_string(path))) {
-        return Err(format!("does not import \"{path}\", which `vm.getCode` needs"));
-    }
-    test.name = existing.free_name(&test.name);
-    let mut members = rename(suite.members(test, |name| existing.declares(name)), &renames);
-    if let Some(open) = declarations.strip_suffix("}\n") {
-        // One insertion does both: it closes the contract, whose old brace then closes the last declaration.
-        members += &format!("}}\n{open}");
-    }
-    let (offset, text) = existing.insertion(&members);
-    Ok(TestChange::Insert { offset, text })
+/// The style that needs no new import and no other file.
+fn plain_style(existing: Option<&str>) -> Style {
+    let shares_support = existing.is_some_and(support_file::is_used_by);
+    // A base contract of the support file may have forge-std's `vm`, and has its own in any case.
+    let has_forge_std = existing.is_some_and(|text| shares_support && !text.contains(support_file::HELPERS));
+    Style { shares_support, has_forge_std, ..Style::default() }
 }
 
 #[cfg(test)]

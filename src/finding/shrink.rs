@@ -12,6 +12,7 @@ mod caller;
 mod functions;
 mod hashed;
 mod large;
+mod nested;
 mod passes;
 mod repeats;
 mod test_steps;

@@ -13,6 +13,7 @@ use crate::{
     harness::{self, Action, Harness},
     input::{
         BlockWords, Deed, Deployment, EnvStep, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
+        Type,
         brief::short,
         print::{Names, amount, brief, display_call, duration},
     },
@@ -99,12 +100,20 @@ impl Story {
 
     /// The same as Markdown.
     pub fn to_markdown(&self) -> String {
+        self.to_linked_markdown(|_| None)
+    }
+
+    /// The same, with each call as a link to the address that `link` gives for its step.
+    #[doc(hidden)]
+    pub fn to_linked_markdown(&self, link: impl Fn(&Step) -> Option<String>) -> String {
         let mut text = String::new();
         for (number, step) in self.steps.iter().enumerate() {
             let wait = if step.wait.is_empty() { String::new() } else { format!("*{} later*, ", step.wait) };
             let verb = if step.call.starts_with("new ") { "deploys" } else { "calls" };
             let [sender, ending] = [&step.sender, &step.ending].map(|text| escape_markdown(text));
-            let _ = writeln!(text, "{}. {wait}**{sender}** {verb} {} → {ending}", number + 1, code_span(&step.call));
+            let call = code_span(&step.call);
+            let call = link(step).map_or_else(|| call.clone(), |address| format!("[{call}](<{address}>)"));
+            let _ = writeln!(text, "{}. {wait}**{sender}** {verb} {call} → {ending}", number + 1);
             for Change { name, before, after } in &step.changes {
                 let values = escape_markdown(&format!("{before} → {after}"));
                 let _ = writeln!(text, "   - {}{}: {values}", step.until(), code_span(name));
@@ -169,7 +178,7 @@ pub(super) fn tell_each(
             wait: step.action.transaction().map(wait).unwrap_or_default(),
             changes,
             result: result(harness, step.outcome),
-            ending: ending(harness, step.outcome),
+            ending: step_ending(harness, step),
             failed: step.outcome.status != Status::Success,
             definition: step.action.transaction().and_then(|call| harness.definition(call.call)),
         });
@@ -309,6 +318,18 @@ pub(crate) fn ending(harness: &Harness, outcome: &Outcome) -> String {
     outcome.told_in_words(|_| decoded_error(&harness.build, &outcome.output, &|address| name(harness, address)))
 }
 
+/// How a step ended. A property says that it is broken by what it returns.
+pub(super) fn step_ending(harness: &Harness, step: &harness::Step<'_>) -> String {
+    let is_property = step.action.transaction().is_some_and(|call| {
+        let returns_bool = matches!(&harness.calls.function(call.call).outputs[..], [only] if only.ty == Type::Bool);
+        returns_bool && harness.calls.property(call.call).is_some()
+    });
+    match is_property && step.outcome.status == Status::Success && step.outcome.output[..] == [0; 32] {
+        true => "returns false".to_owned(),
+        false => ending(harness, step.outcome),
+    }
+}
+
 /// A call, and what somebody does who is called during it.
 pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> String {
     let told = plain_call(harness, call, name);
@@ -317,20 +338,20 @@ pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address)
     // Whoever reacts may be called first of all, with whatever data.
     let told = if call.at == Some(reaction.account) { format!("a call of {who}") } else { told };
     let deed = match &reaction.deed {
-        Deed::Refuse => "refuses".to_owned(),
+        Deed::Refuse => "reverts".to_owned(),
         Deed::BurnGas => "uses up all gas".to_owned(),
-        Deed::Bomb => "returns more bytes than the gas that is left can copy".to_owned(),
-        Deed::Answer => "accepts".to_owned(),
-        Deed::Repeat => "calls it again".to_owned(),
+        Deed::Bomb => "returns too much data to copy".to_owned(),
+        Deed::Answer => "accepts the call".to_owned(),
+        Deed::Repeat => "reenters with the same call".to_owned(),
         Deed::Call(_) => {
             format!(
-                "calls {}",
+                "reenters with {}",
                 Vec::from_iter(call.callback_calls().map(|it| plain_call(harness, it, name))).join(", then ")
             )
         }
     };
-    let answer = reaction.answer.map(|word| format!(", and answers {}", short(&number(word)))).unwrap_or_default();
-    format!("{told} ({who}, when called, {deed}{answer})")
+    let answer = reaction.answer.map(|word| format!(" and returns {}", short(&number(word)))).unwrap_or_default();
+    format!("{told} ({who} {deed}{answer})")
 }
 
 /// A call, with the name of its target where that is not the main instance: `token.mint(alice, 5)`, or `feed.price() returns 7`
@@ -360,14 +381,8 @@ fn called_through(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) 
     if calls.function(call.call).kind != FunctionKind::Fallback {
         return None;
     }
-    let data = call.calldata(calls);
-    let selector = *data.first_chunk::<4>()?;
-    (0..).zip(calls.instances()).find_map(|(index, instance)| {
-        instance.interface.by_selector(selector)?;
-        let inner = Transaction::decode(&data, InstanceId(index), calls).ok()?;
-        let inner = Transaction { value: call.value, ..inner };
-        (inner.calldata(calls) == data).then(|| display_call(&inner, calls, name))
-    })
+    let inner = Transaction::encoded_by(&call.calldata(calls), calls)?;
+    Some(display_call(&Transaction { value: call.value, ..inner }, calls, name))
 }
 
 pub(super) fn creation(harness: &Harness, deployment: &Deployment, name: &dyn Fn(Address) -> Option<String>) -> String {

@@ -99,7 +99,18 @@ fn headline(harness: &Harness, step: &Step<'_>, names: Names<'_>) -> String {
     };
     let wait = step.action.transaction().map(wait).filter(|wait| !wait.is_empty());
     let wait = wait.map(|wait| format!("after {wait}, ")).unwrap_or_default();
-    format!("{wait}{}: {call} → {}", sender(names, step.action.sender()), ending(harness, step.outcome))
+    let definition = match step.action {
+        Action::Deploy(deployment) => {
+            harness.deployed_contract(deployment.instance).map(|id| harness.build.shown_at(id))
+        }
+        Action::Call(call) => harness.definition(call.call).map(|range| harness.build.shown_range(range)),
+    };
+    let place = definition.map(|(source, span)| {
+        let source = harness.build.source(source);
+        format!("  ({}:{})", source.name, source.lines.line(span.start))
+    });
+    let ending = story::step_ending(harness, step);
+    format!("{wait}{}: {call} → {ending}{}", sender(names, step.action.sender()), place.unwrap_or_default())
 }
 
 /// The last branch of the source before a call failed: its condition, what that was, and where it stands.

@@ -22,6 +22,8 @@ mod schedule;
 mod session;
 mod target;
 mod techniques;
+#[doc(hidden)]
+pub mod verdict;
 
 pub use crate::deprecated::fuzz::*;
 

@@ -275,6 +275,11 @@ impl Harness {
         self.blueprints[usize::from(instance.0)].contract()
     }
 
+    /// What an instance is made from.
+    pub(crate) fn blueprint(&self, instance: InstanceId) -> &Blueprint {
+        &self.blueprints[usize::from(instance.0)]
+    }
+
     /// The contract whose creation code deploys an instance; none if that is not of the build.
     pub fn deployed_contract(&self, instance: InstanceId) -> Option<ContractId> {
         self.blueprints[usize::from(instance.0)].deployed()

@@ -175,6 +175,21 @@ impl<'a> Decoder<'a> {
     }
 }
 
+/// Whether a variable in memory starts with this value.
+pub(crate) fn is_default(value: &Value) -> bool {
+    match value {
+        Value::Tuple(items) | Value::FixedArray(items) => items.iter().all(is_default),
+        Value::Array(items) => items.is_empty(),
+        Value::Bytes(bytes) => bytes.is_empty(),
+        Value::String(text) => text.is_empty(),
+        _ => {
+            let mut word = Vec::new();
+            encode(std::slice::from_ref(value), &mut word);
+            word.iter().all(|byte| *byte == 0)
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

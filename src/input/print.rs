@@ -9,6 +9,7 @@ use alloy_primitives::{Address, I256, U256, hex};
 
 use super::brief::short;
 use super::calls::CallTable;
+use super::encode::is_default;
 use super::interface::FunctionKind;
 use super::number;
 use super::transaction::Transaction;
@@ -22,15 +23,33 @@ pub type Names<'a> = &'a dyn Fn(Address) -> Option<String>;
 /// shortened.
 #[must_use]
 pub fn display(value: &Value, ty: &Type, names: Names<'_>) -> String {
-    displayed(value, ty, names, &|whole| {
-        if whole == U256::MAX.to_string() { "type(uint256).max".to_owned() } else { whole }
-    })
+    let word = |whole| if whole == U256::MAX.to_string() { "type(uint256).max".to_owned() } else { whole };
+    displayed(value, ty, Form { names, word: &word, is_brief: false, calls: None })
 }
 
-/// The same with what is long in its [short form](short).
+/// The same with what is long in its [short form](short), and without the fields of a large struct that are zero.
 #[must_use]
 pub fn brief(value: &Value, ty: &Type, names: Names<'_>) -> String {
-    displayed(value, ty, names, &|whole| short(&whole))
+    displayed(value, ty, Form::brief(names))
+}
+
+/// The most fields of a struct that are all shown, even those that are zero.
+pub(crate) const FEW_FIELDS: usize = 3;
+
+/// How values are shown.
+#[derive(Clone, Copy)]
+struct Form<'a> {
+    names: Names<'a>,
+    word: &'a dyn Fn(String) -> String,
+    is_brief: bool,
+    /// The functions that bytes may be a call of.
+    calls: Option<&'a CallTable>,
+}
+
+impl<'a> Form<'a> {
+    fn brief(names: Names<'a>) -> Self {
+        Self { names, word: &|whole| short(&whole), is_brief: true, calls: None }
+    }
 }
 
 /// The name of a signature placeholder.
@@ -46,12 +65,18 @@ fn signature(value: &Value) -> Option<String> {
     }
 }
 
-fn displayed(value: &Value, ty: &Type, names: Names<'_>, word: &dyn Fn(String) -> String) -> String {
+fn displayed(value: &Value, ty: &Type, form: Form<'_>) -> String {
+    let Form { names, word, .. } = form;
+    if let Some((bytes, calls)) = value.as_bytes().zip(form.calls)
+        && let Some(inner) = Transaction::encoded_by(bytes, calls)
+    {
+        return display_call(&inner, calls, names);
+    }
     if let Some(signature) = signature(value) {
         return signature;
     }
     let list = |items: &[Value], inner: &Type| -> String {
-        items.iter().map(|item| displayed(item, inner, names, word)).collect::<Vec<_>>().join(", ")
+        items.iter().map(|item| displayed(item, inner, form)).collect::<Vec<_>>().join(", ")
     };
     match (value, ty) {
         (Value::Address(address), _) => names(*address).unwrap_or_else(|| word(address.to_string())),
@@ -64,14 +89,19 @@ fn displayed(value: &Value, ty: &Type, names: Names<'_>, word: &dyn Fn(String) -
         }
         (Value::Tuple(items), Type::Tuple { name, fields }) => {
             let named = !name.is_empty() && fields.iter().all(|field| !field.name.is_empty());
-            let fields: Vec<_> = items
+            let hides_zeros = named && form.is_brief && items.len() > FEW_FIELDS;
+            let mut fields: Vec<_> = items
                 .iter()
                 .zip(fields)
-                .map(|(item, field)| match displayed(item, &field.ty, names, word) {
+                .filter(|(item, _)| !(hides_zeros && is_default(item)))
+                .map(|(item, field)| match displayed(item, &field.ty, form) {
                     text if named => format!("{}: {text}", field.name),
                     text => text,
                 })
                 .collect();
+            if fields.len() < items.len() {
+                fields.push("…".to_owned());
+            }
             if named { format!("{name}({{{}}})", fields.join(", ")) } else { format!("({})", fields.join(", ")) }
         }
         _ => word(super::text::to_text(value)),
@@ -86,7 +116,9 @@ pub fn display_call(transaction: &Transaction, calls: &CallTable, names: Names<'
         .arguments
         .iter()
         .zip(&function.inputs)
-        .map(|(argument, parameter)| brief(argument, &parameter.ty, names))
+        .map(|(argument, parameter)| {
+            displayed(argument, &parameter.ty, Form { calls: Some(calls), ..Form::brief(names) })
+        })
         .collect();
     let options = match transaction.value {
         U256::ZERO => String::new(),
@@ -134,6 +166,19 @@ pub fn grouped(text: &str, separator: char) -> String {
         grouped.push(digit);
     }
     grouped + &text[digits..]
+}
+
+/// A number of things: `1 contract`, `12,345 transactions`.
+pub fn counted(count: u64, noun: &str) -> String {
+    format!("{} {noun}{}", grouped(&count.to_string(), ','), if count == 1 { "" } else { "s" })
+}
+
+/// The first names in backticks, and the number of the others: `` `a`, `b`, `c` and 4 more ``.
+pub(crate) fn listed(names: &[impl AsRef<str>]) -> String {
+    const MAX_NAMED: usize = 3;
+    let (named, rest) = names.split_at(names.len().min(MAX_NAMED));
+    let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
+    Vec::from_iter(named.iter().map(|name| format!("`{}`", name.as_ref()))).join(", ") + &more
 }
 
 /// A time in the largest unit that measures it exactly; also a Solidity literal: `2 days`, `90 seconds`.

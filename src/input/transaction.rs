@@ -95,6 +95,28 @@ pub enum Field {
 }
 
 impl Transaction {
+    /// The call of a function of the world that has exactly this calldata.
+    pub(crate) fn encoded_by(data: &[u8], calls: &CallTable) -> Option<Self> {
+        let selector = *data.first_chunk::<4>()?;
+        (0..).zip(calls.instances()).find_map(|(index, instance)| {
+            instance.interface.by_selector(selector).filter(|it| it.kind == FunctionKind::Function)?;
+            Self::decode(data, InstanceId(index), calls).ok().filter(|call| call.calldata(calls) == data)
+        })
+    }
+
+    /// Whether a word belongs to an argument that is calldata of a function of the world.
+    pub(crate) fn is_nested_call(&self, field: &Field, calls: &CallTable) -> bool {
+        matches!(field, Field::Argument { index, .. } if self.has_call_at(usize::from(*index), calls))
+    }
+
+    /// Whether this argument is calldata of a function of the world.
+    pub(crate) fn has_call_at(&self, argument: usize, calls: &CallTable) -> bool {
+        self.arguments
+            .get(argument)
+            .and_then(Value::as_bytes)
+            .is_some_and(|data| Self::encoded_by(data, calls).is_some())
+    }
+
     /// A call with zeros for all that it passes, without ether, in the next block.
     #[must_use]
     pub fn with_nothing(call: CallId, sender: Address, calls: &CallTable) -> Self {

@@ -81,7 +81,7 @@ impl Oracle for Assertion {
             return Some(Weight::at_most(Level::Error, Grounds::OtherArguments(other)));
         }
         let Some(sides) = checks::sides(trial, violation) else {
-            let because = "An assertion states what always holds, and this sequence breaks it.";
+            let because = "These calls make the assertion fail.";
             return Some(Weight::always(because).that_takes_call_back(flatten::needs_callback(trial, violation)));
         };
         let weight = match checks::accepted_sender(trial, violation).filter(|_| !is_strict) {

@@ -26,6 +26,8 @@ pub(crate) struct Notes {
     pub(crate) is_undecided: bool,
     /// Other code that contributes to the bug, each with its role.
     pub(crate) related: Vec<(SourceRange, &'static str)>,
+    /// The assertion or call at which a test fails.
+    pub(crate) failing_check: Option<SourceRange>,
 }
 
 /// A law that the last call breaks.

@@ -2,6 +2,9 @@
 
 use super::names::names;
 
+/// The value of `run` that also fuzzes unsaved text.
+pub(super) const ON_TYPE: &str = "onType";
+
 names! {
     /// When the fuzzer runs.
     pub enum Run {

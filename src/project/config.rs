@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{
-    choices::{CompilerDiagnostics, Run},
+    choices::{CompilerDiagnostics, ON_TYPE, Run},
     document::{DocumentNode, Value},
     exclude,
     level::Level,
@@ -50,6 +50,31 @@ impl DiffSettings {
         let mut reading = Reading::new(None, &settings);
         reading.table(node, "");
         reading.diff
+    }
+}
+
+/// Whether `run` is `onType`, if it is set. A [`Config`] has that as [`Run::OnSave`].
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct OnType(Option<bool>);
+
+impl OnType {
+    /// Reads an editor's settings.
+    pub fn from_json(json: &serde_json::Value) -> Self {
+        Self::read(&DocumentNode::from_json(json))
+    }
+
+    /// Whether it is on, in these settings or else in a `bellwether.toml`.
+    pub fn over_file(self, file: &Path) -> bool {
+        let node = || DocumentNode::from_toml(&super::document::read(file).ok()?).ok();
+        self.0.or_else(|| Self::read(&node()?).0).unwrap_or(false)
+    }
+
+    fn read(node: &DocumentNode) -> Self {
+        let settings = Settings::with_levels([]);
+        let mut reading = Reading::new(None, &settings);
+        reading.table(node, "");
+        Self(reading.on_type)
     }
 }
 
@@ -179,12 +204,20 @@ struct Reading<'a> {
     settings: &'a Settings,
     config: Config,
     diff: DiffSettings,
+    on_type: Option<bool>,
     warnings: Vec<ProjectWarning>,
 }
 
 impl<'a> Reading<'a> {
     fn new(file: Option<&'a Path>, settings: &'a Settings) -> Self {
-        Self { file, settings, config: Config::default(), diff: DiffSettings::default(), warnings: Vec::new() }
+        Self {
+            file,
+            settings,
+            config: Config::default(),
+            diff: DiffSettings::default(),
+            on_type: None,
+            warnings: Vec::new(),
+        }
     }
 
     /// Goes through a table whose keys stand below `prefix` (empty, or ending in a dot).
@@ -250,6 +283,15 @@ impl<'a> Reading<'a> {
                 format!("`{}` is read from the editor's settings only: set it there; it is ignored", setting.key);
             return self.warn(node.line, message);
         }
+        let is_table = |node: &DocumentNode| matches!(node.value, Value::Table(_));
+        if setting.kind == super::settings::SettingKind::Worlds
+            && let Some((name, entry)) = node.entries().iter().find(|(_, entry)| !is_table(entry))
+        {
+            let message = format!(
+                "`world.{name}` is not the table of a contract; put it under `[world.MyContract]`; `world` is ignored"
+            );
+            return self.warn(entry.line, message);
+        }
         if !setting.kind.accepts(node) {
             let near = match setting.kind {
                 super::settings::SettingKind::Choice(names) => {
@@ -275,7 +317,10 @@ impl<'a> Reading<'a> {
         let path = || text.map(PathBuf::from);
         let number = || node.integer().and_then(|n| u64::try_from(n).ok());
         match key {
-            "run" => self.config.run = text.and_then(Run::from_name),
+            "run" => {
+                self.on_type = Some(text == Some(ON_TYPE));
+                self.config.run = text.and_then(Run::from_name).or(Some(Run::OnSave));
+            }
             "workers" => {
                 self.config.workers = number().map(|n| usize::try_from(n).unwrap_or(usize::MAX));
             }

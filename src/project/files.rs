@@ -13,8 +13,8 @@ use super::{
     root::{is_hidden, is_root},
 };
 
-/// The ending of the files of generated regression tests, which state what is known already.
-const GENERATED: &str = ".bellwether.t.sol";
+/// The ending of the support file of generated tests. Its attacker and mocks are compiled only into those tests.
+const GENERATED: &str = ".bellwether.sol";
 
 impl Project {
     /// The Solidity files whose contracts are fuzzed, absolute and sorted: those of `sources` without tests, scripts,

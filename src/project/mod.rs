@@ -72,7 +72,7 @@ use self::{
 };
 pub use self::{
     choices::{CompilerDiagnostics, Run},
-    config::{Config, DiffSettings},
+    config::{Config, DiffSettings, OnType},
     document::read_any_encoding,
     error::ProjectError,
     exclude::check as check_glob,

@@ -3,7 +3,7 @@
 //! above (`oracle/settings.rs`). Values that were set are in a [`Config`](super::Config).
 
 use super::{
-    choices::{CompilerDiagnostics, Run},
+    choices::{CompilerDiagnostics, ON_TYPE, Run},
     document::{DocumentNode, Value},
     level::Level,
 };
@@ -129,7 +129,7 @@ impl std::fmt::Display for SettingKind {
             Self::Path => f.write_str("a path"),
             Self::Globs => f.write_str("a list of glob patterns"),
             Self::Texts => f.write_str("a table of strings"),
-            Self::Worlds => f.write_str("a table with a table for each contract"),
+            Self::Worlds => f.write_str("a table of contracts, as in `[world.Vault]`"),
             Self::Ignores => f.write_str("a list of tables, each with `oracle`, `file` and `reason`"),
             Self::Levels => f.write_str("a list of tables, each with a location and `oracles`"),
         }
@@ -180,7 +180,7 @@ pub(super) const WITHOUT_EFFECT: [&str; 1] = ["test.framework"];
 /// The settings on how to fuzz.
 #[rustfmt::skip]
 const FUZZING: &[Setting] = &[
-    setting("run", SettingKind::Choice(Run::NAMES), "\"onSave\"", "When to fuzz: after every save, only when asked, or never."),
+    setting("run", SettingKind::Choice(&[Run::OnSave.name(), ON_TYPE, Run::Manual.name(), Run::Off.name()]), "\"onSave\"", "When to fuzz: after every save, also whenever typing pauses, only when asked, or never."),
     setting("workers", SettingKind::Integer { least: 1 }, "null", "Number of fuzzing threads. In an editor, open projects share them and the largest value \
         applies. Default: half of the cores in an editor, all cores on the command line."),
     setting("budget.seconds", SettingKind::Integer { least: 0 }, "0", "How long to fuzz after a save, in seconds. 0: until coverage stops growing."),

@@ -2,10 +2,12 @@
 //! not be fuzzed, with the reason. It is a value, made from builds and campaigns during the run. Each output form has its
 //! own file: `text.rs` for people, `json.rs` for programs. A report knows no terminal and writes no file.
 
+mod causes;
 mod contract;
 mod count;
 mod coverage;
 mod diff;
+mod groups;
 mod html;
 mod json;
 mod junit;
@@ -33,7 +35,10 @@ use crate::{
     corpus::exchange::Counts,
     diff::DiffReport,
     finding::{Finding, ignore_mistakes, patterns},
-    fuzz::{Callers, Campaign, Event, NeverSucceeded, TestStatus, TestVerdict},
+    fuzz::{
+        Callers, Campaign, Event, NeverSucceeded, TestStatus, TestVerdict,
+        verdict::{Doubt, PARTLY_FUZZED, Verdict},
+    },
     project::{FileRole, Products, Project},
 };
 use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
@@ -77,6 +82,9 @@ pub struct Report {
     never_succeeded: BTreeMap<[String; 3], Vec<NeverSucceeded>>,
     /// The verdicts on tests, by project, file and contract.
     tests: BTreeMap<[String; 3], Vec<TestVerdict>>,
+    /// The verdict on each fuzzed contract apart from its findings, by project, file and contract.
+    verdicts: BTreeMap<[String; 3], Verdict>,
+    causes: Vec<causes::Cause>,
 }
 
 /// A finding, with the project that it belongs to.
@@ -130,6 +138,8 @@ impl Report {
             reach: None,
             never_succeeded: BTreeMap::new(),
             tests: BTreeMap::new(),
+            verdicts: BTreeMap::new(),
+            causes: Vec::new(),
         }
     }
 
@@ -171,13 +181,19 @@ impl Report {
         self.errors.extend(campaign.remarks().into_iter().map(|remark| Problem::of_remark(project, remark)));
         self.replayed += progress.iter().map(|progress| progress.rerun).sum::<u64>();
         self.notes.extend(support::note(project, products, &progress));
+        let tests = campaign.tests();
         for survey in campaign.survey().contracts {
             let (file, name) = survey.harness.build.shown_name(survey.harness.contract);
-            self.never_succeeded.insert([project, file, name].map(str::to_owned), survey.never_succeeded);
+            let key = [project, file, name].map(str::to_owned);
+            self.verdicts.insert(key.clone(), survey.verdict(0, &tests));
+            self.never_succeeded.insert(key, survey.never_succeeded);
         }
-        self.tests.extend(
-            campaign.verdicts().into_iter().map(|(key, tests)| ([project.to_owned(), key.file, key.name], tests)),
-        );
+        for of_contract in tests.list.chunk_by(|one, next| one.contract == next.contract) {
+            let (file, name) = of_contract[0].build.qualified_name(of_contract[0].contract);
+            let verdicts = of_contract.iter().map(|test| test.verdict.clone()).collect();
+            self.tests.insert([project, file, name].map(str::to_owned), verdicts);
+        }
+        self.causes.extend(causes::Cause::all(project, &tests));
         let contracts = progress.into_iter().zip(campaign.reaching());
         self.contracts.extend(
             contracts.map(|(progress, reaching)| ContractResult::of_session(project, progress, &reaching, waited)),
@@ -266,16 +282,27 @@ impl Report {
         self.never_succeeded.get(&contract.key()).map_or(&[], Vec::as_slice)
     }
 
+    /// Why a fuzzed contract has no check mark, apart from its findings. A finding may be the reason why a function never succeeds.
+    fn doubt(&self, contract: &ContractResult) -> Option<&Doubt> {
+        let Verdict::Inconclusive(doubt) = self.verdicts.get(&contract.key())? else { return None };
+        let is_explained = self.findings_of(contract).any(ReportedFinding::counts) && !doubt.remedy.is_empty();
+        (contract.not_fuzzed.is_none() && !is_explained).then_some(doubt)
+    }
+
+    /// The mark of a contract: `✗` if something fails, `–` if it was not fuzzed, `!` if its verdict is inconclusive, or else `✓`.
+    fn mark(&self, contract: &ContractResult) -> &'static str {
+        match self.verdicts.get(&contract.key()) {
+            _ if self.findings_of(contract).any(ReportedFinding::counts) => "✗",
+            _ if contract.not_fuzzed.is_some() => "–",
+            Some(Verdict::Violated(_)) => "✗",
+            Some(Verdict::Inconclusive(_)) => "!",
+            Some(Verdict::Holds) | None => "✓",
+        }
+    }
+
     /// What was not exercised of a fuzzed contract, with the remedy.
     fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
-        let functions: Vec<String> = self.never_succeeded(contract).iter().map(ToString::to_string).collect();
-        let has_finding = self.findings_of(contract).any(ReportedFinding::counts);
-        let mut reasons =
-            if contract.not_fuzzed.is_none() { verdicts::not_run(self.tests(contract)) } else { Vec::new() };
-        if reasons.is_empty() && !functions.is_empty() && !has_finding {
-            reasons.push(format!("{}: {}", functions.join(", "), NeverSucceeded::REMEDY));
-        }
-        (!reasons.is_empty()).then(|| reasons.join(". "))
+        self.doubt(contract).filter(|doubt| doubt.label == PARTLY_FUZZED).map(ToString::to_string)
     }
 
     /// The number of transactions of all contracts.

@@ -3,6 +3,7 @@
 use super::{
     ContractResult, Problem, ProblemKind, Report, ReportedFinding,
     count::{counted, rate},
+    groups::Group,
     reach::Reach,
     verdicts::TestCounts,
 };
@@ -39,9 +40,7 @@ impl Report {
 
     fn painted(&self, paint: Paint) -> String {
         let mut text = String::new();
-        for found in self.findings.iter().filter(|found| found.known.is_none()) {
-            finding(&mut text, paint, found);
-        }
+        self.groups().iter().for_each(|it| group(&mut text, paint, it));
         aside(&mut text, paint, self);
         let (fuzzed, not): (Vec<_>, Vec<_>) = self.contracts.iter().partition(|contract| contract.not_fuzzed.is_none());
         for of in fuzzed.iter().chain(&not) {
@@ -86,6 +85,23 @@ fn aside(text: &mut String, paint: Paint, report: &Report) {
     }
 }
 
+/// Findings with one likely cause.
+fn group(text: &mut String, paint: Paint, Group { title, first, others }: &Group<'_>) {
+    if let Some(title) = title {
+        let _ = writeln!(text, "{}", paint.on(Paint::BOLD, title));
+    }
+    finding(text, paint, first);
+    for ReportedFinding { project, finding, .. } in others {
+        let head = paint.on(Paint::RED, &format!("{}[{}]", finding.level.name(), finding.violation.oracle));
+        let ending = finding.summary().steps.last().map_or("", |last| &last.ending);
+        let place = format!("{project}/{}:{}", finding.file, finding.lines.line);
+        let _ = writeln!(text, "{head}: {place}: {} → {ending}; id {}", finding.summary().calls(", "), finding.id);
+    }
+    if !others.is_empty() {
+        text.push('\n');
+    }
+}
+
 /// A finding with the calls that prove it.
 fn finding(text: &mut String, paint: Paint, ReportedFinding { project, finding, copies, .. }: &ReportedFinding) {
     let code = match finding.level {
@@ -119,12 +135,10 @@ fn finding(text: &mut String, paint: Paint, ReportedFinding { project, finding, 
 /// The line of a contract; only a fuzzed contract has a check mark.
 fn contract(text: &mut String, paint: Paint, report: &Report, contract: &ContractResult) {
     let found = report.findings_of(contract).count();
-    let partly = report.partly_fuzzed(contract);
-    let mark = match (&contract.not_fuzzed, report.findings_of(contract).any(ReportedFinding::counts)) {
-        (_, true) => paint.on(Paint::RED, "✗"),
-        (Some(_), false) => paint.on(Paint::YELLOW, "–"),
-        (None, false) if partly.is_some() => paint.on(Paint::YELLOW, "!"),
-        (None, false) => paint.on(Paint::GREEN, "✓"),
+    let mark = match report.mark(contract) {
+        mark @ "✗" => paint.on(Paint::RED, mark),
+        mark @ "✓" => paint.on(Paint::GREEN, mark),
+        mark => paint.on(Paint::YELLOW, mark),
     };
     let mut parts = vec![format!("{mark} {}/{}:{}", contract.project, contract.file, contract.name)];
     match &contract.not_fuzzed {
@@ -141,8 +155,8 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
         parts.push(counted(found as u64, "finding"));
     }
     let _ = writeln!(text, "{}", parts.join(" · "));
-    if let Some(why) = partly {
-        let _ = writeln!(text, "  partly fuzzed: {why}");
+    if let Some(doubt) = report.doubt(contract) {
+        let _ = writeln!(text, "  {}: {doubt}", doubt.label);
     }
     if report.targeted && contract.not_fuzzed.is_none() {
         let _ = writeln!(text, "  {}", targets(contract));
@@ -228,7 +242,7 @@ internal error: internal error while fuzzing Vault
 note: vault: 2 contracts
 
 1 of 2 contracts was not fuzzed
-0 findings · 1,200 transactions in 0.5 s (2 k/s) · 1 worker · seed 7 · interrupted
+0 findings · 1,200 transactions in 0.5 s (2,400/s) · 1 worker · seed 7 · interrupted
 "
         );
     }

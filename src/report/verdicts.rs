@@ -3,10 +3,7 @@
 use crate::fuzz::{TestStatus, TestVerdict};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, fmt};
-
-/// The tests that are named for one reason; the others are counted.
-const MAX_NAMED: usize = 3;
+use std::fmt;
 
 /// The number of tests with each status.
 #[derive(Debug, Default, PartialEq, Eq, Serialize)]
@@ -41,22 +38,6 @@ impl fmt::Display for TestCounts {
         }
         Ok(())
     }
-}
-
-/// The tests that could not run, one sentence for each reason.
-pub(super) fn not_run(tests: &[TestVerdict]) -> Vec<String> {
-    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for test in tests {
-        if let TestStatus::NotRun(why) = &test.status {
-            names.entry(why).or_default().push(format!("`{}`", test.name()));
-        }
-    }
-    let sentence = |(why, names): (&str, Vec<String>)| {
-        let (named, rest) = names.split_at(names.len().min(MAX_NAMED));
-        let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
-        format!("{}{more} could not run: {why}", named.join(", "))
-    };
-    names.into_iter().map(sentence).collect()
 }
 
 pub(super) fn to_json(test: &TestVerdict) -> Value {

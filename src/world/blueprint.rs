@@ -68,6 +68,11 @@ impl Blueprint {
         if let Self::StandIn(name) = self { Mock::of_type_name(name) } else { None }
     }
 
+    /// The name and the ABI of its contract, if it is a built-in mock.
+    pub(crate) fn built_in(&self) -> Option<(&'static str, &'static alloy_json_abi::JsonAbi)> {
+        self.mock().map(Mock::contract)
+    }
+
     /// The contract that it is used as; none for a stand-in.
     pub fn contract(&self) -> Option<ContractId> {
         match self {

@@ -434,8 +434,9 @@ impl Companions {
                 contract: of.to_owned(),
                 address: self.address(InstanceId(at)),
                 interface,
-                layout: contract
-                    .and_then(|contract| contract.storage.clone())
+                layout: blueprint
+                    .contract()
+                    .and_then(|contract| crate::code::named_layout(build, contract))
                     .or_else(|| blueprint.mock().map(Mock::layout)),
                 origin: blueprint.origin(),
             };

@@ -51,6 +51,11 @@ static ARTIFACTS: LazyLock<Artifacts> =
     LazyLock::new(|| serde_json::from_str(include_str!("mocks.json")).expect("mocks.json is solc's output"));
 
 impl Mock {
+    /// The name and the ABI of its contract in `mocks.sol`.
+    pub(super) fn contract(self) -> (&'static str, &'static JsonAbi) {
+        (self.names().0, &self.artifact().abi)
+    }
+
     pub(super) const ALL: [Self; 8] = [
         Self::Erc20,
         Self::Usdc,

@@ -114,6 +114,19 @@ fn tests_run_the_edited_body_without_being_recompiled() {
 }
 
 #[test]
+fn a_save_uses_what_was_compiled_while_typing() {
+    let mut editor = Editor::open(PROJECT);
+    editor.complete();
+    let (file, project) = ("test/Deploys.t.sol", editor.sandbox.project());
+    let path = project.root.join(file);
+    let typed = std::fs::read_to_string(&path).unwrap().replacen("== 7", "== 8", 1);
+    editor.compiler.draft(&project, &[(path, Arc::from(typed))].into());
+    let drafted = editor.save(file, "== 7", "== 8");
+    assert_eq!((later(&drafted), editor.failing_lines(&drafted)), (vec![], vec![6]));
+    assert_eq!(later(&editor.save(file, "== 8", "== 9")), [file]);
+}
+
+#[test]
 fn a_comment_changes_no_byte_of_contracts_or_linked_tests() {
     let mut editor = Editor::open(PROJECT);
     let before = editor.complete();

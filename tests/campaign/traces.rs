@@ -59,18 +59,18 @@ fn every_call_is_told_with_those_inside_of_it() {
     let call = |text: &&str| Transaction::from_text(text, &harness.calls, World::owner(), &account).unwrap();
     let sequence = Sequence { setup: harness.setup.clone(), transactions: calls.iter().map(call).collect() };
     expect![[r#"
-        1. owner: new Token() → ok
+        1. owner: new Token() → ok  (A.sol:5)
            balances[owner]: 0 → 100
-        2. owner: new Token() → ok
+        2. owner: new Token() → ok  (A.sol:5)
            balances[owner]: 0 → 100
-        3. owner: new Pool(token2) → ok
+        3. owner: new Pool(token2) → ok  (A.sol:19)
            reads token is address(0)
            token: address(0) → token2
-        4. owner: fund{value: 60 wei}() → ok
+        4. owner: fund{value: 60 wei}() → ok  (A.sol:22)
            reads total is 0, open is false
            total: 0 → 60
            open: false → true
-        5. alice: pay(alice, 10) → ok
+        5. alice: pay(alice, 10) → ok  (A.sol:23)
            reads token is token2
            calls token2.send(alice, 10) → revert TooMuch(10, 0)
              reads balances[pool] is 0
@@ -79,13 +79,13 @@ fn every_call_is_told_with_those_inside_of_it() {
            delegates to Half.half(10) → 5
            reads total is 60, open is true
            total: 60 → 55
-        6. owner: token2.send(pool, 50) → ok
+        6. owner: token2.send(pool, 50) → ok  (A.sol:10)
            reads balances[owner] is 100
            balances[owner]: 100 → 50
            reads balances[pool] is 0
            balances[pool]: 0 → 50
            emits Sent(from: owner, to: pool, amount: 50)
-        7. alice: pay(alice, 30) → ok
+        7. alice: pay(alice, 30) → ok  (A.sol:23)
            reads token is token2
            calls token2.send(alice, 30) → true
              reads balances[pool] is 50
@@ -98,7 +98,7 @@ fn every_call_is_told_with_those_inside_of_it() {
            delegates to Half.half(30) → 15
            reads total is 55, open is true
            total: 55 → 40
-        8. alice: pay(alice, 20) → revert "too little is left"
+        8. alice: pay(alice, 20) → revert "too little is left"  (A.sol:23)
            reads token is token2
            calls token2.send(alice, 20) → true
              reads balances[pool] is 20

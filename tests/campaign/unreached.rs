@@ -70,13 +70,13 @@ fn a_condition_that_never_held_or_always_did_is_told_with_the_call_that_came_clo
         "A.sol",
         &expect![[r#"
             11: total = 0;
-                Not reached yet, in 40 000 transactions. `total > 200` in line 10 was never true. The closest call known is `deposit(69)`, where `total` was 149.
+                Not reached yet, in 40,000 transactions. `total > 200` in line 10 was never true. The closest call known is `deposit(69)`, where `total` was 149.
             14: total = 7;
-                Not reached yet, in 40 000 transactions. `total < 1000` in line 13 was never false. The closest call known is `deposit(69)`, where `total` was 149.
+                Not reached yet, in 40,000 transactions. `total < 1000` in line 13 was never false. The closest call known is `deposit(69)`, where `total` was 149.
             18: total = 1;
-                Not reached yet, in 40 000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call known is `key(0x0000…4b5d, 18446744073709551614)`, where `keccak256(abi.encode(preimage))` was 0x4161…803e and `bytes32(uint256(n))` was 18446744073709551614.
+                Not reached yet, in 40,000 transactions. `keccak256(abi.encode(preimage)) == bytes32(uint256(n))` in line 17 was never true. The closest call known is `key(0x0000…4b5d, 18446744073709551614)`, where `keccak256(abi.encode(preimage))` was 0x4161…803e and `bytes32(uint256(n))` was 18446744073709551614.
             23: total = 3;
-                Not reached yet, in 40 000 transactions. `i < total && total > 5` in line 22 was never true.
+                Not reached yet, in 40,000 transactions. `i < total && total > 5` in line 22 was never true.
         "#]],
     );
 }
@@ -127,11 +127,11 @@ contract A is Base {
         "A.sol",
         &expect![[r#"
             7: stored = scale(amount);
-                Not reached yet, in 40 000 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call known is `settle(7)`, where `block.timestamp` was 1700000000 and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted, the first one after line 5 of Base.sol with revert Early.
+                Not reached yet, in 40,000 transactions. `block.timestamp < 2 ** 200` in line 5 of Base.sol was never false. The closest call known is `settle(7)`, where `block.timestamp` was 1700000000 and `2 ** 200` was 0x1000…0000. Every call of `settle` reverted, the first one after line 5 of Base.sol with revert Early.
             11: stored += amount;
-                Not reached yet, in 40 000 transactions. `Feed(address(this)).price()` in line 10 failed each time. Every call of `read` reverted, the first one at line 10 with revert "none".
+                Not reached yet, in 40,000 transactions. `Feed(address(this)).price()` in line 10 failed each time. Every call of `read` reverted, the first one at line 10 with revert "none".
             15: stored = price;
-                Not reached yet, in 40 000 transactions. `Feed(address(this)).price()` in line 14 never succeeded.
+                Not reached yet, in 40,000 transactions. `Feed(address(this)).price()` in line 14 never succeeded.
         "#]],
     );
 }

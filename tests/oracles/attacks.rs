@@ -37,7 +37,7 @@ fn assembly_runs_code_and_pays() {
                 require(ok);
                 balances[msg.sender] = 0; } }",
         expect![[r#"
-            error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice, when called, calls it again)
+            error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -108,7 +108,7 @@ fn code_that_was_checked_to_be_there_is_delegated_to() {
                 (bool ok,) = plugin.delegatecall(data);
                 require(ok); } }",
         expect![[r#"
-            error[delegatecall] 6: delegatecall can run anyone's code: run(alice, 0x) (alice, when called, accepts), install(alice), run(alice, 0x)
+            error[delegatecall] 6: delegatecall can run anyone's code: run(alice, 0x) (alice accepts the call), install(alice), run(alice, 0x)
               The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
@@ -127,7 +127,7 @@ fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
     expect![[r#"
         error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
           Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
-        error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice, when called, accepts), fallback(0x)
+        error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice accepts the call), fallback(0x)
           The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
     "#]].assert_eq(&told::findings_of_recording(&mut sandbox, "proxy-takeover"));
 }
@@ -330,7 +330,7 @@ fn a_member_has_the_contract_destroy_itself() {
             function setChair(address to) external onlyAssembly { chair = to; }
             function dissolve(address payable heir) external onlyAssembly { selfdestruct(heir); } }",
         expect![[r#"
-            warning[self-destruct] 12: contract can be destroyed by anyone: join(), callOutside(a, 0xefe9…0000)
+            warning[self-destruct] 12: contract can be destroyed by anyone: join(), callOutside(a, dissolve(address(0)))
               The recipient is address(0); with another sender, it is the same. Any unprivileged account can do this, but cannot choose the recipient of the ether.
         "#]],
     );

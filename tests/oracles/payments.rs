@@ -24,7 +24,7 @@ fn a_payment_that_fails_goes_unnoticed() {
                 balances[msg.sender] = 0;
                 payable(msg.sender).send(amount); } }",
         expect![[r#"
-            warning[unchecked-call] 7: failure of this call goes unnoticed: deposit{value: 1 wei}(), withdraw() (owner, when called, refuses)
+            warning[unchecked-call] 7: failure of this call goes unnoticed: deposit{value: 1 wei}(), withdraw() (owner reverts)
               The call to owner reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
@@ -82,7 +82,7 @@ fn a_failure_that_is_only_logged_goes_unnoticed() {
                 (bool success,) = to.call{value: amount}(\"\");
                 emit Paid(to, success); } }",
         expect![[r#"
-            warning[unchecked-call] 8: failure of this call goes unnoticed: owe{value: 1 wei}(owner), pay(owner) (owner, when called, refuses)
+            warning[unchecked-call] 8: failure of this call goes unnoticed: owe{value: 1 wei}(owner), pay(owner) (owner reverts)
               The call to owner reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
@@ -98,7 +98,7 @@ fn what_a_contract_lacks_is_paid_in_by_somebody_else() {
                 assert(false); } }",
         expect![[r#"
             error[assertion] 6: assertion can fail: put{value: 765432123456789 gwei}(), out()
-              An assertion states what always holds, and this sequence breaks it.
+              These calls make the assertion fail.
         "#]],
     );
 }
@@ -118,9 +118,9 @@ fn what_happens_if_a_payment_fails_is_looked_at() {
             function check() external view { assert(failed < 2); } }",
         expect![[r#"
             error[assertion] 6: assertion can fail: pay(prize)
-              An assertion states what always holds.
-            error[assertion] 11: assertion can fail: back() (alice, when called, refuses), back(), check()
-              An assertion states what always holds.
+              These calls make the assertion fail.
+            error[assertion] 11: assertion can fail: back() (alice reverts), back(), check()
+              These calls make the assertion fail.
         "#]],
     );
 }
@@ -144,10 +144,10 @@ fn whoever_is_paid_burns_gas_or_returns_a_bomb() {
                 if (all.length > longest) longest = all.length;
                 assert(longest < 10_000); } }",
         expect![[r#"
-            error[assertion] 9: assertion can fail: pay(alice) (alice, when called, uses up all gas)
-              An assertion states what always holds, and this sequence breaks it.
-            error[assertion] 15: assertion can fail: pay(alice) (alice, when called, returns more bytes than the gas that is left can copy)
-              An assertion states what always holds.
+            error[assertion] 9: assertion can fail: pay(alice) (alice uses up all gas)
+              These calls make the assertion fail.
+            error[assertion] 15: assertion can fail: pay(alice) (alice returns too much data to copy)
+              These calls make the assertion fail.
         "#]],
     );
 }

@@ -25,7 +25,7 @@ fn the_books_are_written_after_the_payment() {
                 require(ok);
                 balances[msg.sender] = 0; } }",
         expect![[r#"
-            error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice, when called, calls it again)
+            error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -42,9 +42,9 @@ fn the_books_are_written_after_the_payment_before_0_8() {
                 require(msg.sender.call.value(amount)());
                 balances[msg.sender] -= amount; } }",
         expect![[r#"
-            error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice, when called, calls it again)
+            error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
-            error[overflow] 7: difference can wrap around: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice, when called, calls it again)
+            error[overflow] 7: difference can wrap around: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
               0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with 0, the uint256 that is nearest to it, the same call makes it 0. Every user can do it.
         "#]],
     );
@@ -69,7 +69,7 @@ fn another_function_is_called_back() {
                 balances[msg.sender] = 0;
                 locked = false; } }",
         expect![[r#"
-            error[reentrancy] 13: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice, when called, calls transfer(bob, 1)), withdraw()
+            error[reentrancy] 13: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with transfer(bob, 1)), withdraw()
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -89,7 +89,7 @@ fn a_payment_without_gas_beside_the_one_that_is_open_is_not_told() {
                 balances[msg.sender] = 0;
                 if (fee > 0) payable(msg.sender).transfer(fee); } }",
         expect![[r#"
-            error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 10 wei}(), deposit{value: 10 wei}(), withdraw() (alice, when called, calls it again)
+            error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 10 wei}(), deposit{value: 10 wei}(), withdraw() (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 5 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -160,7 +160,7 @@ fn another_contract_is_called_back() {
     check(
         &vault("1 wei"),
         expect![[r#"
-            error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), redeem() (alice, when called, calls shares.transfer(bob, 1)), redeem()
+            error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), redeem() (alice reenters with shares.transfer(bob, 1)), redeem()
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -172,7 +172,7 @@ fn another_contract_is_called_back_about_all_that_it_keeps() {
     check(
         &vault("1 gwei"),
         expect![[r#"
-            error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 gwei}(), deposit{value: 1 gwei}(), redeem() (alice, when called, calls shares.transfer(bob, 1)), redeem()
+            error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 gwei}(), deposit{value: 1 gwei}(), redeem() (alice reenters with shares.transfer(bob, 1)), redeem()
               Without reentrancy, the same calls leave the attackers with 1 gwei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -189,7 +189,7 @@ fn a_payment_in_the_name_of_who_sent_the_transaction_needs_no_open_call() {
                 (bool ok,) = to.call{value: amount}(\"\");
                 require(ok); } }",
         expect![[r#"
-            warning[ether-theft] 6: anyone whose contract is called can take ether in the name of the caller: receive{value: 1 wei}(), a call of alice (alice, when called, calls pay(alice, 1))
+            warning[ether-theft] 6: anyone whose contract is called can take ether in the name of the caller: receive{value: 1 wei}(), a call of alice (alice reenters with pay(alice, 1))
               If owner calls an attacker's contract, that contract can make this call and receive 1 wei. With another `tx.origin` it receives nothing. Check `msg.sender` instead.
         "#]],
     );
@@ -217,7 +217,7 @@ fn whoever_gets_a_token_asks_for_another_one() {
             "function take() external { require(!served[msg.sender]); hand(msg.sender); served[msg.sender] = true; }",
         ),
         expect![[r#"
-            error[reentrancy] 9: call of a hook can be re-entered for a gain: take() (alice, when called, calls it again)
+            error[reentrancy] 9: call of a hook can be re-entered for a gain: take() (alice reenters with the same call)
               `balanceOf[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -266,7 +266,7 @@ fn whoever_is_paid_back_buys_another_one() {
     check(
         &sale("pay_back(); note();"),
         expect![[r#"
-            error[reentrancy] 4: payment can be re-entered for a gain: mint{value: 101 wei}() (alice, when called, calls it again)
+            error[reentrancy] 4: payment can be re-entered for a gain: mint{value: 101 wei}() (alice reenters with the same call)
               `balanceOf[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -293,9 +293,9 @@ fn a_visit_gets_lost_and_nobody_gains_by_it() {
     check(
         &visits("uint256 before = visits; pay_back(); visits = before + 1;"),
         expect![[r#"
-        information[reentrancy] 4: call can be re-entered while state is not up to date: visit() (alice, when called, calls it again)
-          The reentrant call leaves `visits` at 1; without reentrancy, the same calls leave it at 2. No profit was found.
-    "#]],
+            information[reentrancy] 4: call can be re-entered while state is not up to date: visit() (alice reenters with the same call)
+              The reentrant call leaves `visits` at 1; without reentrancy, the same calls leave it at 2. No profit was found.
+        "#]],
     );
 }
 
@@ -329,9 +329,9 @@ fn a_price_is_wrong_while_a_call_is_open_and_nobody_asks_for_it() {
     check(
         &reserve("total -= amount; pay(paid); reserve -= paid;"),
         expect![[r#"
-        warning[reentrancy] 7: call can be re-entered while state is not up to date: enter{value: 2 wei}(), leave(1) (alice, when called, calls price())
-          During the external call, `price` returns 200; it returns 100 before and after it. This is read-only reentrancy: no loss was found here, but another contract could rely on the stale value.
-    "#]],
+            warning[reentrancy] 7: call can be re-entered while state is not up to date: enter{value: 2 wei}(), leave(1) (alice reenters with price())
+              During the external call, `price` returns 200; it returns 100 before and after it. This is read-only reentrancy: no loss was found here, but another contract could rely on the stale value.
+        "#]],
     );
 }
 
@@ -407,7 +407,7 @@ fn what_is_lent_is_paid_back_as_a_deposit() {
             function lend(uint256 amount) external {",
         ),
         expect![[r#"
-            error[reentrancy] 9: call of a hook can be re-entered for a gain: lend(1) (alice, when called, calls deposit{value: 1 wei}())
+            error[reentrancy] 9: call of a hook can be re-entered for a gain: lend(1) (alice reenters with deposit{value: 1 wei}())
               `balances[alice]` ends at 1; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -449,7 +449,7 @@ fn what_was_supplied_is_read_before_a_hook_and_written_after_it() {
             "uint256 before = supplied[msg.sender]; pull(msg.sender, amount); supplied[msg.sender] = before + amount;",
         ),
         expect![[r#"
-            error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), supply(1), supply(1) (alice, when called, calls redeem(1))
+            error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), supply(1), supply(1) (alice reenters with redeem(1))
               `supplied[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -494,7 +494,7 @@ fn a_loan_is_taken_while_what_it_is_given_for_goes() {
                 gold.give(msg.sender, id); bars[msg.sender]--; }",
         ),
         expect![[r#"
-            error[reentrancy] 9: call of a hook can be re-entered for a gain: mint{value: 1 gwei}(), give(pawnbroker, 0), pawnbroker.fund{value: 1000 wei}(), pawnbroker.take(0) (alice, when called, calls pawnbroker.borrow())
+            error[reentrancy] 9: call of a hook can be re-entered for a gain: mint{value: 1 gwei}(), give(pawnbroker, 0), pawnbroker.fund{value: 1000 wei}(), pawnbroker.take(0) (alice reenters with pawnbroker.borrow())
               `pawnbroker: debts[alice]` ends at 1000; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -524,8 +524,8 @@ fn an_assertion_that_holds_only_if_nobody_calls_back() {
                 assert(open == 1);
                 open--; } }",
         expect![[r#"
-            error[assertion] 8: assertion can fail: visit{value: 1 wei}() (alice, when called, calls it again)
-              An assertion states what always holds, and this sequence breaks it. The same calls are safe without reentrancy: the re-entered function reads stale state.
+            error[assertion] 8: assertion can fail: visit{value: 1 wei}() (alice reenters with the same call)
+              These calls make the assertion fail. The same calls are safe without reentrancy: the re-entered function reads stale state.
         "#]],
     );
 }
@@ -548,9 +548,9 @@ fn the_words_of_a_call_back_are_searched() {
     check(
         &lender_with_a_code("assert(code == 0); lends = false;"),
         expect![[r#"
-        error[assertion] 8: assertion can fail: lend() (alice, when called, calls settle(771109))
-          An assertion states what always holds, and this sequence breaks it. The same calls are safe without reentrancy: the re-entered function reads stale state.
-    "#]],
+            error[assertion] 8: assertion can fail: lend() (alice reenters with settle(771109))
+              These calls make the assertion fail. The same calls are safe without reentrancy: the re-entered function reads stale state.
+        "#]],
     );
 }
 
@@ -569,8 +569,8 @@ fn the_answer_of_who_is_called_is_searched() {
                 require(rate * 7 == 5397763);
                 assert(rate == 0); } }",
         expect![[r#"
-            error[assertion] 7: assertion can fail: trade() (alice, when called, accepts, and answers 771109)
-              An assertion states what always holds.
+            error[assertion] 7: assertion can fail: trade() (alice accepts the call and returns 771109)
+              These calls make the assertion fail.
         "#]],
     );
 }
@@ -625,7 +625,7 @@ fn a_call_is_made_back_with_words_with_which_it_succeeded() {
         "(bool ok,) = msg.sender.call{value: vouchers[msg.sender]}(\"\"); require(ok); vouchers[msg.sender] = 0;";
     sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.0;\n{}", vouchers(close)));
     expect![[r#"
-        error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice, when called, calls move(bob, 1, 77777)), close()
+        error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice reenters with move(bob, 1, 77777)), close()
           Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
     "#]].assert_eq(&told::findings(&mut sandbox));
 }
@@ -665,7 +665,7 @@ fn a_price_that_is_wrong_while_a_call_is_open() {
         expect![[r#"
             information[compiler-check] 7: division by zero: leave(0)
               The same call also fails right after setup, so no earlier call caused the failure.
-            error[reentrancy] 10: call can be re-entered for a gain: pool.enter{value: 2 wei}(), receive{value: 4 wei}(), pool.approve(desk, 2), pool.leave(1) (alice, when called, calls sell(1))
+            error[reentrancy] 10: call can be re-entered for a gain: pool.enter{value: 2 wei}(), receive{value: 4 wei}(), pool.approve(desk, 2), pool.leave(1) (alice reenters with sell(1))
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
             information[compiler-check] 13: division by zero: price()
               The same call also fails right after setup, so no earlier call caused the failure.
@@ -710,7 +710,7 @@ fn a_borrower_answers_what_the_lender_wants_and_pays_back_as_a_deposit() {
     check(
         &lender(""),
         expect![[r#"
-            error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice, when called, calls deposit{value: 1 wei}(), and answers 0x4391…8dd9)
+            error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice reenters with deposit{value: 1 wei}() and returns 0x4391…8dd9)
               `balances[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -731,8 +731,8 @@ fn a_contract_says_what_it_supports() {
                 plugin = msg.sender; }
             function ask() external { require(msg.sender == plugin); fee = 100; assert(fee != 100); } }",
         expect![[r#"
-            error[assertion] 7: assertion can fail: install() (alice, when called, accepts, and answers 1), ask()
-              An assertion states what always holds.
+            error[assertion] 7: assertion can fail: install() (alice accepts the call and returns 1), ask()
+              These calls make the assertion fail.
         "#]],
     );
 }

@@ -122,11 +122,11 @@ fn an_assertion_fails_whoever_chose_and_its_sides_are_told() {
             function h(bool ok) external pure { assert(ok); } }",
         expect![[r#"
             error[assertion] 4: assertion can fail: f(42)
-              An assertion states what always holds.
+              These calls make the assertion fail.
             error[assertion] 5: assertion can fail: g(-5)
-              An assertion states what always holds.
+              These calls make the assertion fail.
             error[assertion] 6: assertion can fail: h(false)
-              An assertion states what always holds, and this sequence breaks it.
+              These calls make the assertion fail.
         "#]],
     );
 }
@@ -142,9 +142,9 @@ fn an_assertion_of_who_calls_only_refuses_them() {
             information[assertion] 4: assertion can fail: receive()
               The assertion acts as access control: a call by owner passes. Use `require` for that.
             error[assertion] 5: assertion can fail: f()
-              An assertion states what always holds.
+              These calls make the assertion fail.
             error[assertion] 6: assertion can fail: g()
-              An assertion states what always holds.
+              These calls make the assertion fail.
         "#]],
     );
 }
@@ -194,7 +194,7 @@ contract A { using SafeMath for uint256; uint256 public total = 5; uint256 publi
             warning[assertion] 10: a library's guard can refuse this: pay(3), net()
               Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it.
             error[assertion] 11: assertion can fail: own(7)
-              An assertion states what always holds.
+              These calls make the assertion fail.
         "#]],
     );
 }
@@ -229,7 +229,7 @@ fn findings_in_a_mock_are_information() {
         &[],
         expect![[r#"
             information[assertion] 3: assertion can fail: pay(), pay(), pay()
-              An assertion states what always holds. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+              These calls make the assertion fail. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
             information[ether-theft] 4: anyone can take ether: take()
               The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
         "#]],
@@ -253,9 +253,9 @@ fn what_a_mock_asserts_of_the_contract_that_calls_it_is_for_information() {
     );
     expect![[r#"
         information[assertion] 3: assertion can fail: pay(-1)
-          An assertion states what always holds. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+          These calls make the assertion fail. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
         information[assertion] 4: assertion can fail: check(7)
-          An assertion states what always holds. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+          These calls make the assertion fail. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
     "#]].assert_eq(&told::findings_under(&mut sandbox, &Config::default()));
 }
 
@@ -322,9 +322,9 @@ fn a_function_of_a_mock_that_is_there_to_fail_is_for_information() {
     );
     expect![[r#"
         information[assertion] 2: assertion can fail: fails()
-          An assertion states what always holds, and this sequence breaks it. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+          These calls make the assertion fail. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
         information[assertion] 3: assertion can fail: failsLater(), failsLater(), failsLater()
-          An assertion states what always holds, and this sequence breaks it. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
+          These calls make the assertion fail. It is for information, since `src/mocks` says that this is a test, a mock or an example; name it in `include` if it is not.
     "#]].assert_eq(&told::findings(&mut sandbox));
 }
 
@@ -335,7 +335,7 @@ fn a_mock_with_no_product_beside_it_is_told_like_one() {
         &[],
         expect![[r#"
             error[assertion] 3: assertion can fail: pay(), pay(), pay()
-              An assertion states what always holds.
+              These calls make the assertion fail.
             error[ether-theft] 4: anyone can take ether: take()
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
@@ -349,7 +349,7 @@ fn a_mock_that_is_included_is_told_like_a_product() {
         &["src/mocks"],
         expect![[r#"
             error[assertion] 3: assertion can fail: pay(), pay(), pay()
-              An assertion states what always holds.
+              These calls make the assertion fail.
             error[ether-theft] 4: anyone can take ether: take()
               The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],

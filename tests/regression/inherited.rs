@@ -162,12 +162,9 @@ fn direct_calls_end_an_open_prank_and_name_contracts_by_expression() {
     let finding = place.first_found("Safe", 1, |it| it.harness.suite().is_some() && it.message.ends_with("audit()"));
     red_then_green(&place, &[finding.unwrap()]);
     let text = std::fs::read_to_string(place.project.root.join("test/SafeInPranked.bellwether.t.sol")).unwrap();
-    for part in [
-        "VM.stopPrank();",
-        "VM.prank(keeper);",
-        "SafeAbi(address(safe)).audit()",
-        r#"_addressFrom(address(safe), "ledger()")"#,
-    ] {
+    for part in
+        ["bw.stopPrank();", "bw.prank(keeper);", "try safe.audit()", r#"_addressFrom(address(safe), "ledger()")"#]
+    {
         assert!(text.contains(part), "{part}\n{text}");
     }
 }
@@ -193,5 +190,5 @@ fn a_sequence_may_begin_with_a_test_that_leaves_a_prank_open() {
     assert_eq!(shrunk.transactions[0].sender, finding.sequence.transactions[0].sender);
     red_then_green(&place, &[finding]);
     let text = std::fs::read_to_string(place.project.root.join("test/SafeInSeeded.bellwether.t.sol")).unwrap();
-    assert!(text.contains("test_fill();\n        BELLWETHER_VM.stopPrank();"), "{text}");
+    assert!(text.contains("test_fill();\n        bw.stopPrank();"), "{text}");
 }

@@ -131,9 +131,14 @@ fn payments_that_are_called_back_in_refused_moved_or_taken() {
         ),
     ];
     payments.check(&findings, &["0.4.26", SOLC], &["--contracts", "."], |root| {
-        for contract in ["Bank", "Safe", "Fund", "Wages", "Wheel", "Raffle", "Jar", "Drop", "Puzzle"] {
+        for contract in ["Bank", "Safe", "Fund", "Wages", "Wheel", "Raffle", "Drop", "Puzzle"] {
             take_twin(root, contract);
         }
+        // The twin of `Jar` has no `setUpJar`, so a test that calls it would not compile.
+        let guarded =
+            "constructor() { keeper = msg.sender; } function setUpJar() external { require(msg.sender == keeper);";
+        let jar = std::fs::read_to_string(root.join("Jar.sol")).unwrap();
+        std::fs::write(root.join("Jar.sol"), jar.replace("function setUpJar() external {", guarded)).unwrap();
     });
 }
 

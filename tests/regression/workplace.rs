@@ -8,9 +8,7 @@ use crate::support::{
 use bellwether::{
     code::Programs,
     compile::{Build, Compiler, Severity, Timeouts, Toolchain, default_cache},
-    finding::{
-        Discovery, Finding, TestChange, Verified, describe, last_violations, regression_path, regression_test, tell,
-    },
+    finding::{Discovery, Finding, TestFiles, Verified, describe, last_violations, regression_path, tell},
     fuzz::{Campaign, Event, Options},
     harness::Harness,
     input::Sequence,
@@ -186,19 +184,20 @@ impl Workplace {
     /// Verifies and writes the finding's test, and gives its full name and what it is to say.
     pub fn add(&self, finding: &Finding) -> (String, String) {
         let path = regression_path(finding, &self.project);
-        let existing = std::fs::read_to_string(&path).ok();
-        let test = regression_test(finding, &self.project, existing.as_deref()).unwrap();
-        assert_eq!(test.path, path);
-        assert_ne!(test.change, TestChange::Present);
-        match test.verify(finding, &self.project, existing.as_deref(), &mut self.compiler()) {
-            Ok(Verified::Red) => {}
-            Ok(Verified::NotRun(why)) if why.contains("StateDiff") => {}
-            other => panic!("{other:?}\n{}", test.change.apply(existing.as_deref().unwrap_or_default())),
-        }
-        let text = test.change.apply(existing.as_deref().unwrap_or_default());
-        write(&path, &text);
-        let again = regression_test(finding, &self.project, Some(&text)).unwrap();
-        assert_eq!((again.change, &again.name), (TestChange::Present, &test.name));
+        let files =
+            || TestFiles::read(&path, &self.project, |path| Ok::<_, ()>(std::fs::read_to_string(path).ok())).unwrap();
+        let drafts = files().drafts(finding, &self.project).unwrap();
+        let first = drafts[0].changes.first().expect("the test is new").after.clone();
+        let test = match files().verified(drafts, finding, &self.project, &mut self.compiler()) {
+            Ok((test, Verified::Red)) => test,
+            Ok((test, Verified::NotRun(why))) if why.contains("StateDiff") => test,
+            other => panic!("{other:?}\n{first}"),
+        };
+        let text = &test.changes[0].after;
+        assert_eq!(test.changes[0].path, path);
+        test.changes.iter().for_each(|change| write(&change.path, &change.after));
+        let again = files().drafts(finding, &self.project).unwrap().remove(0);
+        assert_eq!((again.changes, &again.name), (Vec::new(), &test.name));
         assert_eq!(forge_fmt(&path), "", "{text}");
         let said = format!("{}: {}:{}", finding.what, finding.file, finding.lines.line);
         (format!("{}BellwetherTest::{}", finding.contract, test.name), said)

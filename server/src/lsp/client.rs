@@ -9,3 +9,4 @@ pub(super) mod outbox;
 pub(super) mod progress;
 pub(super) mod settings;
 pub(super) mod status;
+pub(super) mod test_item;

@@ -6,7 +6,7 @@ use super::{
         coverage,
         outbox::{Deliveries, Outgoing, Question},
         settings::SECTION,
-        status,
+        status, test_item,
     },
     event::ServerEvent,
     trust,
@@ -30,6 +30,7 @@ pub(crate) async fn deliver(deliveries: Deliveries, client: Client, events: Send
             Outgoing::Diagnostics(params) => client.send_notification::<notification::PublishDiagnostics>(params).await,
             Outgoing::Status(status) => client.send_notification::<status::Notification>(status).await,
             Outgoing::Coverage(coverage) => client.send_notification::<coverage::Notification>(coverage).await,
+            Outgoing::Tests(tests) => client.send_notification::<test_item::Notification>(tests).await,
             Outgoing::Log(level, message) => client.log_message(level, message).await,
             Outgoing::Show(level, message) => client.show_message(level, message).await,
             Outgoing::Progress(number, progress) => {

@@ -181,7 +181,10 @@ impl DiagnosticsContext<'_> {
                     message: (*role).to_owned(),
                 })
             });
-            let steps = self.related_dependency(finding).into_iter().chain(steps).chain(causes);
+            let check = finding.failing_check().and_then(|range| self.location(finding, range));
+            let check =
+                check.map(|location| DiagnosticRelatedInformation { location, message: "fails here".to_owned() });
+            let steps = check.into_iter().chain(self.related_dependency(finding)).chain(steps).chain(causes);
             steps.chain(copies.iter().filter_map(|copy| self.related_copy(results, copy))).collect()
         };
         let compared = self.is_beside_hover.then(|| finding.comparison.told()).flatten();
@@ -237,8 +240,8 @@ impl DiagnosticsContext<'_> {
         let source = left_out.source();
         let name = left_out.build.shown_at(left_out.contract).1;
         let place = self.documents.locate(&source.path, &source.text, name, results.text_on_disk(&source.path))?;
-        let remedy = "To have it fuzzed, add a test contract whose `setUp()` deploys it; to silence this note, add its file to \
-                      `bellwether.exclude`.";
+        let remedy = "To have it fuzzed, deploy it in a test's `setUp()` or describe it in `[world]`: the quick fixes write a start. To silence \
+                      this note, add its file to `bellwether.exclude`.";
         Some(Diagnostic {
             range: place.unedited()?,
             severity: Some(DiagnosticSeverity::INFORMATION),

@@ -45,6 +45,8 @@ pub(super) struct Document {
     /// The client's number of this state.
     pub(super) version: i32,
     text: Rope,
+    /// Whether it was edited since it was opened or saved.
+    is_unsaved: bool,
     /// All edits, the oldest first.
     edits: Vec<Edit>,
     /// The texts that were opened or saved, the oldest first, each with the number of edits before it. A build was made of one
@@ -54,7 +56,14 @@ pub(super) struct Document {
 
 impl Document {
     fn new(uri: Uri, version: i32, text: String) -> Self {
-        Self { uri, version, text: Rope::from_str(&text), edits: Vec::new(), bases: vec![(text.into(), 0)] }
+        Self {
+            uri,
+            version,
+            text: Rope::from_str(&text),
+            is_unsaved: false,
+            edits: Vec::new(),
+            bases: vec![(text.into(), 0)],
+        }
     }
 
     /// The text as the client shows it.
@@ -81,8 +90,8 @@ impl Document {
         self.text.insert(from, &change.text);
     }
 
-    /// Notes that the current text was saved, and will be compiled.
-    fn save(&mut self) {
+    /// Notes that the current text will be compiled.
+    fn keep_base(&mut self) {
         self.bases.push((self.text.to_string().into(), self.edits.len()));
         if self.bases.len() > MAX_BASES {
             self.bases.remove(0);
@@ -171,7 +180,7 @@ impl Documents {
         for change in changes {
             document.change(self.encoding, change);
         }
-        document.version = version;
+        (document.version, document.is_unsaved) = (version, true);
         if document.edits.len() > MAX_EDITS {
             document.forget();
         }
@@ -180,9 +189,20 @@ impl Documents {
 
     /// Notes that the client wrote it to disk.
     pub(super) fn save(&mut self, path: &Path) {
-        if let Some(document) = self.open.get_mut(path) {
-            Arc::make_mut(document).save();
+        if let Some(document) = self.open.get_mut(path).map(Arc::make_mut) {
+            document.keep_base();
+            document.is_unsaved = false;
         }
+    }
+
+    /// Notes that the unsaved texts will be compiled as they are.
+    pub(super) fn keep_unsaved(&mut self) {
+        self.open.values_mut().filter(|it| it.is_unsaved).for_each(|document| Arc::make_mut(document).keep_base());
+    }
+
+    /// The documents that were edited since they were opened or saved.
+    pub(super) fn unsaved(&self) -> impl Iterator<Item = (&PathBuf, &Document)> {
+        self.open.iter().filter(|(_, document)| document.is_unsaved).map(|(path, document)| (path, &**document))
     }
 
     /// Closes it.

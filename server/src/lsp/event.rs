@@ -7,7 +7,7 @@ use super::{
     project::event::{ProjectEvent, ProjectId},
 };
 use serde_json::Value;
-use std::path::PathBuf;
+use std::{path::PathBuf, sync::mpsc::Sender};
 use tokio::sync::oneshot;
 use tower_lsp_server::{
     jsonrpc,
@@ -27,6 +27,8 @@ pub(super) enum ServerEvent {
     Client(ClientMessage),
     /// A request concerns this file. No answer depends on it.
     Looked(PathBuf),
+    /// A request begins, or has ended, that may generate a test.
+    Generating(bool),
     /// The server has to end.
     Shutdown { reply: Reply<()> },
 
@@ -53,6 +55,23 @@ pub(super) enum ServerEvent {
     /// Makes the state panic, as a defect would.
     #[cfg(test)]
     Defect,
+}
+
+/// Sends [`ServerEvent::Generating`] when it is made and when it is dropped.
+pub(super) struct Generating(Sender<ServerEvent>);
+
+impl Generating {
+    pub(super) fn begin(events: Sender<ServerEvent>) -> Self {
+        // Nobody listens any more when the server ends.
+        let _ = events.send(ServerEvent::Generating(true));
+        Self(events)
+    }
+}
+
+impl Drop for Generating {
+    fn drop(&mut self) {
+        let _ = self.0.send(ServerEvent::Generating(false));
+    }
 }
 
 /// A notification of the client, or a request that changes the state.

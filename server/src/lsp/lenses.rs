@@ -3,16 +3,23 @@
 
 mod words;
 
-use super::project::results::Results;
+use super::{
+    client::test_item::TestCounts,
+    project::{
+        measured::{Measured, state},
+        results::Results,
+    },
+};
 use bellwether::{
     compile::{Source, Span},
     finding::Finding,
-    fuzz::{ContractSurvey, FunctionSurvey},
+    fuzz::{ContractSurvey, FunctionSurvey, verdict::Test},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
 };
+pub(super) use words::stale;
 
 /// A lens, in the text that was compiled.
 #[derive(Debug)]
@@ -21,108 +28,190 @@ pub(super) struct Lens<'a> {
     pub(super) source: &'a Source,
     /// The range above which it is shown.
     pub(super) span: Span,
+    /// The code that it is about. An edit there makes it stale.
+    pub(super) subject: Span,
     /// What it says.
     pub(super) title: String,
-    /// The finding that a click shows.
-    pub(super) finding: Option<&'a Finding>,
+    /// The id of the finding that a click shows.
+    pub(super) finding: Option<&'a str>,
+    /// What a click shows if there is no finding.
+    pub(super) explanation: String,
+    /// Whether it describes other code than that on disk.
+    pub(super) is_stale: bool,
+}
+
+impl<'a> Lens<'a> {
+    /// A lens above the first line of a definition.
+    fn above(source: &'a Source, subject: Span, title: String, explanation: String) -> Self {
+        Self { source, span: head(source, subject), subject, title, finding: None, explanation, is_stale: false }
+    }
 }
 
 /// All lenses of a file; none where they are switched off.
-pub(super) fn of_file<'a>(results: &'a Results, path: &Path) -> Vec<Lens<'a>> {
+pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>> {
     let config = results.compiled.as_ref().map(|compiled| &compiled.project.config);
-    if config.is_none_or(|config| config.code_lens == Some(false)) {
+    if config.is_none_or(|config| config.code_lens == Some(false)) || results.is_deleted(path) {
         return Vec::new();
     }
-    let findings: Vec<&Finding> = results.findings().map(|finding| &**finding).collect();
-    let left_out: Vec<Lens<'_>> = not_fuzzed(results, path).collect();
+    let (measured, is_stale) = results.measured_in(path);
+    let file = File { path, measured, findings: results.findings().map(|finding| &**finding).collect() };
     let is_left_out = |contract: &ContractSurvey| {
         let harness = &contract.harness;
         let name = harness.build.qualified_name(harness.contract);
         results.not_fuzzed().any(|other| other.build.qualified_name(other.contract) == name)
     };
-    let fuzzed = results.survey().contracts.iter().filter(|contract| !is_left_out(contract));
-    let contracts = fuzzed.flat_map(|contract| of_contract(contract, path, &findings));
+    let fuzzed = measured.survey.contracts.iter().filter(|contract| !is_left_out(contract));
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
-    let edits = edits.map(|it| Lens {
-        source: &it.edit.source,
-        span: it.edit.head,
-        title: it.summary.replace('`', ""),
-        finding: None,
-    });
-    left_out.into_iter().chain(edits).chain(contracts).chain(of_functions(results, path, &findings)).collect()
+    let edits = edits
+        .map(|it| Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.summary)));
+    let lenses = not_fuzzed(results, path).chain(edits).chain(fuzzed.flat_map(|contract| file.of_contract(contract)));
+    let tests = file.of_tests();
+    let is_test = |lens: &Lens<'_>| tests.iter().any(|test| test.subject == lens.subject);
+    let functions = Vec::from_iter(file.of_functions().into_iter().filter(|lens| !is_test(lens)));
+    lenses.chain(functions).chain(tests).map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens }).collect()
 }
 
 /// The contracts of a file that are not fuzzed.
 fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Lens<'a>> {
-    let here = results.not_fuzzed().filter(move |contract| contract.source().path == path);
-    here.map(|contract| Lens {
-        source: contract.source(),
-        span: contract.build.shown_at(contract.contract).1,
-        title: words::not_fuzzed(&contract.why),
-        finding: None,
+    results.not_fuzzed().filter(move |contract| contract.source().path == path).map(|contract| {
+        let name = contract.build.shown_at(contract.contract).1;
+        Lens::above(
+            contract.source(),
+            name,
+            words::not_fuzzed(&contract.why),
+            format!("{contract}. {}", words::QUICK_FIX),
+        )
     })
 }
 
-/// The lenses above a contract, if it is in this file.
-fn of_contract<'a>(contract: &'a ContractSurvey, path: &Path, findings: &[&'a Finding]) -> Vec<Lens<'a>> {
-    let harness = &contract.harness;
-    let (source, span) = harness.build.shown_at(harness.contract);
-    let source: &Source = harness.build.source(source);
-    if source.path != path {
-        return Vec::new();
-    }
-    let is_its = |finding: &&&Finding| {
-        let of = &finding.harness;
-        of.build.qualified_name(of.contract) == harness.build.qualified_name(harness.contract)
-            || finding.path == harness.build.source(harness.compiled().source).path
-                && harness.compiled().span.contains(finding.span)
-    };
-    let its: Vec<&Finding> = findings.iter().filter(is_its).copied().collect();
-    let title = words::of_contract(contract, its.len());
-    let proof = contract.assertions_hold.then(|| words::PROVED.to_owned());
-    let notes = words::never_succeeded(&contract.never_succeeded).filter(|_| its.is_empty()).into_iter().chain(proof);
-    let lens = |(title, finding)| Lens { source, span, title, finding };
-    [(title, its.first().copied())].into_iter().chain(notes.map(|title| (title, None))).map(lens).collect()
+/// What the lenses of one file are made of.
+struct File<'a> {
+    path: &'a Path,
+    measured: &'a Measured,
+    findings: Vec<&'a Finding>,
 }
 
 /// What is known of one function in each contract that has it.
 type InContracts<'a> = Vec<(&'a ContractSurvey, &'a FunctionSurvey)>;
 
-/// The lenses above the functions and modifiers of a file that have something to say.
-fn of_functions<'a>(results: &'a Results, path: &Path, findings: &[&'a Finding]) -> Vec<Lens<'a>> {
-    let mut functions: BTreeMap<Span, (&Source, InContracts<'_>)> = BTreeMap::new();
-    for contract in &results.survey().contracts {
-        for function in &contract.functions {
-            let (source, span) = function.definition;
-            let source = contract.harness.build.source(source);
-            if source.path == path {
-                functions.entry(span).or_insert_with(|| (source, Vec::new())).1.push((contract, function));
+impl<'a> File<'a> {
+    /// The lenses above a contract, if it is in this file.
+    fn of_contract(&self, contract: &'a ContractSurvey) -> Vec<Lens<'a>> {
+        let (harness, tests) = (&contract.harness, &self.measured.tests);
+        let (source, span) = harness.build.shown_at(harness.contract);
+        let source: &Source = harness.build.source(source);
+        if source.path != self.path {
+            return Vec::new();
+        }
+        let name = harness.build.qualified_name(harness.contract);
+        let own_tests =
+            Vec::from_iter(tests.list.iter().filter(|test| test.build.qualified_name(test.contract) == name));
+        let is_its = |finding: &&&Finding| {
+            finding.harness.build.qualified_name(finding.harness.contract) == name
+                || finding.path == harness.build.source(harness.compiled().source).path
+                    && harness.compiled().span.contains(finding.span)
+                || own_tests.iter().any(|test| test.finding() == Some(&finding.id))
+        };
+        let its = Found::of(self.findings.iter().filter(is_its).copied());
+        let verdict = contract.verdict(its.serious, tests);
+        let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
+        let subject = if harness.build.is_wrapper(harness.contract) { span } else { harness.compiled().span };
+        let lens = |title| Lens { span, ..Lens::above(source, subject, title, words::explanation(&verdict)) };
+        let broken = contract.functions.iter().find_map(|function| self.broken_test(contract, function));
+        let first =
+            Lens { finding: its.first.or(broken), ..lens(words::of_contract(contract, &verdict, counts, its.minor)) };
+        let never = words::never_succeeded(&contract.never_succeeded).filter(|_| its.serious == 0).map(lens);
+        let proof = contract
+            .assertions_hold
+            .then(|| Lens { explanation: words::PROOF.to_owned(), ..lens(words::PROVED.to_owned()) });
+        [first].into_iter().chain(never).chain(proof).collect()
+    }
+
+    /// The finding of the first failing test that points to a function.
+    fn broken_test(&self, contract: &'a ContractSurvey, function: &FunctionSurvey) -> Option<&'a str> {
+        let pointing = self.measured.tests.pointing_to(&contract.harness.build, function.definition);
+        pointing.filter_map(Test::finding).find(|id| self.findings.iter().any(|finding| finding.id == *id))
+    }
+
+    /// The lenses above the functions and modifiers. In a test file, only those with findings have one.
+    fn of_functions(&self) -> Vec<Lens<'a>> {
+        let mut functions: BTreeMap<Span, (&Source, InContracts<'_>)> = BTreeMap::new();
+        for contract in &self.measured.survey.contracts {
+            for function in &contract.functions {
+                let (source, span) = function.definition;
+                let source = contract.harness.build.source(source);
+                if source.path == self.path {
+                    functions.entry(span).or_insert_with(|| (source, Vec::new())).1.push((contract, function));
+                }
             }
         }
+        let lens = |(span, (source, surveys)): (Span, (&'a Source, InContracts<'a>))| {
+            let here =
+                Found::of(self.findings.iter().filter(|it| it.path == self.path && span.contains(it.span)).copied());
+            let (contract, function) =
+                most_telling(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
+            let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
+            let title = words::of_function(function, &verdict, here.minor)?;
+            let finding = here.first.or_else(|| self.broken_test(contract, function));
+            Some(Lens { finding, ..Lens::above(source, span, title, words::explanation(&verdict)) })
+        };
+        functions.into_iter().filter_map(lens).collect()
     }
-    let lens = |(span, (source, surveys)): (Span, (&'a Source, InContracts<'a>))| {
-        let is_here = |finding: &&&Finding| finding.path == path && span.contains(finding.span);
-        let here: Vec<&Finding> = findings.iter().filter(is_here).copied().collect();
-        let title = words::of_function(most_telling(span, source, surveys)?, here.len())?;
-        Some(Lens { source, span: head(source, span), title, finding: here.first().copied() })
-    };
-    functions.into_iter().filter_map(lens).collect()
+
+    /// The lenses above tests. A test that several contracts inherit shows its worst result.
+    fn of_tests(&self) -> Vec<Lens<'a>> {
+        let mut worst: BTreeMap<Span, &Test> = BTreeMap::new();
+        for test in self.measured.tests.list.iter().filter(|test| test.location().0.path == self.path) {
+            let known = worst.entry(test.location().1).or_insert(test);
+            *known = std::cmp::min_by_key(*known, test, |test| state(test));
+        }
+        // A test whose definition is not known is at the name of its contract.
+        let placed = worst.into_values().filter(|test| test.location().1 != test.build.shown_at(test.contract).1);
+        let lens = |test: &'a Test| {
+            let ((source, span), (title, explanation)) = (test.location(), words::of_test(test));
+            let finding = test.finding().filter(|id| self.findings.iter().any(|finding| finding.id == *id));
+            Lens { finding, is_stale: test.is_stale, ..Lens::above(source, span, title, explanation) }
+        };
+        placed.map(lens).collect()
+    }
+}
+
+/// The findings of a contract or a function.
+struct Found<'a> {
+    /// The number at level warning or above, and that of the others.
+    serious: usize,
+    minor: usize,
+    /// The id of the most serious one.
+    first: Option<&'a str>,
+}
+
+impl<'a> Found<'a> {
+    fn of(findings: impl Iterator<Item = &'a Finding>) -> Self {
+        let (serious, minor): (Vec<_>, Vec<_>) = findings.partition(|finding| finding.is_serious());
+        Self {
+            serious: serious.len(),
+            minor: minor.len(),
+            first: serious.first().or(minor.first()).map(|it| it.id.as_str()),
+        }
+    }
 }
 
 /// Of the contracts that have a function, the one in which most of it was reached, as in the gutter; its own if they are equal.
-fn most_telling<'a>(span: Span, source: &Source, surveys: InContracts<'a>) -> Option<&'a FunctionSurvey> {
+fn most_telling<'a>(
+    span: Span,
+    source: &Source,
+    surveys: InContracts<'a>,
+) -> Option<(&'a ContractSurvey, &'a FunctionSurvey)> {
     let ran = surveys.into_iter().filter(|(contract, _)| contract.executions > 0);
-    let rank = |(contract, function): &(&ContractSurvey, &FunctionSurvey)| {
+    ran.max_by_key(|(contract, function)| {
         let compiled = contract.harness.compiled();
         let is_own = contract.harness.build.source(compiled.source).path == source.path && compiled.span.contains(span);
-        let succeeded = function.always_reverted.is_none();
-        (std::cmp::Reverse(function.state), function.branches.covered, succeeded, is_own)
-    };
-    ran.max_by_key(rank).map(|(_, function)| function)
+        (contract.has_passed(function), std::cmp::Reverse(function.state), function.branches.covered, is_own)
+    })
 }
 
 /// The first line of a definition.
-fn head(source: &Source, span: Span) -> Span {
+pub(super) fn head(source: &Source, span: Span) -> Span {
     let line = span.text(&source.text).split(['\n', '\r']).next().unwrap_or_default().trim_end();
     Span::new(span.start, span.start + line.len() as u32)
 }
@@ -134,7 +223,7 @@ pub(super) fn titles<'a>(
 ) -> BTreeMap<&'a Path, BTreeSet<(Span, String)>> {
     let of = |path| {
         let lenses = results.clone().flat_map(move |results| of_file(results, path));
-        (path, lenses.map(|lens| (lens.span, lens.title)).collect())
+        (path, lenses.map(|lens| (lens.span, if lens.is_stale { stale(&lens.title) } else { lens.title })).collect())
     };
     paths.map(of).collect()
 }

@@ -37,6 +37,7 @@ mod publish;
 mod requests;
 mod server;
 mod state;
+mod test_items;
 mod trust;
 mod uri;
 mod view;
@@ -147,6 +148,7 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
     .custom_method(wire::MALFORMED, Server::malformed)
     .custom_method(attention::ACTIVE_EDITOR, Server::active_editor)
     .custom_method(client::coverage::METHOD, Server::coverage)
+    .custom_method(client::test_item::METHOD, Server::tests)
     .custom_method(requests::finding::TRACE, Server::trace)
     .custom_method(requests::finding::FINDING, Server::finding)
     .finish();

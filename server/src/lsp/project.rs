@@ -7,24 +7,28 @@ mod build_queue;
 pub(super) mod builder;
 mod comparer;
 pub(super) mod event;
+pub(super) mod measured;
 pub(super) mod results;
+mod stamps;
 pub(super) mod targets;
 mod test_verifier;
 mod typed_ignores;
+mod typing;
 
 use super::client::{log::TOLD, settings::ClientSettings, status::Counts};
 use super::documents::Documents;
 use bellwether::{
-    compile::CompilerEvent,
+    compile::{CompilerEvent, Unsaved},
     diff::DiffReport,
     finding::Finding,
     fuzz::{Campaign, Event as Fuzzed, Focus},
     project::{Config, Run},
 };
 use build::{BuildFailure, BuildOrder, Built, Compiled, Extent, Success};
-use build_queue::BuildQueue;
+use build_queue::{BACKGROUND, BuildQueue};
 use builder::Builder;
 use event::{ProjectEvent, ProjectId};
+use measured::Measured;
 use results::{NotFuzzed, Results};
 use std::{
     collections::BTreeSet,
@@ -37,9 +41,6 @@ use targets::TargetLines;
 
 /// The reason of a build without a change of a file.
 pub(super) const SETTINGS_CHANGED: &str = "the settings changed";
-
-/// The reason of a build that gives work to the background, or picks up its results.
-const BACKGROUND: &str = "background";
 
 /// One project.
 #[derive(Debug)]
@@ -80,6 +81,10 @@ pub(super) struct FuzzedProject {
     /// The version of the campaign's targets that these are.
     targets_version: Option<u64>,
     shows_targets: bool,
+    /// The last complete texts of its files that have unsaved edits.
+    unsaved: Unsaved,
+    /// Whether the campaign has yet to turn to the last build.
+    is_turning: bool,
 }
 
 /// The speed of a campaign.
@@ -161,6 +166,8 @@ impl FuzzedProject {
             targets: TargetLines::default(),
             targets_version: None,
             shows_targets: false,
+            unsaved: Unsaved::new(),
+            is_turning: false,
         }
     }
 
@@ -202,6 +209,7 @@ impl FuzzedProject {
     pub(super) fn request(&mut self, reason: &'static str, settings: &ClientSettings, paused: bool) {
         let now = Instant::now();
         self.queue.ask(reason, now);
+        self.results_mut().set_stale(true);
         self.order(settings, paused, now);
         if self.queue.has_pending() {
             self.builder.mark_stale();
@@ -217,9 +225,19 @@ impl FuzzedProject {
             let to_confirm = self.to_confirm.clone();
             let [forget, accept] = [&mut self.forgets, &mut self.accepts].map(std::mem::take);
             let (settings, trusted) = (settings.clone(), self.trusted);
-            let open = self.open.clone();
+            let (open, unsaved) = (self.open.clone(), self.unsaved.clone());
             self.ordered_open.clone_from(&open);
-            self.builder.order(BuildOrder { generation, settings, trusted, paused, forget, accept, open, to_confirm });
+            self.builder.order(BuildOrder {
+                generation,
+                settings,
+                trusted,
+                paused,
+                forget,
+                accept,
+                open,
+                to_confirm,
+                unsaved,
+            });
         }
     }
 
@@ -264,6 +282,10 @@ impl FuzzedProject {
                 }
             }
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
+            ProjectEvent::FilesChanged => {
+                self.queue.ask("a file changed on disk", now);
+                self.results_mut().set_stale(true);
+            }
             ProjectEvent::BuilderIdle => self.builder_idle(now),
             ProjectEvent::Fuzzed(event) => return self.fuzzed(event, now),
         }
@@ -301,12 +323,13 @@ impl FuzzedProject {
         log_notes(self.extent.path().display(), results.compiled.as_deref(), &compiled);
         if campaign.is_none() {
             results.forget_campaign();
+            self.is_turning = false;
             self.pace = None;
             (self.targets, self.targets_version) = (TargetLines::default(), None);
         }
         if rebases {
             self.generation = generation;
-            self.quiet = false;
+            (self.quiet, self.is_turning) = (false, true);
             results.turn();
             self.budget = FuzzingTime::Unlimited;
         } else if results.compiled.as_ref().is_some_and(|before| budget(before) != budget(&compiled)) {
@@ -325,16 +348,26 @@ impl FuzzedProject {
             self.results_mut().replayed(findings);
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
             self.pace = None;
-            self.targets_version = None;
+            (self.targets_version, self.is_turning) = (None, false);
             self.measure(now);
+            self.mark_current();
         }
     }
 
     fn builder_idle(&mut self, now: Instant) {
         self.queue.done();
+        self.mark_current();
         self.confirm_findings(now);
         if self.quiet {
             self.measure(now);
+        }
+    }
+
+    /// Ends the stale state of the results, unless another build is to come.
+    fn mark_current(&mut self) {
+        let is_current = !self.queue.has_edit() && !self.is_turning && self.results.failure.is_none();
+        if is_current && self.results.measured().1 {
+            self.results_mut().set_stale(false);
         }
     }
 
@@ -536,6 +569,11 @@ impl FuzzedProject {
         self.queue.compiling() || self.queue.has_pending() || is_incomplete && !self.is_active()
     }
 
+    /// Whether the build is done and its contracts are being deployed.
+    pub(super) fn is_deploying(&self) -> bool {
+        self.is_turning && self.queue.busy()
+    }
+
     /// Whether it is fuzzed now, unless fuzzing is paused.
     pub(super) fn is_active(&self) -> bool {
         self.campaign.is_some() && !self.quiet && self.budget != FuzzingTime::Spent && !self.waits_to_be_asked()
@@ -562,8 +600,8 @@ impl FuzzedProject {
         let without_session = self.results.not_fuzzed().filter(|of| !has_session(of)).count();
         let not_fuzzed = progress.len() - contracts + without_session;
         self.pace = Some(Pace { at: now, contracts, not_fuzzed, per_second, executions });
-        let survey = campaign.survey();
-        self.results_mut().set_survey(survey);
+        let measured = Measured::of(campaign);
+        self.results_mut().set_measured(measured);
         self.update_behaviour();
         self.look_at_targets();
     }

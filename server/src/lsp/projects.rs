@@ -5,6 +5,7 @@ use super::{
     client::{
         settings::ClientSettings,
         status::{Counts, ServerState, StatusParams},
+        test_item::TestCounts,
     },
     documents::Documents,
     event::ServerEvent,
@@ -176,6 +177,19 @@ impl Projects {
         self.rebuild("a folder is gone", |_, project| project.builds_below(folder));
     }
 
+    /// Hands the unsaved texts to the projects. Returns whether one of them fuzzes such texts.
+    pub(super) fn typed(&mut self, documents: &Documents) -> bool {
+        for project in self.open.values_mut() {
+            project.typed(documents, &self.settings, self.paused || self.on_battery);
+        }
+        self.iter().any(FuzzedProject::runs_on_type)
+    }
+
+    /// Forgets the unsaved text of a file. Returns whether a build used it.
+    pub(super) fn forget_unsaved(&mut self, path: &Path) -> bool {
+        self.open.values_mut().fold(false, |was_used, project| project.forget_unsaved(path) | was_used)
+    }
+
     /// Records the files that the user works on, for the first build of a project that is opened next.
     pub(super) fn focus(&mut self, focus: &Focus) {
         self.focus.clone_from(focus);
@@ -289,8 +303,14 @@ impl Projects {
         self.paused || self.on_battery && project.pauses_on_battery()
     }
 
+    /// The title of the work that the user waits for, if there is any.
+    pub(super) fn work(&self) -> Option<&'static str> {
+        let deploying = || self.iter().any(FuzzedProject::is_deploying).then_some("Deploying contracts");
+        self.is_compiling().then_some("Compiling Solidity").or_else(deploying)
+    }
+
     /// Whether a build is being made.
-    pub(super) fn is_compiling(&self) -> bool {
+    fn is_compiling(&self) -> bool {
         self.iter().any(FuzzedProject::is_compiling)
     }
 
@@ -332,6 +352,8 @@ impl Projects {
             not_fuzzed: paces.iter().map(|pace| pace.not_fuzzed).sum(),
             executions_per_second: if state == ServerState::Fuzzing { rate } else { 0 },
             findings,
+            tests: Some(self.iter().map(|project| project.results().test_counts()).sum())
+                .filter(|it| *it != TestCounts::default()),
             targets: self.target_counts(),
             message: (!messages.is_empty()).then(|| messages.join("; ")),
         };

@@ -5,9 +5,9 @@
 
 use super::{
     attention::ActiveEditor,
-    client::{command::Control, coverage::FileCoverage, outbox::Outbox},
+    client::{command::Control, coverage::FileCoverage, outbox::Outbox, test_item::TestItems},
     defects::Defects,
-    event::{ClientMessage, Reply, ServerEvent},
+    event::{ClientMessage, Generating, Reply, ServerEvent},
     parent,
     requests::{
         code_action::code_actions,
@@ -19,6 +19,7 @@ use super::{
         inlay_hint::inlay_hints,
         regression_test,
     },
+    test_items,
     uri::path_of,
     view::{View, Views},
 };
@@ -89,6 +90,21 @@ impl Server {
     /// `bellwether/coverage`.
     pub(super) async fn coverage(&self, params: CoverageParams) -> Result<Vec<FileCoverage>> {
         self.read(move |view| coverage(view, &params)).await
+    }
+
+    /// `bellwether/tests`.
+    pub(super) async fn tests(&self, _: Value) -> Result<TestItems> {
+        self.read(|view| test_items::of_projects(&view.projects, &view.documents)).await
+    }
+
+    /// Like [`read`](Self::read), for an answer that may compile and run a generated test. The client shows progress meanwhile.
+    async fn generate<T: Send + 'static>(&self, answer: impl FnOnce(&View) -> T + Send + 'static) -> Result<T> {
+        let generating = Generating::begin(self.events.clone());
+        self.read(move |view| {
+            let _generating = generating;
+            answer(view)
+        })
+        .await
     }
 
     /// Sends a message of the client to the state.
@@ -191,7 +207,7 @@ impl LanguageServer for Server {
     }
 
     async fn code_action_resolve(&self, action: CodeAction) -> Result<CodeAction> {
-        self.read(move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)
+        self.generate(move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)
     }
 
     async fn code_lens(&self, params: CodeLensParams) -> Result<Option<Vec<CodeLens>>> {
@@ -208,7 +224,7 @@ impl LanguageServer for Server {
         if let Some(control) = Control::named(&params.command) {
             return self.ask(|reply| ClientMessage::Control { control, reply }).await;
         }
-        let outgoing = self.read(move |view| execute_command(view, &params)).await?;
+        let outgoing = self.generate(move |view| execute_command(view, &params)).await?;
         self.outbox.send(outgoing.map_err(Error::invalid_params)?);
         Ok(None)
     }

@@ -7,7 +7,7 @@ use super::{
         capabilities::Capabilities,
         command::Control,
         outbox::{Outbox, Outgoing, Question},
-        progress::CompilationProgress,
+        progress::WorkProgress,
         settings::ClientSettings,
         status::{StatusParams, StatusThrottle},
     },
@@ -24,6 +24,7 @@ use super::{
     },
     projects::Projects,
     publish::Publisher,
+    test_items::TestNews,
     trust::{self, Trust},
     uri::path_of,
     view::View,
@@ -34,12 +35,15 @@ use serde_json::Value;
 use std::{
     path::{Path, PathBuf},
     sync::{Arc, mpsc::Sender},
-    time::Instant,
+    time::{Duration, Instant},
 };
 use tower_lsp_server::ls_types::{
     DidChangeTextDocumentParams, DidOpenTextDocumentParams, InitializeParams, InitializeResult, MessageType, Uri,
     WorkspaceFolder,
 };
+
+/// The time without an edit after which unsaved text is compiled. Heuristic: longer than the gap between two keys.
+const TYPING_PAUSE: Duration = Duration::from_millis(400);
 
 /// The mutable state of the server.
 #[derive(Debug)]
@@ -56,11 +60,16 @@ pub(super) struct GlobalState {
     trust: Trust,
     attention: Attention,
     publisher: Publisher,
-    progress: CompilationProgress,
+    progress: WorkProgress,
     throttle: StatusThrottle,
     lenses: LensRefresh,
     hints: HintRefresh,
     coverage: CoverageNews,
+    tests: TestNews,
+    /// When typing counts as paused, if it has not yet.
+    pause: Option<Instant>,
+    /// The number of requests that may be generating a test.
+    generating: usize,
 }
 
 impl GlobalState {
@@ -81,11 +90,14 @@ impl GlobalState {
             trust: Trust::default(),
             attention: Attention::default(),
             publisher: Publisher::default(),
-            progress: CompilationProgress::new(false),
+            progress: WorkProgress::new(false),
             throttle: StatusThrottle::default(),
             lenses: LensRefresh::default(),
             hints: HintRefresh::default(),
             coverage: CoverageNews::default(),
+            tests: TestNews::default(),
+            pause: None,
+            generating: 0,
         }
     }
 
@@ -106,6 +118,8 @@ impl GlobalState {
         match event {
             ServerEvent::Client(message) => self.hear(message),
             ServerEvent::Looked(path) => self.attention.notice(&path),
+            ServerEvent::Generating(true) => self.generating += 1,
+            ServerEvent::Generating(false) => self.generating -= 1,
             ServerEvent::Pulled(settings) => self.pulled(&settings),
             ServerEvent::ProgressAllowed { number, allowed } => self.progress.answered(number, allowed, &self.outbox),
             ServerEvent::TrustAnswered { workspace, answer } => self.trust_answered(&workspace, answer),
@@ -128,12 +142,17 @@ impl GlobalState {
     /// Carries out the consequences of the events so far, and what is due. Returns whether there is more to see in a view.
     pub(super) fn settle(&mut self, now: Instant) -> bool {
         self.projects.focus(self.attention.focus());
+        let fuzzes_unsaved =
+            self.pause.take_if(|pause| now >= *pause).is_some() && self.projects.typed(&self.documents);
+        if fuzzes_unsaved {
+            Arc::make_mut(&mut self.documents).keep_unsaved();
+        }
         let measured = self.projects.settle(now);
         let ignored = self.projects.apply_typed_ignores(&self.documents);
         if ignored || (measured && self.projects.iter().any(|project| project.shown_targets().is_some())) {
             self.publisher.touch_all();
         }
-        measured || ignored
+        measured || ignored || fuzzes_unsaved
     }
 
     /// Tells the client what changed.
@@ -144,7 +163,8 @@ impl GlobalState {
             is_beside_hover: self.projects.settings().diagnostics_in_hover,
         };
         self.publisher.publish(&self.projects, context, &self.outbox);
-        self.progress.update(self.projects.is_compiling(), now, &self.outbox);
+        let generating = (self.generating > 0).then_some("Compiling and running the generated test");
+        self.progress.update(generating.or_else(|| self.projects.work()), now, &self.outbox);
         if let Some(status) = self.status().and_then(|status| self.throttle.tell(now, status)) {
             self.outbox.send(Outgoing::Status(status));
         }
@@ -157,6 +177,11 @@ impl GlobalState {
         for coverage in self.coverage.tell(now, self.projects.results(), &self.documents) {
             self.outbox.send(Outgoing::Coverage(coverage));
         }
+        if self.projects.settings().live_tests
+            && let Some(tests) = self.tests.tell(now, self.projects.results(), &self.documents)
+        {
+            self.outbox.send(Outgoing::Tests(tests));
+        }
     }
 
     /// The next time at which something is due.
@@ -164,6 +189,7 @@ impl GlobalState {
         let status = self.status().and_then(|status| self.throttle.due(&status));
         [self.projects.due(), status, self.progress.due(), self.lenses.due(), self.hints.due(), self.coverage.due()]
             .into_iter()
+            .chain([self.tests.due(), self.pause])
             .flatten()
             .min()
     }
@@ -195,8 +221,9 @@ impl GlobalState {
     fn initialize(&mut self, params: &InitializeParams) -> InitializeResult {
         self.capabilities = Capabilities::resolve(&params.capabilities);
         Arc::make_mut(&mut self.documents).encoding = self.capabilities.encoding;
-        self.progress = CompilationProgress::new(self.capabilities.progress);
-        let (settings, complaints) = ClientSettings::from_options(params.initialization_options.clone());
+        self.progress = WorkProgress::new(self.capabilities.progress);
+        let (mut settings, complaints) = ClientSettings::from_options(params.initialization_options.clone());
+        settings.watches_files = self.capabilities.watched_files;
         let trusted = settings.trusted;
         self.complaints = complaints;
         self.trust.set_told(trusted);
@@ -268,7 +295,7 @@ impl GlobalState {
         self.publisher.touch(path);
     }
 
-    /// Only a save causes a build. Typing only moves the places of diagnostics.
+    /// Typing moves the places of diagnostics. The text is compiled once it pauses.
     fn changed(&mut self, params: DidChangeTextDocumentParams) {
         let document = params.text_document;
         let Some(path) = path_of(&document.uri) else { return };
@@ -277,6 +304,7 @@ impl GlobalState {
         if !documents.change(&path, document.version, &params.content_changes) {
             tracing::warn!("{} was changed, but it is not open", path.display());
         }
+        self.pause = Some(Instant::now() + TYPING_PAUSE);
         self.publisher.touch(path);
     }
 
@@ -286,6 +314,7 @@ impl GlobalState {
         self.attention.notice(&path);
         self.attention.changed(path.clone());
         self.projects.forget_power();
+        self.projects.forget_unsaved(&path);
         self.show_targets(false);
         tracing::debug!(file = %path.display(), "saved");
         self.rebuild_for(&path, "a file was saved");
@@ -297,6 +326,9 @@ impl GlobalState {
         let Some(path) = path_of(uri) else { return };
         Arc::make_mut(&mut self.documents).close(&path);
         self.attention.closed(&path);
+        if self.projects.forget_unsaved(&path) {
+            self.rebuild_for(&path, "unsaved text was discarded");
+        }
         self.publisher.touch(path);
     }
 

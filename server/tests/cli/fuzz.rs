@@ -57,7 +57,7 @@ fn people_read_what_fails_the_calls_that_prove_it_and_what_was_fuzzed() {
               2. owner: add(5) → ok
                    n: 0 → 5
               3. owner: check() → panic 0x01: assertion failed
-              An assertion states what always holds.
+              These calls make the assertion fail.
               found after …; id 29a30643673cf355
 
             ✗ ./Counter.sol:Counter · 100 % of branches · 20,000 transactions · 1 finding
@@ -110,16 +110,16 @@ fn a_saved_finding_is_replayed_until_it_is_fixed() {
             assertion can fail
             Counter.sol:6, assertion, finding 29a30643673cf355
 
-            1. owner: new Counter() → ok
-            2. owner: add(5) → ok
+            1. owner: new Counter() → ok  (Counter.sol:3)
+            2. owner: add(5) → ok  (Counter.sol:5)
                reads n is 0
                n: 0 → 5
-            3. owner: check() → panic 0x01: assertion failed
+            3. owner: check() → panic 0x01: assertion failed  (Counter.sol:6)
                reads n is 5
                decided at Counter.sol:6: `n != 5` was false (`5 != 5`)
 
             `5 != 5`: `n` is 5
-            An assertion states what always holds.
+            These calls make the assertion fail.
         "#]],
     );
 
@@ -150,71 +150,24 @@ fn a_saved_finding_becomes_a_regression_test() {
         pragma solidity ^0.8.20;
 
         import {Counter} from "../Counter.sol";
+        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        interface Vm {
-            function chainId(uint256 id) external;
-            function coinbase(address account) external;
-            function deal(address account, uint256 balance) external;
-            function etch(address account, bytes calldata code) external;
-            function fee(uint256 amount) external;
-            function getCode(string calldata artifact) external view returns (bytes memory code);
-            function prank(address sender) external;
-            function prank(address sender, address origin) external;
-            function prevrandao(uint256 word) external;
-            function roll(uint256 number) external;
-            function setNonceUnsafe(address account, uint64 nonce) external;
-            function stopBroadcast() external;
-            function stopPrank() external;
-            function store(address account, bytes32 slot, bytes32 value) external;
-            function warp(uint256 timestamp) external;
-        }
-
-        // Bellwether's regression tests for Counter. Each fails until its bug is fixed.
-        // If the fix makes a preparing call revert, change the test to expect that revert.
-        contract CounterBellwetherTest {
-            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-
-            address constant owner = 0x000000000000000000000000000000000000F00D;
-            address constant alice = 0x00000000000000000000000000000000000A11cE;
-            address constant bob = 0x0000000000000000000000000000000000000B0b;
-            address constant carol = 0x00000000000000000000000000000000000ca401;
-
-            address target;
-
-            function setUp() public {
-                vm.chainId(1);
-                vm.warp(1_700_000_000);
-                vm.roll(18_500_000);
-                vm.deal(owner, 1_000_000 ether);
-                vm.deal(alice, 1_000_000 ether);
-                vm.deal(bob, 1_000_000 ether);
-                vm.deal(carol, 1_000_000 ether);
-            }
-
+        contract CounterBellwetherTest is BellwetherTest {
             // Finding 29a30643673cf355: assertion can fail, Counter.sol:6.
-            //   1. owner: new Counter() → ok
-            //   2. owner: add(5) → ok
-            //        n: 0 → 5
-            //   3. owner: check() → panic 0x01: assertion failed
             function test_regression_assertion_check() public {
                 vm.prank(owner);
-                target = address(new Counter());
+                Counter counter = new Counter();
 
                 vm.prank(owner);
-                CounterAbi(target).add(5);
+                counter.add(5);
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(owner);
-                try CounterAbi(target).check() {}
+                try counter.check() {}
                 catch (bytes memory reason) {
                     require(keccak256(reason) != keccak256(panic), "assertion can fail: Counter.sol:6");
                 }
             }
-        }
-
-        interface CounterAbi {
-            function add(uint256) external;
-            function check() external;
         }
     "#]]
     .assert_eq(&test);

@@ -18,6 +18,7 @@ mod fuzz;
 mod ignores;
 mod known;
 mod layers;
+mod messages;
 mod one_file;
 mod other_fuzzers;
 mod reach;

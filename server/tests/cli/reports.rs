@@ -108,7 +108,7 @@ fn junit_has_a_suite_for_each_contract_and_skips_what_was_not_fuzzed() {
           2. owner: add(5) → ok
                n: 0 → 5
           3. owner: check() → panic 0x01: assertion failed
-        An assertion states what always holds.
+        These calls make the assertion fail.
         </failure>
                 </testcase>
             </testsuite>
@@ -215,10 +215,8 @@ fn lcov_says_what_was_reached_and_what_should_have_been() {
         FNDA:0,Refuses.f
         FNF:2
         FNH:1
-        BRDA:5,0,0,0
-        BRDA:5,0,1,1
-        BRF:2
-        BRH:1
+        BRF:0
+        BRH:0
         DA:5,1
         DA:6,1
         DA:8,0
@@ -249,8 +247,8 @@ fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications()
           "ruleIndex": 0,
           "level": "error",
           "message": {
-            "text": "assertion can fail: add(5), check(). 5 != 5: n is 5. An assertion states what always holds.",
-            "markdown": "assertion can fail\n\n`5 != 5`: `n` is 5.\n\n1. **owner** deploys `new Counter()` → ok\n2. **owner** calls `add(5)` → ok\n   - `n`: 0 → 5\n3. **owner** calls `check()` → panic 0x01: assertion failed\n\nAn assertion states what always holds."
+            "text": "assertion can fail: add(5), check(). 5 != 5: n is 5. These calls make the assertion fail.",
+            "markdown": "assertion can fail\n\n`5 != 5`: `n` is 5.\n\n1. **owner** deploys `new Counter()` → ok\n2. **owner** calls `add(5)` → ok\n   - `n`: 0 → 5\n3. **owner** calls `check()` → panic 0x01: assertion failed\n\nThese calls make the assertion fail."
           },
           "locations": [
             {

@@ -124,7 +124,7 @@ impl Offer {
                 for lens in result.as_array().into_iter().flatten() {
                     let command = &lens["command"]["command"];
                     let known = self.commands.as_array().is_some_and(|known| known.contains(command));
-                    assert!(known || command == "", "the server does not know its own command: {lens}");
+                    assert!(known, "the server does not know its own command: {lens}");
                 }
             }
             "codeAction/resolve" => self.check_action(result),

@@ -82,18 +82,18 @@ impl Project {
         self.apply_in(Encoding::Utf16, edit);
     }
 
-    /// Makes the changes of a `WorkspaceEdit`, as a client does. Only insertions into new or existing files are known.
+    /// Makes the changes of a `WorkspaceEdit`, as a client does.
     pub(crate) fn apply_in(&self, encoding: Encoding, edit: &Value) {
         // A file that is not there is made by its first edit, as a buffer without a file is by saving it.
         for change in edit["documentChanges"].as_array().into_iter().flatten() {
             if change["kind"] == "create" {
                 self.edit(&change["uri"], |text| text);
             } else {
-                self.edit(&change["textDocument"]["uri"], |text| insert(encoding, text, &change["edits"]));
+                self.edit(&change["textDocument"]["uri"], |text| edited(encoding, text, &change["edits"]));
             }
         }
         for (uri, edits) in edit["changes"].as_object().into_iter().flatten() {
-            self.edit(&json!(uri), |text| insert(encoding, text, edits));
+            self.edit(&json!(uri), |text| edited(encoding, text, edits));
         }
     }
 
@@ -111,12 +111,12 @@ impl Project {
     }
 }
 
-fn insert(encoding: Encoding, mut text: String, edits: &Value) -> String {
+fn edited(encoding: Encoding, mut text: String, edits: &Value) -> String {
     let edits = edits.as_array().unwrap();
     assert!(!edits.is_empty());
     for edit in edits {
-        assert_eq!(edit["range"]["start"], edit["range"]["end"], "an insertion");
-        text.insert_str(encoding.offset(&text, &edit["range"]["start"]), edit["newText"].as_str().unwrap());
+        let [start, end] = ["start", "end"].map(|side| encoding.offset(&text, &edit["range"][side]));
+        text.replace_range(start..end, edit["newText"].as_str().unwrap());
     }
     text
 }

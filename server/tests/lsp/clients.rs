@@ -148,8 +148,10 @@ fn story(name: &str, encoding: Encoding, way: &Way) {
     client.change(&vault, change);
     client.save(&vault, &fixed);
     assert_eq!(client.diagnostics(&vault), [] as [Value; 0]);
-    let log = client.shut_down();
-    assert_eq!(log.matches("compiled").count(), 2, "once when opened, with all settings, and once when saved: {log}");
+    let log = client.shut_down_while_fuzzing();
+    // Without file watchers, the server may have noticed the test on disk.
+    let asked = log.matches(" build reason=").count() - log.matches("a file changed on disk").count();
+    assert_eq!(asked, 2, "once when opened, with all settings, and once when saved: {log}");
 }
 
 #[test]

@@ -47,16 +47,18 @@ fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
 
         **assertion can fail** · `Vault` · assertion
 
-        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. An assertion states what always holds.
+        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. These calls make the assertion fail.
 
-        1. **owner** deploys `new Vault(owner)` → ok
-        2. **owner** calls `deposit{value: 1 wei}()` → ok
+        **Fix:** Correct the code that leads here. If the condition validates input, use `require`.
+
+        1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L9>) → ok
+        2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L41>) → ok
            - `totalShares`: 0 → 1
            - `balance`: 0 → 1 wei
-        3. **owner** calls `requestWithdrawal(1)` → ok
+        3. **owner** calls [`requestWithdrawal(1)`](<file://$ROOT/src/Vault.sol#L51>) → ok
            - `totalShares`: 1 → 0
            - `totalQueued`: 0 → 1
-        4. **owner** calls `skim()` → panic 0x01: assertion failed
+        4. **owner** calls [`skim()`](<file://$ROOT/src/Vault.sol#L76>) → panic 0x01: assertion failed
 
         *Found after … with seed 1.*
     "#]]

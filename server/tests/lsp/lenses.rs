@@ -44,7 +44,7 @@ contract Steady {
 "#;
 
 /// The lenses of a file, as `line: title`, with lines from 1 and whatever number of transactions.
-fn lenses(client: &mut Client, path: &Path) -> Vec<String> {
+pub(crate) fn lenses(client: &mut Client, path: &Path) -> Vec<String> {
     let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(path) } }));
     let told = |lens: &Value| {
         let title = lens["command"]["title"].as_str().unwrap();
@@ -103,12 +103,13 @@ fn lenses_stay_above_what_they_are_about_while_it_is_edited_and_does_not_compile
     assert_eq!(lenses(&mut client, &gate), after);
     client.save(&gate, &text.replacen('\n', "\none more\n", 1));
     client.diagnostics_with(&gate, "the error", |shown| shown.iter().any(|said| said["source"] == "solc"));
-    assert_eq!(lenses(&mut client, &gate), after);
+    let stale = |lens: &String| lens.replacen(": ", ": stale: ", 1).replace("✓ ", "").replace("✗ ", "");
+    assert_eq!(lenses(&mut client, &gate), Vec::from_iter(after.iter().map(stale)));
     client.shut_down_while_fuzzing();
 }
 
 #[test]
-fn a_click_on_the_lens_of_a_finding_shows_it_and_on_others_nothing_happens() {
+fn a_click_on_the_lens_of_a_finding_shows_it_and_others_explain_their_verdict() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -119,7 +120,10 @@ fn a_click_on_the_lens_of_a_finding_shows_it_and_on_others_nothing_happens() {
     let is_found = |lens: &&Value| lens["command"]["title"].as_str().unwrap().starts_with('✗');
     let (found_here, others): (Vec<&Value>, Vec<&Value>) = lenses.as_array().unwrap().iter().partition(is_found);
     assert_eq!(found_here.len(), 2);
-    assert!(others.iter().all(|lens| lens["command"]["command"] == ""), "{others:#?}");
+    for lens in others {
+        client.request("workspace/executeCommand", lens["command"].clone());
+        assert_eq!(client.notification("window/showMessage")["message"], lens["command"]["arguments"][0]);
+    }
     let finding = found.iter().find(|said| said["code"] == "assertion").unwrap();
     for lens in found_here {
         client.request("workspace/executeCommand", lens["command"].clone());

@@ -18,6 +18,7 @@ mod hints;
 mod ignore_action;
 mod kills;
 mod lenses;
+mod live;
 mod neovim;
 mod properties;
 mod protocol;

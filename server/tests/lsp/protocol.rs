@@ -86,16 +86,18 @@ fn a_day_in_the_vault() {
     expect![[r#"
         **assertion can fail** · `Vault` · assertion
 
-        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. An assertion states what always holds.
+        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. These calls make the assertion fail.
 
-        1. **owner** deploys `new Vault(owner)` → ok
-        2. **owner** calls `deposit{value: 1 wei}()` → ok
+        **Fix:** Correct the code that leads here. If the condition validates input, use `require`.
+
+        1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L7>) → ok
+        2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L39>) → ok
            - `totalShares`: 0 → 1
            - `balance`: 0 → 1 wei
-        3. **owner** calls `requestWithdrawal(1)` → ok
+        3. **owner** calls [`requestWithdrawal(1)`](<file://$ROOT/src/Vault.sol#L49>) → ok
            - `totalShares`: 1 → 0
            - `totalQueued`: 0 → 1
-        4. **owner** calls `skim()` → panic 0x01: assertion failed
+        4. **owner** calls [`skim()`](<file://$ROOT/src/Vault.sol#L74>) → panic 0x01: assertion failed
 
         *Found after … with seed 1.*
     "#]]
@@ -118,79 +120,27 @@ fn a_day_in_the_vault() {
         pragma solidity ^0.8.20;
 
         import {Vault} from "../src/Vault.sol";
+        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        interface Vm {
-            function chainId(uint256 id) external;
-            function coinbase(address account) external;
-            function deal(address account, uint256 balance) external;
-            function etch(address account, bytes calldata code) external;
-            function fee(uint256 amount) external;
-            function getCode(string calldata artifact) external view returns (bytes memory code);
-            function prank(address sender) external;
-            function prank(address sender, address origin) external;
-            function prevrandao(uint256 word) external;
-            function roll(uint256 number) external;
-            function setNonceUnsafe(address account, uint64 nonce) external;
-            function stopBroadcast() external;
-            function stopPrank() external;
-            function store(address account, bytes32 slot, bytes32 value) external;
-            function warp(uint256 timestamp) external;
-        }
-
-        // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
-        // If the fix makes a preparing call revert, change the test to expect that revert.
-        contract VaultBellwetherTest {
-            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-
-            address constant owner = 0x000000000000000000000000000000000000F00D;
-            address constant alice = 0x00000000000000000000000000000000000A11cE;
-            address constant bob = 0x0000000000000000000000000000000000000B0b;
-            address constant carol = 0x00000000000000000000000000000000000ca401;
-
-            address target;
-
-            function setUp() public {
-                vm.chainId(1);
-                vm.warp(1_700_000_000);
-                vm.roll(18_500_000);
-                vm.deal(owner, 1_000_000 ether);
-                vm.deal(alice, 1_000_000 ether);
-                vm.deal(bob, 1_000_000 ether);
-                vm.deal(carol, 1_000_000 ether);
-            }
-
+        contract VaultBellwetherTest is BellwetherTest {
             // Finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
-            //   1. owner: new Vault(owner) → ok
-            //   2. owner: deposit{value: 1 wei}() → ok
-            //        totalShares: 0 → 1
-            //        balance: 0 → 1 wei
-            //   3. owner: requestWithdrawal(1) → ok
-            //        totalShares: 1 → 0
-            //        totalQueued: 0 → 1
-            //   4. owner: skim() → panic 0x01: assertion failed
             function test_regression_assertion_skim() public {
                 vm.prank(owner);
-                target = address(new Vault(owner));
+                Vault vault = new Vault(owner);
 
                 vm.prank(owner);
-                VaultAbi(target).deposit{value: 1 wei}();
+                vault.deposit{value: 1 wei}();
 
                 vm.prank(owner);
-                VaultAbi(target).requestWithdrawal(1);
+                vault.requestWithdrawal(1);
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(owner);
-                try VaultAbi(target).skim() {}
+                try vault.skim() {}
                 catch (bytes memory reason) {
                     require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
                 }
             }
-        }
-
-        interface VaultAbi {
-            function deposit() external payable;
-            function requestWithdrawal(uint256) external;
-            function skim() external;
         }
     "#]]
     .assert_eq(&test);
@@ -222,7 +172,7 @@ fn a_test_file_that_cannot_be_read_is_never_written_over() {
     let reason =
         "test/Vault.bellwether.t.sol is not UTF-8 (line 1), so no test can be added to it; repair it, or move it away";
     assert_eq!((&actions[0]["disabled"]["reason"], &actions[0]["edit"]), (&json!(reason), &Value::Null));
-    client.shut_down();
+    client.shut_down_while_fuzzing();
 }
 
 #[test]
@@ -330,7 +280,9 @@ fn beside_its_diagnostic_a_hover_tells_only_what_that_does_not() {
     .assert_eq(&calls.join("\n"));
     let hover = client.request("textDocument/hover", place(&vault, &found[0]["range"]["start"]));
     expect![[r#"
-        An assertion states what always holds.
+        These calls make the assertion fail.
+
+        **Fix:** Correct the code that leads here. If the condition validates input, use `require`.
 
         *Found after … with seed 1.*
     "#]]
@@ -595,8 +547,8 @@ contract Pool {
             &json!("bellwether"),
             &json!("not-fuzzed"),
             &json!(
-                "Pool is not fuzzed: token_ must be a contract: revert \"token is not a contract\". To have it fuzzed, add a \
-                 test contract whose `setUp()` deploys it; to silence this note, add its file to `bellwether.exclude`."
+                "Pool is not fuzzed: token_ must be a contract: revert \"token is not a contract\". To have it fuzzed, deploy it in \
+                 a test's `setUp()` or describe it in `[world]`: the quick fixes write a start. To silence this note, add its file to `bellwether.exclude`."
             )
         )
     );

@@ -43,14 +43,14 @@ fn a_finding_is_replayed_for_its_trace_and_copied_as_json() {
         assertion can fail
         src/Counter.sol:8, assertion, finding ID
 
-        1. owner: new Counter() → ok
-        2. owner: add(5) → panic 0x01: assertion failed
+        1. owner: new Counter() → ok  (src/Counter.sol:2)
+        2. owner: add(5) → panic 0x01: assertion failed  (src/Counter.sol:4)
            n: 0 → 5
            reads n is 5
            decided at src/Counter.sol:8: `n != 5` was false (`5 != 5`)
 
         `5 != 5`: `n` is 5
-        An assertion states what always holds.
+        These calls make the assertion fail.
     "#]]
     .assert_eq(&trace["text"].as_str().unwrap().replace(id.as_str().unwrap(), "ID"));
     let finding = client.request("bellwether/finding", json!({ "id": id }));

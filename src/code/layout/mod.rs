@@ -8,6 +8,7 @@ mod deployed;
 mod leaves;
 mod locate;
 mod model;
+mod namespaces;
 mod read;
 mod types;
 
@@ -17,5 +18,6 @@ pub use leaves::{Clash, GetterArgument, Leaf};
 pub use locate::{Derivation, DerivationStep, MAX_STEPS, Part};
 pub(super) use model::Field;
 pub use model::Layout;
+pub(crate) use namespaces::named_layout;
 pub(crate) use read::Lineage;
 pub use types::Type;

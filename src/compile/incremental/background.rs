@@ -59,6 +59,16 @@ impl Running {
     pub(super) fn finished(&self) -> Option<Finished> {
         self.result.try_recv().ok()
     }
+
+    /// Waits for the results until `gives_up` holds.
+    pub(super) fn wait(&self, gives_up: &dyn Fn() -> bool) -> Option<Finished> {
+        loop {
+            match self.result.recv_timeout(Duration::from_millis(50)) {
+                Err(RecvTimeoutError::Timeout) if !gives_up() => {}
+                result => return result.ok(),
+            }
+        }
+    }
 }
 
 impl Drop for Running {

@@ -4,10 +4,12 @@
 //! - Tests are linked to the new code of the contracts that they deploy (`link.rs`).
 //! - Tests that do need solc are compiled in the background, and join a later build.
 //! - So are the production files of a large project that were never compiled, except the open file and its imports (`first.rs`).
+//! - Unsaved text is compiled ahead of its save (`draft.rs`).
 //! - A via-IR project first gets a fast build without via-IR, where that compiles. Its own build follows in the background.
 
 mod background;
 mod backlog;
+mod draft;
 mod first;
 
 use super::{
@@ -23,8 +25,10 @@ use super::{
     standard_json::CodeGeneration,
 };
 use crate::project::{FileRole, Project, read_text};
-use background::{Background, Job, Running};
+use background::{Background, Finished, Job, Running};
 use backlog::Backlog;
+use draft::Draft;
+pub use draft::{Unsaved, is_complete};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     path::PathBuf,
@@ -55,6 +59,9 @@ pub struct IncrementalCompiler {
     /// The job in the background, with the names of its files by their keys.
     running: Option<(Running, BTreeMap<String, String>)>,
     status: Option<String>,
+    draft: Draft,
+    /// The texts that builds use in place of what is on disk.
+    unsaved: Unsaved,
     /// The names in each file of the last build, by the file's digest.
     names: HashMap<String, Arc<Names>>,
     /// The files of the last edit.
@@ -94,6 +101,8 @@ impl IncrementalCompiler {
             background: Background::start(move || ready(CompilerEvent::Ready))?,
             running: None,
             status: None,
+            draft: Draft::start()?,
+            unsaved: Unsaved::new(),
             names: HashMap::new(),
             changed: BTreeSet::new(),
             open: None,
@@ -120,12 +129,45 @@ impl IncrementalCompiler {
         self.open = open;
     }
 
+    /// Makes builds use these texts in place of what is on disk.
+    #[doc(hidden)]
+    pub fn overlay(&mut self, unsaved: Unsaved) {
+        self.unsaved = unsaved;
+    }
+
+    /// Starts to compile what a build would wait for if these texts were saved, and the tests among them.
+    #[doc(hidden)]
+    pub fn draft(&mut self, project: &Project, unsaved: &Unsaved) {
+        let finished = self.draft.finished();
+        self.keep(finished);
+        let graph = Arc::new(Graph::read_with(project, self.compiler.trusted, unsaved));
+        let names = graph
+            .files
+            .values()
+            .map(|file| self.names.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::read(&file.text))));
+        let names = names.collect();
+        let (mut compilation, mut units) = self.compiler.begin(project, &graph);
+        let (inlining, tests) = self.inlining(project, &graph, names, &units);
+        if project.compiler.via_ir {
+            self.choose_fast(&mut compilation, &inlining, &mut units, &tests);
+        }
+        let is_awaited = |id: FileId| !tests.contains(&id) && self.built.contains(graph.closures.name(id));
+        units.retain(|unit| is_awaited(unit.id) || unsaved.contains_key(&graph.file(unit.id).path));
+        let look_up = Incremental { inlining: &inlining, is_cancelled: &|| false, only_cached: true };
+        self.compiler.compile(&mut compilation, units, Some(look_up));
+        let Some(first) = compilation.uncached.first() else { return };
+        let fits =
+            |it: &&Uncached| Arc::ptr_eq(&it.solc, &first.solc) && (it.profile, it.how) == (first.profile, first.how);
+        let job = self.job(project, &graph, inlining, &Vec::from_iter(compilation.uncached.iter().filter(fits)));
+        self.draft.run(job);
+    }
+
     /// Compiles the production contracts, and adds the tests that are up to date. The others are in [`Build::later`], and so
     /// are the production files of a large project until the background has compiled them once.
     ///
     /// Once `was_saved` holds and a source differs on disk, a long compile is cancelled. The build is incomplete then.
     pub fn build(&mut self, project: &Project, was_saved: &dyn Fn() -> bool) -> Build {
-        let (started, graph) = (Instant::now(), Arc::new(self.compiler.graph(project)));
+        let (started, graph) = (Instant::now(), Arc::new(self.graph(project)));
         let is_edited = || {
             let mut own = graph.files.values().filter(|file| !file.foreign);
             own.any(|file| !read_text(&file.path).is_ok_and(|text| *text == *file.text))
@@ -133,6 +175,8 @@ impl IncrementalCompiler {
         let is_cancelled = || started.elapsed() > CANCEL_AFTER && was_saved() && is_edited();
         self.collect();
         let names = self.read_names(&graph);
+        let drafted = self.draft.take(&graph, &is_cancelled);
+        self.keep(drafted);
         loop {
             let (build, unlinkable) = self.attempt(project, &graph, names.clone(), &is_cancelled);
             if unlinkable.iter().all(|file| self.unlinkable.contains(file)) {
@@ -140,6 +184,21 @@ impl IncrementalCompiler {
                 return build;
             }
             self.unlinkable.extend(unlinkable);
+        }
+    }
+
+    fn graph(&self, project: &Project) -> Graph {
+        match self.unsaved.is_empty() {
+            true => self.compiler.graph(project),
+            false => Graph::read_with(project, self.compiler.trusted, &self.unsaved),
+        }
+    }
+
+    /// Keeps the results of a draft. If solc gave no answer, the build asks again.
+    fn keep(&mut self, drafted: Option<Finished>) {
+        if let Some(Finished { cache, failures, .. }) = drafted {
+            self.compiler.cache.merge(cache);
+            self.compiler.failures.merge(failures);
         }
     }
 
@@ -181,14 +240,7 @@ impl IncrementalCompiler {
         is_cancelled: &dyn Fn() -> bool,
     ) -> (Build, Vec<String>) {
         let (mut compilation, mut units) = self.compiler.begin(project, graph);
-        let mut inlining = Inlining::of(graph, names);
-        let tests = tests(project, graph, &inlining, &units);
-        let versions: BTreeMap<_, _> =
-            units.iter().map(|unit| (unit.id, (unit.candidates.front(), unit.profile))).collect();
-        for test in tests.iter().filter(|test| !self.unlinkable.contains(graph.closures.name(**test))) {
-            inlining.link(graph, *test, |file| versions.get(&file) == versions.get(test));
-        }
-        let inlining = Arc::new(inlining);
+        let (inlining, tests) = self.inlining(project, graph, names, &units);
         let mut backlog = Backlog::default();
         if project.compiler.via_ir {
             backlog.via_ir = self.choose_fast(&mut compilation, &inlining, &mut units, &tests);
@@ -221,6 +273,38 @@ impl IncrementalCompiler {
             self.schedule(project, graph, inlining, &backlog);
         }
         (build, unlinkable)
+    }
+
+    /// What the code of each file depends on, and the files that no save waits for.
+    fn inlining(
+        &self,
+        project: &Project,
+        graph: &Graph,
+        names: Vec<Arc<Names>>,
+        units: &[PendingFile],
+    ) -> (Arc<Inlining>, BTreeSet<FileId>) {
+        let mut inlining = Inlining::of(graph, names);
+        let tests = tests(project, graph, &inlining, units);
+        let versions: BTreeMap<_, _> =
+            units.iter().map(|unit| (unit.id, (unit.candidates.front(), unit.profile))).collect();
+        for test in tests.iter().filter(|test| !self.unlinkable.contains(graph.closures.name(**test))) {
+            inlining.link(graph, *test, |file| versions.get(&file) == versions.get(test));
+        }
+        (Arc::new(inlining), tests)
+    }
+
+    /// The job for some files that share a compiler and its settings.
+    fn job(&self, project: &Project, graph: &Arc<Graph>, inlining: Arc<Inlining>, files: &[&Uncached]) -> Job {
+        Job {
+            project: project.clone(),
+            graph: graph.clone(),
+            inlining,
+            solc: files[0].solc.clone(),
+            profile: files[0].profile,
+            how: files[0].how,
+            files: files.iter().map(|file| (file.id, file.key.clone())).collect(),
+            cache: self.compiler.cache.clone(),
+        }
     }
 
     /// Switches the files without a via-IR build to the fast one. Returns those that the background is to build with via-IR.
@@ -289,17 +373,8 @@ impl IncrementalCompiler {
     fn schedule(&mut self, project: &Project, graph: &Arc<Graph>, inlining: Arc<Inlining>, backlog: &Backlog) {
         self.running.take_if(|(_, files)| !backlog.urgent().iter().any(|file| files.contains_key(&file.key)));
         let next = backlog.next(graph, &self.changed, self.open.as_deref());
-        if let Some(first) = next.first().filter(|_| self.running.is_none()) {
-            let job = Job {
-                project: project.clone(),
-                graph: graph.clone(),
-                inlining,
-                solc: first.solc.clone(),
-                profile: first.profile,
-                how: first.how,
-                files: next.iter().map(|file| (file.id, file.key.clone())).collect(),
-                cache: self.compiler.cache.clone(),
-            };
+        if !next.is_empty() && self.running.is_none() {
+            let job = self.job(project, graph, inlining, &next);
             let names = next.iter().map(|file| (file.key.clone(), graph.closures.name(file.id).to_owned()));
             self.running = Some((self.background.run(job), names.collect()));
         }

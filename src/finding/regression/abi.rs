@@ -1,4 +1,4 @@
-//! Typed calls for a generated test. The test declares the functions and structs that it uses, so that it needs no import for them and
+//! Typed calls for a generated test that cannot import the project's types. The test declares the functions and structs that it uses, so that it needs no import for them and
 //! works whichever compiler built the callee.
 
 use super::layout::{grouped, wrapped};
@@ -33,10 +33,11 @@ impl Declaration {
     }
 }
 
-/// A call through a declared interface.
+/// A call of a function by its name.
 #[derive(Debug)]
 pub(super) struct TypedCall {
-    pub(super) interface: String,
+    /// The callee as a contract: `vault`, `Vault(target)`.
+    pub(super) receiver: String,
     pub(super) function: String,
     pub(super) arguments: Vec<String>,
 }
@@ -68,7 +69,7 @@ impl Abi {
         &mut self,
         (instance, function): (&Instance, &Function),
         values: &[Value],
-        creates: bool,
+        (address, creates): (&str, bool),
         names: Names<'_>,
     ) -> Option<TypedCall> {
         let is_overload = |other: &Function| {
@@ -88,11 +89,12 @@ impl Abi {
         let head = format!("function {}", function.name);
         let declaration = wrapped(4, &head, &parameters, &format!(" external{payable}{returns};")).join("\n");
         let interface = format!("{}Abi", word(&instance.contract));
-        let functions = self.interfaces.entry(interface.clone()).or_default();
+        let receiver = format!("{interface}({address})");
+        let functions = self.interfaces.entry(interface).or_default();
         if creates || !functions.contains_key(&function.signature) {
             functions.insert(function.signature.clone(), declaration);
         }
-        Some(TypedCall { interface, function: function.name.clone(), arguments })
+        Some(TypedCall { receiver, function: function.name.clone(), arguments })
     }
 
     /// Expressions with explicit types, for `abi.encode`; `None` if the values have to be written as bytes.
@@ -204,7 +206,7 @@ fn fit(inputs: &[Parameter]) -> bool {
     inputs.len() <= most && inputs.iter().all(|input| !input.ty.to_string().contains("function"))
 }
 
-fn is_identifier(name: &str) -> bool {
+pub(super) fn is_identifier(name: &str) -> bool {
     !name.is_empty() && KEYWORDS.split(' ').all(|keyword| keyword != name)
 }
 
@@ -213,7 +215,7 @@ fn word(text: &str) -> String {
 }
 
 /// An exact integer literal: `1500`, `86_400`, `15e17`.
-fn integer(digits: &str) -> String {
+pub(super) fn integer(digits: &str) -> String {
     let front = digits.trim_end_matches('0');
     match digits.len() - front.len() {
         zeros @ 6.. => format!("{front}e{zeros}"),

@@ -25,7 +25,7 @@ pub(super) fn sources(harness: &Harness) -> BTreeSet<SourceId> {
 }
 
 /// Whether the pragmas of a file and of all its imports allow this compiler.
-fn compiles_with(build: &Build, source: SourceId, solc: &Version) -> bool {
+pub(super) fn compiles_with(build: &Build, source: SourceId, solc: &Version) -> bool {
     let (mut seen, mut open) = (BTreeSet::from([source]), vec![source]);
     while let Some(source) = open.pop().map(|id| build.source(id)) {
         if !pragmas(&source.text)

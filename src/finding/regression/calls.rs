@@ -1,22 +1,25 @@
 //! Turns the transactions of a finding into the calls of a test, and keeps track of the expression for each address.
 
 use super::{
-    abi::Abi,
+    abi::{Abi, TypedCall},
     inheriting,
     layout::Data,
     replay::{CreatedContract, ReplayedStep},
-    write::{Call, CallBack, Does, Expect, Form, QUESTION, Reacting, Suite},
+    source_types::SourceTypes,
+    write::{Call, CallBack, Code, Does, Expect, Form, QUESTION, Reacting, Suite},
 };
 use crate::{
     evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER, Snapshot, signatures::Signature},
     finding::story::wait,
     harness::{Action, Harness},
-    input::{Deed, FunctionKind, InstanceId, Parameter, Reaction, Transaction, Value},
+    input::{Deed, Deployment, FunctionKind, InstanceId, Parameter, Reaction, Transaction, Value, print::Names},
     oracle::{Evidence, Expected},
 };
 use alloy_json_abi::{InternalType, Param};
 use alloy_primitives::{Address, hex};
 use std::{cell::RefCell, collections::BTreeMap};
+
+const WITH_SELECTOR: &str = "abi.encodeWithSelector";
 
 /// Names that the test file uses itself.
 pub(super) const RESERVED: &[&str] = &[
@@ -86,6 +89,8 @@ pub(super) struct Writer<'a> {
     /// The variables of the inherited test contract, as they are before the current call.
     inherited: BTreeMap<Address, String>,
     pub(super) abi: RefCell<Abi>,
+    /// The project's types, if the test imports them.
+    types: Option<RefCell<SourceTypes<'a>>>,
     /// Whether `setUp()` or a test function ran since the last direct call, and may have left a prank open.
     may_prank: bool,
 }
@@ -93,7 +98,41 @@ pub(super) struct Writer<'a> {
 impl<'a> Writer<'a> {
     pub(super) fn new(harness: &'a Harness, suite: &'a Suite) -> Self {
         let (named, variables, inherited, abi) = Default::default();
-        Self { harness, suite, named, variables, inherited, abi, may_prank: true }
+        let types = suite.style.imports_types.then(|| {
+            let parent = inheriting::parent(harness);
+            let inherited = Vec::from_iter(parent.into_iter().flat_map(inheriting::state_variables));
+            let accounts = suite.accounts.iter().map(|account| account.name.clone());
+            let taken = inherited.iter().map(|(name, _)| (*name).to_owned()).chain(accounts);
+            let mut types = SourceTypes::new(harness, &parent.unwrap_or(harness.compiled()).solc, taken);
+            for (name, ty) in inherited {
+                ty.strip_prefix("contract ").into_iter().for_each(|contract| types.know(name, contract));
+            }
+            RefCell::new(types)
+        });
+        Self { harness, suite, named, variables, inherited, abi, types, may_prank: true }
+    }
+
+    /// Writes something with the project's types, if the test imports them.
+    pub(super) fn with_types<T>(&self, write: impl FnOnce(&mut SourceTypes<'a>, Names<'_>) -> Option<T>) -> Option<T> {
+        write(&mut self.types.as_ref()?.borrow_mut(), &|address| self.name(address))
+    }
+
+    /// The statements that build the arguments which were written since the last call.
+    pub(super) fn take_statements(&self) -> Vec<String> {
+        self.with_types(|types, _| Some(std::mem::take(&mut types.statements))).unwrap_or_default()
+    }
+
+    /// Creates an instance with `new` into a local variable of its type, if the test can name that.
+    pub(super) fn create(&mut self, deployment: &Deployment) -> Option<Code> {
+        let instance = self.harness.calls.instance(deployment.instance);
+        let (alias, arguments, variable) = self.with_types(|types, names| {
+            let (alias, arguments) = types.creation(deployment.instance, &deployment.arguments, names)?;
+            let variable = types.local(&instance.name);
+            types.know(&variable, &alias);
+            Some((alias, arguments, variable))
+        })?;
+        self.named.insert(instance.address, format!("address({variable})"));
+        Some(Code::Typed { alias, arguments, variable, statements: self.take_statements() })
     }
 
     /// The expression for an account, or for an instance that exists by now.
@@ -107,10 +146,6 @@ impl<'a> Writer<'a> {
     /// The expression for an address, or else its literal.
     pub(super) fn address(&self, address: Address) -> String {
         self.name(address).unwrap_or_else(|| address.to_string())
-    }
-
-    fn instance(&self, id: InstanceId) -> String {
-        self.address(self.harness.calls.instance(id).address)
     }
 
     /// Names an instance that was deployed.
@@ -172,6 +207,7 @@ impl<'a> Writer<'a> {
             moment: (then != now).then(|| (then, wait(transaction))),
             creates: created.map(|created| self.name_of_created(created)),
             reaction: transaction.reaction.as_deref().map(|reaction| Box::new(self.reacting(reaction, transaction))),
+            statements: self.take_statements(),
         };
         if let (Some(created), Some(name)) = (created, &call.creates) {
             self.declare(created.address, name.clone());
@@ -185,8 +221,22 @@ impl<'a> Writer<'a> {
         if !function.is_payable() && !transaction.value.is_zero() {
             return None;
         }
+        let address = self.callee(transaction);
+        if self.types.is_some() && creates {
+            return None;
+        }
+        let imported = self.with_types(|types, names| types.call(transaction, &address, names));
+        let imported =
+            imported.map(|(receiver, arguments)| TypedCall { receiver, function: function.name.clone(), arguments });
         let names = |address| self.name(address);
-        self.abi.borrow_mut().call((instance, function), &transaction.arguments, creates, &names).map(Form::Typed)
+        let declared =
+            || self.abi.borrow_mut().call((instance, function), &transaction.arguments, (&address, creates), &names);
+        imported.or_else(declared).map(Form::Typed)
+    }
+
+    /// The expression for the address that a transaction calls.
+    fn callee(&self, call: &Transaction) -> String {
+        self.address(call.at.unwrap_or(self.harness.calls.instance(call.call.target).address))
     }
 
     /// The call of an inherited test function. Only an internal call stays under a prank that `setUp()` left open.
@@ -203,19 +253,36 @@ impl<'a> Writer<'a> {
             let declared = declared.find(|declared| Some(declared.selector().0) == function.selector)?;
             source_arguments(&declared.inputs, &self.literals(&transaction.arguments, &function.inputs)?)
         };
-        match (must_succeed && inheriting::is_callable(self.harness, transaction.call)).then(arguments).flatten() {
-            Some(arguments) => Form::Internal(function.name.clone(), arguments),
-            None => Form::Delegated(self.data(transaction)),
+        let parent = inheriting::parent_id(self.harness);
+        let imported = || self.with_types(|types, names| types.inherited(parent?, transaction, names));
+        let has_values = function.inputs.iter().all(|input| super::abi::is_value_type(&input.ty));
+        let is_internal = must_succeed && inheriting::is_public(self.harness, transaction.call);
+        if let Some(arguments) = is_internal.then(|| imported().or_else(|| has_values.then(arguments)?)).flatten() {
+            return Form::Internal(function.name.clone(), arguments);
         }
+        let is_overloaded = inheriting::parent(self.harness)
+            .and_then(|it| it.abi.function(&function.name))
+            .is_none_or(|it| it.len() > 1);
+        Form::Delegated(match (!is_overloaded).then(imported).flatten() {
+            Some(arguments) => {
+                Data::Encoded(WITH_SELECTOR, [vec![format!("this.{}.selector", function.name)], arguments].concat())
+            }
+            None => self.untyped_data(transaction),
+        })
     }
 
     /// The calldata, readable where the arguments can be written as expressions.
     fn data(&self, transaction: &Transaction) -> Data {
+        let typed = self.with_types(|types, names| types.encoded(transaction, &self.callee(transaction), names));
+        typed.map_or_else(|| self.untyped_data(transaction), |arguments| Data::Encoded(WITH_SELECTOR, arguments))
+    }
+
+    fn untyped_data(&self, transaction: &Transaction) -> Data {
         let function = self.harness.calls.function(transaction.call);
         let raw = || Data::Raw(transaction.calldata(&self.harness.calls));
         let (encoder, first) = match (function.kind, function.selector) {
             (FunctionKind::Answer, Some(selector)) => {
-                ("abi.encodeWithSelector", format!("bytes4({})", hex::encode_prefixed(selector)))
+                (WITH_SELECTOR, format!("bytes4({})", hex::encode_prefixed(selector)))
             }
             (FunctionKind::Function, _) => ("abi.encodeWithSignature", format!("\"{}\"", function.signature)),
             _ => return raw(),
@@ -235,11 +302,8 @@ impl<'a> Writer<'a> {
             Deed::Repeat => Ok(transaction),
             Deed::Call(call) => Ok(&**call),
         };
-        let target = |call: &Transaction| match call.at {
-            Some(at) => names(at).unwrap_or_else(|| at.to_string()),
-            None => self.instance(call.call.target),
-        };
-        let written = |call: &Transaction| CallBack { target: target(call), value: call.value, data: self.data(call) };
+        let written =
+            |call: &Transaction| CallBack { target: self.callee(call), value: call.value, data: self.data(call) };
         Reacting {
             answer: reaction.answer,
             account: names(reaction.account).unwrap_or_else(|| reaction.account.to_string()),

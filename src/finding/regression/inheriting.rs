@@ -1,9 +1,8 @@
 //! A generated test inherits the test contract whose `setUp()` makes the world. This module finds the expressions by which it refers
 //! to that world: addresses change whenever `setUp()` deploys one more contract.
 
-use super::abi::is_value_type;
 use crate::{
-    compile::{Build, Contract},
+    compile::{Build, Contract, ContractId},
     evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS},
     finding::{confirm::shows, model::Finding},
     harness::{Harness, HarnessKind},
@@ -38,11 +37,26 @@ pub(super) fn sequence(finding: &Finding) -> Sequence {
     if is_shown { sequence } else { finding.sequence.clone() }
 }
 
-/// Whether a derived contract can call this function internally, with literals as arguments.
-pub(super) fn is_callable(harness: &Harness, call: CallId) -> bool {
+/// The id of the [`parent`].
+pub(super) fn parent_id(harness: &Harness) -> Option<ContractId> {
+    let parent = parent(harness)?;
+    harness.build.find_contract(&harness.build.source(parent.source).name, &parent.name)
+}
+
+/// The name and the type of each state variable of a contract.
+pub(super) fn state_variables(contract: &Contract) -> impl Iterator<Item = (&str, &str)> {
+    contract.storage.iter().flat_map(|layout| {
+        layout
+            .storage
+            .iter()
+            .filter_map(|it| Some((it.label.as_str(), layout.types.get(&it.storage_type)?.label.as_str())))
+    })
+}
+
+/// Whether a derived contract can call this function internally.
+pub(super) fn is_public(harness: &Harness, call: CallId) -> bool {
     let Some((source, span)) = harness.definition(call) else { return false };
     Definition::at(&harness.build.source(source).text, span).is("public")
-        && harness.calls.function(call).inputs.iter().all(|input| is_value_type(&input.ty))
 }
 
 /// Expressions of type `address` for the parent and for the addresses in its visible state variables.

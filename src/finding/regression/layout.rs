@@ -140,8 +140,23 @@ impl Lines {
             return;
         }
         let head = format!("{results} {callee}");
+        let is_long = width(8, &head) + expression.len() + 3 > WIDTH;
+        // A chain of two calls is broken before the dot.
+        let chain = callee.rsplit_once(").").filter(|_| is_long && !callee.contains('{'));
+        if let Some((receiver, method)) = chain {
+            self.line(&format!("{results} {receiver})"));
+            let whole = format!(".{method}({expression});");
+            let lines = match data {
+                Data::Encoded(function, arguments) if width(12, &whole) > WIDTH => {
+                    let inner = wrapped(16, function, arguments, "").into_iter().map(|line| format!("    {line}"));
+                    [format!(".{method}(")].into_iter().chain(inner).chain([");".to_owned()]).collect()
+                }
+                _ => wrapped(12, &format!(".{method}"), &[expression], ";"),
+            };
+            return lines.iter().for_each(|line| self.line(&format!("    {line}")));
+        }
         match data {
-            Data::Encoded(function, arguments) if width(8, &head) + expression.len() + 3 > WIDTH => {
+            Data::Encoded(function, arguments) if is_long => {
                 self.line(&format!("{head}("));
                 for line in wrapped(12, function, arguments, "") {
                     self.line(&format!("    {line}"));

@@ -6,6 +6,14 @@ use crate::input::print::solidity_string;
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
 
+/// The name and text of each support function that checks can call.
+pub(super) const SUPPORT: [(&str, &str); 4] = [
+    ("_ask", include_str!("support/ask.sol")),
+    ("_forceWei", include_str!("support/force_wei.sol")),
+    ("_wordAt", include_str!("support/word_at.sol")),
+    ("_eventsHash", include_str!("support/events.sol")),
+];
+
 /// Something that holds after the last call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Assertion {
@@ -69,13 +77,7 @@ impl Pin {
 
     /// The name and text of each support function that it calls.
     pub(super) fn support(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
-        let all = [
-            ("_ask", include_str!("support/ask.sol")),
-            ("_forceWei", include_str!("support/force_wei.sol")),
-            ("_wordAt", include_str!("support/word_at.sol")),
-            ("_eventsHash", include_str!("support/events.sol")),
-        ];
-        all.into_iter().filter(|(name, _)| self.before.contains(name) || self.after.contains(name))
+        SUPPORT.into_iter().filter(|(name, _)| self.before.contains(name) || self.after.contains(name))
     }
 }
 

@@ -3,16 +3,18 @@
 
 use super::{
     artifacts,
-    calls::{RESERVED, Writer, instance_name, source_arguments},
+    calls::{RESERVED, Writer, instance_name},
+    deployments,
     error::RegressionError,
     inheriting,
     layout::Data,
     pin::{Assertion, Pin},
     replay::Replayed,
+    source_types::Provider,
+    style::Style,
+    support_file,
     test_steps::deployed_sources,
-    write::{
-        Account, Call, Code, Creation, Does, Expect, Given, Import, Other, Place, Preparation, QUESTION, Suite, Test,
-    },
+    write::{Account, Call, Does, Expect, Given, Import, Preparation, QUESTION, Suite, Test},
 };
 use crate::{
     compile::{Contract, Source},
@@ -23,15 +25,15 @@ use crate::{
     finding::model::Finding,
     harness::{Harness, HarnessKind},
     input::{
-        CallId, Deployment, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
+        CallId, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
         print::{on_one_line, solidity_string},
     },
     oracle::{Cause, Evidence, Expected, Getter, is_stated},
     project::{Layout, Project, SolcChoice},
     syntax::tokens::pragmas,
-    world::{ACTORS, Actor, World},
+    world::{ACTORS, Actor},
 };
-use alloy_primitives::{Address, hex};
+use alloy_primitives::Address;
 use foundry_compilers::resolver::parse::SolData;
 use revm::bytecode::opcode;
 use semver::{Version, VersionReq};
@@ -39,6 +41,9 @@ use std::path::{Component, Path};
 
 /// The oldest compiler that tests are written for: the first with both `abicoder v2` and `unicode` strings.
 pub(super) const OLDEST: Version = Version::new(0, 7, 5);
+
+/// The most contracts of a world that become local variables.
+const MAX_LOCALS: usize = 6;
 
 /// The message with which a test that pins a behaviour fails.
 pub(super) const PIN_MESSAGE: &str = "the pinned behaviour changed";
@@ -62,7 +67,16 @@ struct Purpose<'a> {
 
 impl Plan {
     /// Plans the test of a finding for the file at `path`.
-    pub(super) fn new(path: &Path, finding: &Finding, project: &Project) -> Result<Self, RegressionError> {
+    pub(super) fn new(
+        (path, style): (&Path, Style),
+        finding: &Finding,
+        project: &Project,
+    ) -> Result<Self, RegressionError> {
+        if finding.harness.build.source(finding.harness.compiled().source).is_generated_test() {
+            return Err(RegressionError::NotVisible {
+                why: "it is the failure of a generated test, which needs no other",
+            });
+        }
         let sequence = inheriting::sequence(finding);
         let replay =
             Replayed::of(&finding.harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
@@ -73,15 +87,17 @@ impl Plan {
             None => replay.evidence(finding)?,
         };
         let title = format!("Finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
-        let comment = std::iter::once(title).chain(finding.summary().to_text().lines().map(str::to_owned)).collect();
+        // Calls with the project's own types say what they do.
+        let story = if style.imports_types { String::new() } else { finding.summary().to_text() };
+        let comment = std::iter::once(title).chain(story.lines().map(str::to_owned)).collect();
         let (name, message) = (name(finding), message(finding));
         let purpose = Purpose { name, comment, message, evidence, finding: Some(finding), assertions: law.as_slice() };
-        Self::of(path, &sequence, &replay, purpose, project)
+        Self::of((path, style), &sequence, &replay, purpose, project)
     }
 
     /// Plans a test that pins what the last call of a sequence does.
     pub(super) fn pinning(
-        path: &Path,
+        file: (&Path, Style),
         (harness, sequence): (&Harness, &Sequence),
         (name, expected): (String, String),
         assertions: &[Assertion],
@@ -92,7 +108,7 @@ impl Plan {
         // As for a property, the last call is a low-level one that keeps its result.
         let evidence = Evidence::Broken(Expected::True);
         Self::of(
-            path,
+            file,
             sequence,
             &replay,
             Purpose { name, comment, message, evidence, finding: None, assertions },
@@ -101,7 +117,7 @@ impl Plan {
     }
 
     fn of(
-        path: &Path,
+        (path, style): (&Path, Style),
         sequence: &Sequence,
         replay: &Replayed<'_>,
         purpose: Purpose<'_>,
@@ -129,6 +145,7 @@ impl Plan {
             }
             None => importing(path, harness),
         };
+        (suite.style, suite.support) = (style, import_path(path, &support_file::path(path, project)));
         let sources = match suite.parent {
             None => artifacts::sources(harness),
             Some(_) => {
@@ -160,6 +177,10 @@ impl Plan {
                 after.push(Preparation::Call(Box::new(writer.test_step(call, replayed))));
             }
         }
+        // Via-IR compiles a contract again for each `new`, and each variable takes a stack slot.
+        let may_create = !project.compiler.via_ir
+            && sequence.setup.deployments().count() <= MAX_LOCALS
+            && !matches!(evidence, Evidence::Reads(_));
         for (step, replayed) in setup.iter().zip(&replay.steps).filter(|_| given.is_none()) {
             let prepared = match step {
                 SetupStep::Deploy(deployment)
@@ -167,14 +188,12 @@ impl Plan {
                         && (transactions.is_empty()
                             || !is_etched(harness) && Signer::at(deployment.sender).is_none()) =>
                 {
-                    creation = Some(self::creation(&writer, deployment, project, alias.clone()));
-                    writer.deployed(InstanceId::MAIN);
+                    let may_create = may_create && !transactions.is_empty();
+                    creation = Some(deployments::main(&mut writer, deployment, project, &alias, may_create));
                     continue;
                 }
                 SetupStep::Deploy(deployment) => {
-                    let other = other(&writer, deployment, project);
-                    writer.deployed(deployment.instance);
-                    Preparation::Deploy(Box::new(other))
+                    Preparation::Deploy(Box::new(deployments::other(&mut writer, deployment, project, may_create)))
                 }
                 SetupStep::Call(transaction) => {
                     Preparation::Call(Box::new(writer.call(transaction, replayed, Expect::Success)))
@@ -196,7 +215,13 @@ impl Plan {
         let is_unpranked =
             harness.kind() == HarnessKind::Test && transactions.iter().any(|call| call.sender == TEST_ADDRESS);
         let reads_origin = reads_origin && !is_unpranked;
+        let imports = writer.with_types(|types, _| Some(std::mem::take(&mut types.imports))).unwrap_or_default();
+        let provided = |(name, provider)| match provider {
+            Provider::Source(id) => (name, import_path(path, &harness.build.source(id).path)),
+            Provider::SupportFile => (name, suite.support.clone()),
+        };
         let test = Test {
+            imports: imports.into_iter().map(provided).collect(),
             name,
             comment,
             before,
@@ -244,6 +269,8 @@ fn of_code(harness: &Harness, note: String) -> Suite {
         chain_id: harness.world.genesis.chain_id(),
         note,
         accounts: accounts(harness),
+        style: Style::default(),
+        support: String::new(),
     }
 }
 
@@ -432,80 +459,6 @@ fn alias(name: &str, accounts: &[Account]) -> String {
     if taken { format!("{name}Subject") } else { name.to_owned() }
 }
 
-/// The deployment of another instance. Each has the same address as in the world, so that instances that refer to each other
-/// still do.
-fn other(writer: &Writer<'_>, deployment: &Deployment, project: &Project) -> Other {
-    let Writer { harness, suite, .. } = writer;
-    let names = |address| writer.name(address);
-    let instance = harness.calls.instance(deployment.instance);
-    let literals = writer.literals(&deployment.arguments, &instance.interface.constructor.inputs);
-    let sender = names(deployment.sender).unwrap_or_else(|| deployment.sender.to_string());
-    let code = Code::Bytes {
-        creation: creation_code(harness, deployment.instance, project),
-        arguments: encoded(deployment, literals),
-    };
-    let note = match instance.origin {
-        Origin::Deployed | Origin::Created | Origin::SetUp => None,
-        Origin::StandIn => Some(format!("A stub of {}. A direct call sets its return value.", instance.contract)),
-        Origin::Proxy(implementation) => {
-            Some(format!("A proxy (ERC-1967) of {}.", instance_name(suite, harness, implementation)))
-        }
-    };
-    let name = instance_name(suite, harness, deployment.instance);
-    let creation = Creation { sender, value: deployment.value, code };
-    let place =
-        if World::is_at_fixed_address(deployment.instance, &harness.calls) || Signer::at(deployment.sender).is_some() {
-            Place::Fixed(instance.address)
-        } else {
-            Place::Nonce(deployment.instance.0)
-        };
-    Other { name, note, place, creation }
-}
-
-/// The creation code of an instance, as an expression: that of a contract is read from its artifact.
-fn creation_code(harness: &Harness, instance: InstanceId, project: &Project) -> String {
-    let Some(contract) = harness.deployed_contract(instance) else {
-        return format!("hex\"{}\"", hex::encode(harness.world.creation(instance)));
-    };
-    let contract = harness.build.contract(contract);
-    let source = project.relative(&harness.build.source(contract.source).path);
-    format!("vm.getCode({})", solidity_string(&format!("{source}:{}", contract.name)))
-}
-
-/// The encoded arguments of a deployment, readable where they can be written as literals.
-fn encoded(deployment: &Deployment, literals: Option<Vec<String>>) -> Data {
-    literals.map_or_else(
-        || {
-            let mut bytes = Vec::new();
-            deployment.encode_into(&mut bytes);
-            Data::Raw(bytes)
-        },
-        |literals| Data::Encoded("abi.encode", literals),
-    )
-}
-
-fn creation(writer: &Writer<'_>, deployment: &Deployment, project: &Project, alias: String) -> Creation {
-    let Writer { harness, suite, .. } = writer;
-    let contract = harness.compiled();
-    let names = |address| writer.name(address);
-    let sender = names(deployment.sender).unwrap_or_else(|| deployment.sender.to_string());
-    let literals = writer.literals(&deployment.arguments, &harness.interface().constructor.inputs);
-    let inputs = contract.abi.constructor.as_ref().map_or(&[][..], |constructor| &constructor.inputs);
-    let typed = literals.as_ref().and_then(|literals| source_arguments(inputs, literals));
-    let is_proxy = harness.calls.main().origin != Origin::Deployed;
-    let code = match (&suite.import, typed) {
-        (Some(_), Some(arguments)) if !is_proxy => Code::New { alias, arguments },
-        (import, _) => {
-            let creation = match import {
-                Some(_) if !is_proxy => format!("type({alias}).creationCode"),
-                _ => creation_code(harness, deployment.instance, project),
-            };
-            Code::Bytes { creation, arguments: encoded(deployment, literals) }
-        }
-    };
-    Creation { sender, value: deployment.value, code }
-}
-
 /// Checks that the compiler is new enough for tests; a contract for an older compiler needs a newer one installed beside
 /// it.
 fn check_compiler(project: &Project) -> Result<(), RegressionError> {
@@ -542,7 +495,7 @@ fn note(project: &Project, source: &Source) -> String {
 }
 
 /// The import path from the file at `from` to the file at `to`.
-fn import_path(from: &Path, to: &Path) -> String {
+pub(crate) fn import_path(from: &Path, to: &Path) -> String {
     let (from, to): (Vec<_>, Vec<_>) =
         (from.parent().unwrap_or(from).components().collect(), to.components().collect());
     let shared = from.iter().zip(&to).take_while(|(from, to)| from == to).count();

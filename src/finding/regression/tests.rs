@@ -1,6 +1,7 @@
 use super::{
+    append::append,
     layout::Data,
-    write::{Account, Call, Code, Creation, Expect, Form, Import},
+    write::{Account, Call, Code, Creation, Expect, Form, Import, Suite, Test},
     *,
 };
 use crate::{evm::Moment, oracle::Evidence};
@@ -13,6 +14,8 @@ fn suite() -> Suite {
         balance: U256::from(1),
     };
     Suite {
+        style: Default::default(),
+        support: String::new(),
         chain_id: 1,
         contract: "Vault".to_owned(),
         name: "VaultBellwetherTest".to_owned(),
@@ -30,6 +33,7 @@ fn suite() -> Suite {
 fn test(function: &str, line: u32) -> Test {
     let data = Data::Encoded("abi.encodeWithSignature", vec![format!("\"{function}()\"")]);
     Test {
+        imports: Default::default(),
         name: "test_regression_assertion_skim".to_owned(),
         comment: vec![format!("Found at {line}.")],
         before: Vec::new(),
@@ -50,6 +54,7 @@ fn test(function: &str, line: u32) -> Test {
             moment: None,
             creates: None,
             reaction: None,
+            statements: Vec::new(),
         }],
         evidence: Evidence::Reverts(1),
         subject: "target".to_owned(),

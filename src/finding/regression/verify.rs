@@ -60,15 +60,15 @@ enum Ending {
     NotRun(String),
 }
 
-/// Compiles `text` as the file at `path`, and runs its test function `name`.
+/// Compiles these texts as the files at their paths, and runs the test function `name` of the first.
 pub(super) fn verify(
     finding: &Finding,
     project: &Project,
     compiler: &mut Compiler,
-    file: (&Path, &str),
+    files: &[(&Path, &str)],
     name: &str,
 ) -> Result<Verified, VerifyError> {
-    match compile_and_run((&finding.harness, &finding.sequence), project, compiler, file, name)? {
+    match compile_and_run((&finding.harness, &finding.sequence), project, compiler, files, name)? {
         Ending::Passed => Err(VerifyError::Green),
         Ending::Failed(outcome) if is_the_finding(finding, &outcome) => Ok(Verified::Red),
         Ending::Failed(outcome) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
@@ -85,7 +85,7 @@ pub(crate) fn verify_pin(
     name: &str,
     is_current: bool,
 ) -> Result<Verified, VerifyError> {
-    match compile_and_run(calls, project, compiler, file, name)? {
+    match compile_and_run(calls, project, compiler, &[file], name)? {
         Ending::Passed if is_current => Ok(Verified::Green),
         Ending::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
         Ending::Failed(outcome) if !is_current && says(&outcome, PIN_MESSAGE) => Ok(Verified::Red),
@@ -98,7 +98,7 @@ fn compile_and_run(
     (harness, sequence): (&Harness, &Sequence),
     project: &Project,
     compiler: &mut Compiler,
-    (path, text): (&Path, &str),
+    files: &[(&Path, &str)],
     name: &str,
 ) -> Result<Ending, VerifyError> {
     // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
@@ -109,7 +109,8 @@ fn compile_and_run(
     let linked: Vec<ContractId> = deployed.filter(is_linked).collect();
     let sources = linked.iter().map(|id| harness.build.source(harness.build.contract(*id).source));
     let mut texts: BTreeMap<_, _> = sources.map(|source| (source.path.clone(), source.text.clone())).collect();
-    texts.insert(path.to_owned(), text.into());
+    texts.extend(files.iter().map(|(path, text)| (path.to_path_buf(), Arc::from(*text))));
+    let path = files[0].0;
     let build = Arc::new(compiler.build_texts(&settings(harness, project), &texts));
     let is_test = |id: &ContractId| {
         let contract = build.contract(*id);

@@ -8,15 +8,19 @@ use super::{
     abi::{Abi, TypedCall},
     layout::{Data, Lines, comment_line, grouped, path_string},
     pin::Pin,
+    style::Style,
+    support::{CHEATCODES, MOCKS, RECENT_CHEATCODES, Support},
+    support_file::{self, BASE, HELPERS},
 };
 use crate::{
-    evm::{CHEATCODE_ADDRESS, Moment},
+    evm::{CHEATCODE_ADDRESS, Moment, START},
     input::print::amount,
     oracle::Evidence,
     syntax::tokens::{renamed, tokens},
+    world::{ACTORS, INITIAL_BALANCE},
 };
 use alloy_primitives::{Address, U256};
-use std::fmt::Write;
+use std::{collections::BTreeMap, fmt::Write};
 
 /// Gas given to a call that may burn all of it, and the least gas such a call burns; chosen by hand.
 const GAS: (&str, &str) = ("10_000_000", "9_000_000");
@@ -46,6 +50,9 @@ pub(super) struct Suite {
     pub(super) chain_id: u64,
     /// A note for users about running them.
     pub(super) note: String,
+    pub(super) style: Style,
+    /// The import path of the support file.
+    pub(super) support: String,
 }
 
 /// The import of the tested contract.
@@ -94,6 +101,8 @@ pub(super) struct Test {
     /// State variables for the contracts that it deploys. As locals, those of a large world would not fit the stack.
     pub(super) variables: Vec<String>,
     pub(super) abi: Abi,
+    /// The names that it imports, each with the path of its file.
+    pub(super) imports: BTreeMap<String, String>,
 }
 
 /// What a test finds that inherits the setup of a test contract.
@@ -128,6 +137,8 @@ pub(super) struct Other {
 pub(super) enum Place {
     /// Where its sender creates it with this nonce.
     Nonce(u16),
+    /// Wherever its sender creates it next.
+    Anywhere,
     /// At an address that stands in the sources.
     Fixed(Address),
 }
@@ -146,6 +157,8 @@ pub(super) struct Creation {
 pub(super) enum Code {
     /// `new Alias(arguments)`.
     New { alias: String, arguments: Vec<String> },
+    /// `Alias variable = new Alias(arguments)`, after the statements that build the arguments.
+    Typed { alias: String, arguments: Vec<String>, variable: String, statements: Vec<String> },
     /// An expression of type `bytes`, followed by the encoded arguments.
     Bytes { creation: String, arguments: Data },
 }
@@ -168,6 +181,8 @@ pub(super) struct Call {
     pub(super) creates: Option<String>,
     /// What somebody does who is called during it.
     pub(super) reaction: Option<Box<Reacting>>,
+    /// Statements that build its arguments.
+    pub(super) statements: Vec<String>,
 }
 
 /// The syntax of a call.
@@ -230,34 +245,6 @@ pub(super) struct CallBack {
     pub(super) data: Data,
 }
 
-/// A support function that some tests call.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Support {
-    Sign,
-    Create,
-    Deploy,
-    AddressFrom,
-    Refuses,
-    BurnsGas,
-    Bombs,
-    Answers,
-    CallsBack,
-    ThenCalls,
-    AnswersWith,
-    Store,
-    Blocks,
-    Record,
-    Calls,
-    Logs,
-    Says,
-    Slots,
-    Sends,
-    Shares,
-    Delegates,
-    Destroys,
-    Asks,
-}
-
 impl Suite {
     /// A whole file with one test.
     pub(super) fn file(&self, test: &Test) -> String {
@@ -266,6 +253,9 @@ impl Suite {
             let _ = writeln!(text, "pragma {pragma};");
         }
         text.push('\n');
+        if self.style.shares_support {
+            return text + &self.shared_file(test);
+        }
         if let Some(Import { alias, path }) = &self.import {
             let imported = self.parent.as_ref().unwrap_or(&self.contract);
             let name = if alias == imported { alias.clone() } else { format!("{imported} as {alias}") };
@@ -291,6 +281,54 @@ impl Suite {
         text + &self.members(test, |_| false) + "}\n" + &declarations
     }
 
+    /// The imports and the contract of a file that inherits from the support file.
+    fn shared_file(&self, test: &Test) -> String {
+        let bases = self.parent.as_ref().map_or_else(|| BASE.to_owned(), |parent| format!("{parent}, {HELPERS}"));
+        let head = format!("{}\ncontract {} is {bases} {{\n", self.imports(test, |_| false), self.name);
+        let declarations: String = test.abi.declarations().iter().map(|it| format!("\n{}", it.text())).collect();
+        head + &self.members(test, |_| false) + "}\n" + &declarations
+    }
+
+    /// The import statements that a test needs in a file that shares the support file, but for the names and paths that it `knows`.
+    pub(super) fn imports(&self, test: &Test, knows: impl Fn(&str) -> bool) -> String {
+        let mut by_path: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        if let Some(Import { alias, path }) = self.import.as_ref().filter(|it| !knows(&it.alias)) {
+            let imported = self.parent.as_ref().unwrap_or(&self.contract);
+            by_path.entry(path).or_default().push(if alias == imported {
+                alias.clone()
+            } else {
+                format!("{imported} as {alias}")
+            });
+        }
+        let base = (if self.parent.is_some() { HELPERS } else { BASE }, self.support.as_str());
+        let is_own = |name: &str| self.import.as_ref().is_some_and(|import| import.alias == name);
+        let names = test.imports.iter().map(|(name, path)| (name.as_str(), path.as_str()));
+        for (name, path) in std::iter::once(base).chain(names).filter(|(name, _)| !knows(name) && !is_own(name)) {
+            by_path.entry(path).or_default().push(name.to_owned());
+        }
+        let mut text = String::new();
+        for (path, names) in &by_path {
+            let _ = writeln!(text, "import {{{}}} from {};", names.join(", "), path_string(path));
+        }
+        let is_missing = |path: &&String| !by_path.contains_key(path.as_str()) && !knows(&path_string(path));
+        let mut aliases = (1..).map(|number| format!("Artifacts{number}")).filter(|alias| !knows(alias));
+        for (path, alias) in self.artifacts.iter().filter(is_missing).zip(&mut aliases) {
+            let _ = writeln!(text, "import {} as {alias}; // For vm.getCode.", path_string(path));
+        }
+        text
+    }
+
+    /// The accounts and `setUp()` of the support file's base contract.
+    pub(super) fn base_members() -> String {
+        let accounts = Self::fuzzer_accounts();
+        let (constants, body) = (String::from_iter(accounts.iter().map(constant)), set_up_body(&accounts, START, 1));
+        format!("{constants}\n    function setUp() public virtual {{\n{body}    }}\n")
+    }
+
+    fn fuzzer_accounts() -> Vec<Account> {
+        ACTORS.map(|it| Account { name: it.name.to_owned(), address: it.address, balance: INITIAL_BALANCE }).into()
+    }
+
     /// The names of the cheatcode interface and of its instance.
     pub(super) fn vm(&self) -> (&'static str, &'static str) {
         if self.parent.is_some() { OWN_VM } else { ("Vm", "vm") }
@@ -312,20 +350,36 @@ impl Suite {
 
     /// The members of the contract for a test, as far as it does not declare them; `declares` tells whether it has a name.
     pub(super) fn members(&self, test: &Test, declares: impl Fn(&str) -> bool) -> String {
-        let constants: String = self.accounts.iter().filter(|account| !declares(&account.name)).map(constant).collect();
+        let is_shared = self.style.shares_support;
+        let is_inherited = |account: &Account| is_shared && ACTORS.iter().any(|actor| actor.name == account.name);
+        let constants: String =
+            self.accounts.iter().filter(|it| !declares(&it.name) && !is_inherited(it)).map(constant).collect();
         let variables = test.variables.iter().filter(|name| !declares(name));
         let mut members = vec![constants, variables.map(|name| format!("    address {name};\n")).collect()];
-        if self.parent.is_none() && !declares("setUp") {
-            members.push(self.set_up());
-        }
+        members.extend((self.parent.is_none() && !declares("setUp")).then(|| self.set_up()));
         members.push(self.function(test));
-        let support = test.support().into_iter().filter(|it| !declares(it.name()));
+        let support = test.support().into_iter().filter(|it| !is_shared && !declares(it.name()));
         members.extend(support.map(|it| self.with_own_cheatcodes(it.text().to_owned())));
-        let support = test.pin.iter().flat_map(Pin::support).filter(|(name, _)| !declares(name));
+        let support = test.pin.iter().flat_map(Pin::support).filter(|(name, _)| !is_shared && !declares(name));
         members.extend(support.map(|(_, text)| self.with_own_cheatcodes(text.to_owned())));
         members.extend(test.abi.helpers.iter().filter(|(name, _)| !declares(name)).map(|(_, text)| text.clone()));
         members.retain(|text| !text.is_empty());
         members.join("\n")
+    }
+
+    /// The `setUp()` of the contract; empty if that of the support file does it all.
+    fn set_up(&self) -> String {
+        let own = set_up_body(&self.accounts, self.start, self.chain_id);
+        if !self.style.shares_support {
+            return format!("    function setUp() public {{\n{own}    }}\n");
+        }
+        let inherited = set_up_body(&Self::fuzzer_accounts(), START, 1);
+        let more = String::from_iter(own.split_inclusive('\n').filter(|line| !inherited.contains(line)));
+        if more.is_empty() {
+            more
+        } else {
+            format!("    function setUp() public override {{\n        super.setUp();\n{more}    }}\n")
+        }
     }
 
     /// The function of a test.
@@ -335,50 +389,30 @@ impl Suite {
 
     /// A member that calls the cheatcodes under a name that no test contract has, if it is to stand beside those of one.
     fn with_own_cheatcodes(&self, member: String) -> String {
-        if self.parent.is_some() { renamed(&member, "vm", OWN_VM.1) } else { member }
-    }
-
-    fn set_up(&self) -> String {
-        let mut body = Lines::default();
-        body.line(&format!("vm.chainId({});", self.chain_id));
-        body.moment(self.start);
-        for account in &self.accounts {
-            body.line(&format!("vm.deal({}, {});", account.name, grouped(&amount(account.balance))));
+        let own = |member: String, name: &str| {
+            member.replace(&format!("vm.{name}("), &format!("{}.{name}(", support_file::OWN_VM))
+        };
+        match (self.style, &self.parent) {
+            (Style { has_forge_std: true, .. }, _) => RECENT_CHEATCODES.into_iter().fold(member, own),
+            (Style { shares_support: true, .. }, Some(_)) => renamed(&member, "vm", support_file::OWN_VM),
+            (_, Some(_)) => renamed(&member, "vm", OWN_VM.1),
+            (_, None) => member,
         }
-        format!("    function setUp() public {{\n{}    }}\n", body.text)
     }
+}
+
+fn set_up_body(accounts: &[Account], start: Moment, chain_id: u64) -> String {
+    let mut body = Lines::default();
+    body.line(&format!("vm.chainId({chain_id});"));
+    body.moment(start);
+    for account in accounts {
+        body.line(&format!("vm.deal({}, {});", account.name, grouped(&amount(account.balance))));
+    }
+    body.text
 }
 
 /// The interface of the cheatcodes and its instance, in a contract that inherits a test contract.
 const OWN_VM: (&str, &str) = ("BellwetherVm", "BELLWETHER_VM");
-
-/// The cheatcodes that a test file declares, for its first test and for later ones. It does not import forge-std: that is slow to
-/// compile, and older versions lack some of these.
-const CHEATCODES: [&str; 15] = [
-    "chainId(uint256 id) external",
-    "coinbase(address account) external",
-    "deal(address account, uint256 balance) external",
-    "etch(address account, bytes calldata code) external",
-    "fee(uint256 amount) external",
-    "getCode(string calldata artifact) external view returns (bytes memory code)",
-    "prank(address sender) external",
-    "prank(address sender, address origin) external",
-    "prevrandao(uint256 word) external",
-    "roll(uint256 number) external",
-    "setNonceUnsafe(address account, uint64 nonce) external",
-    "stopBroadcast() external",
-    "stopPrank() external",
-    "store(address account, bytes32 slot, bytes32 value) external",
-    "warp(uint256 timestamp) external",
-];
-
-/// The cheatcodes that a file declares only if its first test uses them.
-const MOCKS: [&str; 4] = [
-    "clearMockedCalls() external",
-    "mockCall(address callee, bytes calldata data, bytes calldata result) external",
-    "mockCall(address callee, uint256 value, bytes calldata data, bytes calldata result) external",
-    "mockCallRevert(address callee, bytes calldata data, bytes calldata result) external",
-];
 
 fn name_of(declaration: &str) -> &str {
     declaration.split('(').next().unwrap_or_default()
@@ -438,65 +472,6 @@ impl Test {
 /// Whether code uses this identifier, other than as a member of something.
 fn uses(code: &str, name: &str) -> bool {
     tokens(code).iter().any(|token| token.text == name && !code[..token.start].ends_with('.'))
-}
-
-impl Support {
-    /// The name of the support function.
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Self::Create => "_create",
-            Self::Sign => "_signAt",
-            Self::Deploy => "_deploy",
-            Self::AddressFrom => "_addressFrom",
-            Self::Refuses => "_refuses",
-            Self::BurnsGas => "_burnsGas",
-            Self::Bombs => "_bombs",
-            Self::Answers => "_answers",
-            Self::CallsBack => "_callsBack",
-            Self::ThenCalls => "_thenCalls",
-            Self::AnswersWith => "_answersWith",
-            Self::Store => "_become",
-            Self::Blocks => "_snapshot",
-            Self::Record => "_recordAccesses",
-            Self::Calls => "_revertsInside",
-            Self::Logs => "_hasLoggedFailure",
-            Self::Says => "_says",
-            Self::Slots => "_load",
-            Self::Sends => "_sendingInstructions",
-            Self::Shares => "_shares",
-            Self::Delegates => "_delegatesTo",
-            Self::Destroys => "_destroys",
-            Self::Asks => "askMeanwhile",
-        }
-    }
-
-    fn text(self) -> &'static str {
-        match self {
-            Self::Sign => include_str!("support/sign.sol"),
-            Self::Create => include_str!("support/create.sol"),
-            Self::Deploy => include_str!("support/deploy.sol"),
-            Self::AddressFrom => include_str!("support/address_from.sol"),
-            Self::Refuses => include_str!("support/refuses.sol"),
-            Self::BurnsGas => include_str!("support/burns_gas.sol"),
-            Self::Bombs => include_str!("support/bombs.sol"),
-            Self::Answers => include_str!("support/answers.sol"),
-            Self::CallsBack => include_str!("support/calls_back.sol"),
-            Self::ThenCalls => include_str!("support/then_calls.sol"),
-            Self::AnswersWith => include_str!("support/answers_with.sol"),
-            Self::Store => include_str!("support/store.sol"),
-            Self::Blocks => include_str!("support/blocks.sol"),
-            Self::Record => include_str!("support/record.sol"),
-            Self::Calls => include_str!("support/calls.sol"),
-            Self::Logs => include_str!("support/logs.sol"),
-            Self::Says => include_str!("support/says.sol"),
-            Self::Slots => include_str!("support/slots.sol"),
-            Self::Sends => include_str!("support/sends.sol"),
-            Self::Shares => include_str!("support/shares.sol"),
-            Self::Delegates => include_str!("support/delegates.sol"),
-            Self::Destroys => include_str!("support/destroys.sol"),
-            Self::Asks => include_str!("support/asks.sol"),
-        }
-    }
 }
 
 #[cfg(test)]

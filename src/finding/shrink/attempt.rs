@@ -1,6 +1,7 @@
 //! An [`Attempt`] is one step of the shrinker. This file has the passes that remove calls and lower single words.
 
 use super::caller::Caller;
+use crate::input::print::FEW_FIELDS;
 use crate::{
     evm::DEFAULT_SENDER,
     harness::{Harness, HarnessKind},
@@ -378,10 +379,12 @@ impl Attempt<'_> {
                 let zero = parameter.ty.zero();
                 self.edit(index, |call| call.arguments[argument] = zero);
             }
-            self.shorten(index, argument, &parameter.ty);
+            if !self.best.transactions[index].has_call_at(argument, &self.harness.calls) {
+                self.shorten(index, argument, &parameter.ty);
+            }
         }
         for (field, _) in self.best.transactions[index].words(&self.harness.calls) {
-            if field != Field::Sender {
+            if field != Field::Sender && !self.best.transactions[index].is_nested_call(&field, &self.harness.calls) {
                 self.lower(index, Caller::Sender, &field);
             }
         }
@@ -533,7 +536,10 @@ impl Attempt<'_> {
             let mut candidate = this.best.clone();
             write(&mut candidate, word) && this.keep(candidate)
         };
-        if toward == Toward::Account {
+        if toward == Toward::Unset && (start.is_zero() || attempt(self, U256::ZERO)) {
+            return;
+        }
+        if matches!(toward, Toward::Account | Toward::Unset) {
             // A named account is clearer to a reader than a small number.
             for account in World::senders() {
                 let word = U256::from_be_slice(account.as_slice());
@@ -606,12 +612,15 @@ pub(super) enum Toward {
     SignedZero,
     /// An account of the world.
     Account,
+    /// The zero address, which a large struct does not show, or else an account.
+    Unset,
 }
 
 impl Toward {
     pub(super) fn of(ty: &Type, position: &Position) -> Self {
         if ty.leaf(&position.path).is_some_and(Type::is_address) && position.part == ValuePart::Word {
-            return Self::Account;
+            let is_large = matches!(ty, Type::Tuple { fields, .. } if fields.len() > FEW_FIELDS);
+            return if is_large { Self::Unset } else { Self::Account };
         }
         match crate::input::words::shape(ty, position) {
             Some(Shape::Signed(_)) => Self::SignedZero,

@@ -50,6 +50,7 @@ pub(super) fn finding(
         discovery,
         sequence,
         passed: Vec::new(),
+        blocks: Default::default(),
         line_values: Arc::default(),
         shrunk: true,
         summary: story.clone(),

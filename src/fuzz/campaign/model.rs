@@ -19,9 +19,9 @@ use crate::{
             remarks::Remark,
             sessions::{Sessions, rank_support},
             shrinks::Shrinks,
-            verdicts::{TestVerdict, verdicts},
             worlds::Worlds,
         },
+        verdict::{History, Tests, judge_tests},
     },
     harness::Harness,
     oracle::OracleMeta,
@@ -54,6 +54,7 @@ pub struct Campaign {
     pub(super) diff: Mutex<Option<(Arc<Diff>, Arc<()>)>>,
     pub(super) queue: Queue,
     outlines: Outlines,
+    history: Mutex<History>,
     pool: Pool,
     /// Whether the pool is its own.
     owns_pool: bool,
@@ -99,6 +100,7 @@ impl Campaign {
             diff: Mutex::default(),
             queue,
             outlines: Outlines::default(),
+            history: Mutex::default(),
             pool: pool.clone(),
             owns_pool: false,
         };
@@ -246,15 +248,16 @@ impl Campaign {
         sessions.iter().flat_map(|session| session.remarks()).chain(scripts).collect()
     }
 
-    /// The verdicts on the tests of each harness.
-    pub(crate) fn verdicts(&self) -> Vec<(crate::harness::Key, Vec<TestVerdict>)> {
+    /// The tests, invariants and properties of the project, with their results.
+    #[doc(hidden)]
+    pub fn tests(&self) -> Tests {
         let sessions = self.sessions().clone();
-        let reported = self.findings();
-        sessions
-            .into_iter()
-            .filter(|(key, _)| key.suite.is_none())
-            .map(|(key, session)| (key, verdicts(&session, &reported)))
-            .collect()
+        let sessions = sessions.into_iter().filter(|(key, _)| key.suite.is_none()).map(|(_, session)| session);
+        judge_tests(&Vec::from_iter(sessions), &self.findings(), &mut self.history(), &self.outlines)
+    }
+
+    pub(super) fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The contracts that are fuzzed, each with its world.

@@ -34,7 +34,7 @@ use crate::{
     harness::{Harness, HarnessKind, Key},
     input::{Adaptation, Sequence},
     project::Config,
-    world::foundry::only_sets_up,
+    world::foundry::{is_dedicated_world, only_sets_up},
 };
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -164,6 +164,7 @@ impl Rebase<'_> {
             let path = &self.build.source(self.build.shown_at(*id).0).path;
             (looked.as_ref() != Some(path), products.support(file, name).is_some())
         });
+        self.campaign.history().turn_to(self.build);
         queue.begin(self.generation);
         queue.expect_more(true);
         let (planning, mut sessions) = (self.planning.clone(), Sessions::new());
@@ -185,6 +186,9 @@ impl Rebase<'_> {
     fn later_build(&mut self, planned: Vec<Planned>) {
         let (campaign, count) = (self.campaign, planned.len());
         campaign.queue.begin(self.generation);
+        // Records the tests that pass on the old build.
+        campaign.tests();
+        campaign.history().turn_to(self.build);
         let layouts = campaign.layout_findings();
         let (mut old, mut sessions) = (campaign.sessions().clone(), Sessions::new());
         let mut contracts = self.contracts(planned, &mut old);
@@ -229,7 +233,10 @@ impl Rebase<'_> {
         let harnesses = opened.values().map(|session| &session.harness).chain(harnesses);
         let suites = harnesses.filter(|harness| harness.kind() == HarnessKind::Test);
         let mut suites: Vec<Arc<Harness>> = suites.cloned().collect();
-        suites.extend(self.suites_beside(&suites));
+        // A generated test repeats a finding, in a world that is fuzzed already.
+        let is_written = |suite: &Arc<Harness>| !self.build.source(suite.compiled().source).is_generated_test();
+        suites.retain(is_written);
+        suites.extend(self.suites_beside(&suites).into_iter().filter(is_written));
         let products = self.config.products();
         let is_product = |id: &ContractId| is_product(self.build, &products, *id);
         for id in self.options.contracts_of(self.build).into_iter().filter(is_product) {
@@ -249,6 +256,7 @@ impl Rebase<'_> {
         }
         for (contract, why) in std::mem::take(&mut self.worldless) {
             if !self.made.contains(&contract) {
+                self.campaign.history().add_worldless(contract, why.clone());
                 let (generation, build) = (self.generation, self.build.clone());
                 (self.campaign.listener)(Event::Worldless { generation, build, contract, why });
             }
@@ -283,15 +291,17 @@ impl Rebase<'_> {
         Arc::new(session)
     }
 
-    /// The test contracts that are not fuzzed themselves: only other contracts were named, or they have no tests and deploy a
-    /// contract that the `known` ones do not.
+    /// The test contracts that are not fuzzed themselves: only other contracts were named, or they have no tests and exist for
+    /// their world or deploy a contract that the `known` ones do not.
     fn suites_beside(&self, known: &[Arc<Harness>]) -> Vec<Arc<Harness>> {
         let made: BTreeSet<ContractId> = known.iter().flat_map(|suite| suite.members_made_by_setup()).collect();
         let deploys_more = |id: ContractId| {
             let embedded = self.programs.embedded(self.programs.id(id, Stage::Runtime));
             only_sets_up(self.build, id) && embedded.iter().any(|it| !made.contains(&self.programs.get(*it).contract))
         };
-        let is_wanted = |id: &ContractId| !self.options.contracts.is_empty() || deploys_more(*id);
+        let is_wanted = |id: &ContractId| {
+            !self.options.contracts.is_empty() || deploys_more(*id) || is_dedicated_world(self.build, *id)
+        };
         let is_known = |id: ContractId| known.iter().any(|suite| suite.contract == id);
         let is_suite = |id: &ContractId| HarnessKind::of(self.build, *id) == HarnessKind::Test && !is_known(*id);
         let suites: Vec<ContractId> = self.build.contract_ids().filter(is_wanted).filter(is_suite).collect();

@@ -1,6 +1,6 @@
 //! Chooses the test contracts in whose worlds a contract is fuzzed.
 
-use crate::{code::Stage, compile::ContractId, harness::Harness};
+use crate::{code::Stage, compile::ContractId, harness::Harness, world::foundry::is_dedicated_world};
 use std::sync::Arc;
 
 /// The branches from which on a contract gets a second world. Heuristic.
@@ -16,7 +16,7 @@ pub(super) fn seeding(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Arc<
 
 /// Of the test contracts that deploy a contract: one that is named after it, or else the one that deploys most. For a large contract also
 /// the one with the most tests, since a world's own tests are repeated most faithfully. If no `setUp()` deploys the contract, the
-/// test contracts that can create it take their place.
+/// test contracts that can create it take their place. One that was written only to be a world is always among them.
 pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<ContractId> {
     // Of equals the last one is taken, so the first of all comes last.
     let sets_up = |suite: &Harness| suite.members_made_by_setup().any(|made| made == contract);
@@ -32,5 +32,6 @@ pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Contrac
     let is_large = first.programs.get(first.programs.id(contract, Stage::Runtime)).written_jumps().count() >= LARGE;
     let second =
         deploying().max_by_key(|suite| tests(suite)).filter(|suite| is_large && tests(suite) > 2 * tests(first));
-    [first].into_iter().chain(second).map(|suite| suite.contract).collect()
+    let dedicated = deploying().filter(|suite| is_dedicated_world(&suite.build, suite.contract));
+    [first].into_iter().chain(second).chain(dedicated).map(|suite| suite.contract).collect()
 }

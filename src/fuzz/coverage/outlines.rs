@@ -3,7 +3,7 @@
 
 use crate::{
     code::{ProgramId, ProgramOutline, Programs},
-    compile::Build,
+    compile::{Build, SourceRange},
 };
 use std::{
     collections::HashMap,
@@ -19,14 +19,21 @@ struct Known {
     /// The programs of the build.
     of: Option<Arc<Programs>>,
     outlines: HashMap<ProgramId, Arc<ProgramOutline>>,
+    selectors: HashMap<SourceRange, Option<[u8; 4]>>,
 }
 
 impl Outlines {
+    /// The selector of a function in an outline of the current build, if it is external.
+    pub(crate) fn selector(&self, build: &Build, (source, span): SourceRange) -> Option<[u8; 4]> {
+        let find = || build.source(source).ast.function_at(span)?.selector;
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner).selectors.entry((source, span)).or_insert_with(find)
+    }
+
     /// The outline of a program of a build, whose programs these are.
     pub(crate) fn of(&self, build: &Build, programs: &Arc<Programs>, id: ProgramId) -> Arc<ProgramOutline> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.of.as_ref().is_none_or(|of| !Arc::ptr_eq(of, programs)) {
-            *known = Known { of: Some(programs.clone()), outlines: HashMap::new() };
+            *known = Known { of: Some(programs.clone()), ..Known::default() };
         }
         let outline = || Arc::new(ProgramOutline::of(build, programs, id));
         known.outlines.entry(id).or_insert_with(outline).clone()

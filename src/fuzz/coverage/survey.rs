@@ -12,6 +12,7 @@ use crate::{
         session::{
             Session,
             call_records::{CallRecord, MANY_CALLS},
+            successes::{Ran, Successes},
             worlds::Worlds,
         },
         target::{At, asserting},
@@ -63,6 +64,12 @@ pub struct ContractSurvey {
     pub functions: Vec<FunctionSurvey>,
     /// Its main functions whose every call reverted.
     pub never_succeeded: Vec<NeverSucceeded>,
+    /// The names of its state-changing functions that have not succeeded yet, after few calls.
+    pub(crate) untried: Vec<String>,
+    /// The definitions of the functions that ran in a successful call of the fuzzer.
+    pub(crate) passed: BTreeSet<SourceRange>,
+    /// The definitions of those that ran in a test's `setUp()`.
+    pub(crate) set_up: BTreeSet<SourceRange>,
     /// What else can be asked about it, as long as it is fuzzed, in the world in which most of it was reached.
     pub(crate) session: Weak<Session>,
 }
@@ -142,15 +149,16 @@ impl Survey {
         let programs = newest.harness.programs.clone();
         let is_newest = |session: &Session| Arc::ptr_eq(&session.harness.programs, &programs);
         let mut survey = Self::default();
-        let mut runners = Runners::new();
+        let (mut runners, mut successes) = (Runners::new(), Successes::default());
         for session in all().filter(|session| is_newest(session)) {
+            successes.merge(&session.shared.successes());
             for id in session.harness.code() {
                 survey.add(session, *id, outlines);
                 runners.entry(*id).or_default().push((session.harness.contract, session.coverage.alone()));
             }
         }
         for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
-            survey.contracts.push(worlds.survey(&survey.programs, &runners));
+            survey.contracts.push(worlds.survey(&survey.programs, &runners, &successes, outlines));
         }
         survey
     }
@@ -254,8 +262,14 @@ impl Worlds<'_> {
     }
 
     /// Coverage counts from every session, as it does for lines, so that lenses, gutter and hovers agree.
-    fn survey(&self, programs: &BTreeMap<ProgramId, ProgramSurvey>, runners: &Runners<'_>) -> ContractSurvey {
-        let (harness, reached) = (&self.first().harness, self.reached());
+    fn survey(
+        &self,
+        programs: &BTreeMap<ProgramId, ProgramSurvey>,
+        runners: &Runners<'_>,
+        successes: &Successes,
+        outlines: &Outlines,
+    ) -> ContractSurvey {
+        let harness = &self.first().harness;
         let ran = self.sessions().iter().filter(|session| session.executions() > 0);
         let reverting: Vec<_> = ran.map(|session| session.reverting()).collect();
         // What succeeds in one world does not always revert.
@@ -270,17 +284,20 @@ impl Worlds<'_> {
             };
             Share { covered: sides.filter(is_taken).count() as u32, known: 2 * branches.len() as u32 }
         };
-        let (mut functions, mut passed_elsewhere) = (BTreeMap::new(), BTreeSet::new());
+        let (mut functions, mut passed, mut set_up) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
         // What is in both is told as deployed.
         for id in own_programs(harness) {
             let ProgramSurvey { outline, blocks, .. } = &programs[&id];
             let state = |block: &BlockId| blocks[block.0 as usize];
-            let only_elsewhere = |block: &BlockId| {
-                state(block) == BlockState::Reached && !reached.has_block(harness.contract, id, *block)
-            };
             for function in &outline.functions {
-                let is_passed = function.blocks.iter().any(only_elsewhere);
-                passed_elsewhere.extend(is_passed.then_some(function.definition));
+                let selector = outlines.selector(&harness.build, function.definition);
+                let is_in = |ran: &Ran| {
+                    selector.is_some_and(|selector| ran.selectors.contains(&(id, selector)))
+                        || function.ran(harness.programs.get(id), ran.blocks.of(id))
+                };
+                let is_passed = is_in(&successes.own);
+                passed.extend(is_passed.then_some(function.definition));
+                set_up.extend(is_in(&successes.in_set_up).then_some(function.definition));
                 let survey = FunctionSurvey {
                     definition: function.definition,
                     state: function.blocks.iter().map(state).min().unwrap_or(BlockState::Open),
@@ -291,15 +308,17 @@ impl Worlds<'_> {
             }
         }
         let [_, runtime] = own_programs(harness);
-        let program = harness.programs.get(runtime);
-        let written: Vec<u32> = program.written_jumps().collect();
+        let (never_succeeded, untried) = self.unsucceeded(successes);
         ContractSurvey {
             harness: harness.clone(),
             executions: self.executions(),
             succeeded: self.succeeded(),
             given_up: self.given_up(),
-            branches: edges(runtime, &written),
-            never_succeeded: self.never_succeeded(|definition| passed_elsewhere.contains(definition)),
+            branches: edges(runtime, harness.programs.get(runtime).source_jumps(&harness.build)),
+            never_succeeded,
+            untried,
+            passed,
+            set_up,
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),
             session: Arc::downgrade(self.farthest()),

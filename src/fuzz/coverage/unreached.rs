@@ -41,7 +41,7 @@ impl Survey {
             return Some(obstacle.map_or_else(|| proved.to_owned(), |why| format!("{proved} {why}")));
         }
         let plural = if transactions == 1 { "" } else { "s" };
-        let count = grouped(&transactions.to_string(), '\u{202f}');
+        let count = grouped(&transactions.to_string(), ',');
         let reverting = here.iter().find_map(|contract| contract.told_reverting(path, line));
         let sentences = [Some(format!("Not reached yet, in {count} transaction{plural}.")), obstacle, reverting];
         Some(sentences.into_iter().flatten().collect::<Vec<_>>().join(" "))

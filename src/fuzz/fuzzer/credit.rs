@@ -1,6 +1,11 @@
 //! [`Credit`] picks the calls that count as a session's own: not those that are copied from a test.
 
-use crate::{corpus::PrefixHash, evm::Executor, fuzz::session::Session, input::Transaction};
+use crate::{
+    corpus::PrefixHash,
+    evm::{Executor, Outcome, Status},
+    fuzz::session::Session,
+    input::Transaction,
+};
 use alloy_primitives::map::HashSet;
 
 /// The most hashes in each set. Heuristic.
@@ -29,8 +34,16 @@ impl Credit {
     }
 
     /// Credits the executor's last call, which was this transaction or else a step of a setup.
-    pub(super) fn add(&mut self, session: &Session, executor: &Executor, transaction: Option<&Transaction>) {
-        let edges = executor.observation().edges ^ u64::from(executor.returned().len() as u32);
+    pub(super) fn add(
+        &mut self,
+        session: &Session,
+        executor: &Executor,
+        transaction: Option<&Transaction>,
+        outcome: &Outcome,
+    ) {
+        let is_test = transaction.is_some_and(|it| session.harness.calls.property(it.call).is_some());
+        let is_own_success = outcome.status == Status::Success && !is_test;
+        let edges = executor.observation().edges ^ (executor.returned().len() as u64) << 1 ^ u64::from(is_own_success);
         if self.known.contains(&edges) {
             return;
         }
@@ -39,6 +52,9 @@ impl Credit {
         } else {
             insert(&mut self.known, edges);
             session.credit(executor);
+            if is_own_success {
+                session.shared.successes().own.add(executor);
+            }
         }
     }
 }

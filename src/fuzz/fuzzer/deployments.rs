@@ -226,8 +226,10 @@ impl Context {
             let observation = step.executor.observation();
             let path = observation.path;
             session.cover(observation);
-            if session.harness.suite().is_none() {
-                self.credit.add(&session, step.executor, None);
+            if session.harness.suite().is_none() && session.harness.kind() != HarnessKind::Test {
+                self.credit.add(&session, step.executor, None, step.outcome);
+            } else if step.outcome.status == Status::Success {
+                session.credit_test_setup(step.executor);
             }
             if is_first && step.outcome.status == Status::Success {
                 learn_keys(&mut self.generator, step);

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status, spread},
+    finding::finding_id,
     fuzz::session::Session,
     harness::{Action, Harness, HarnessKind},
     input::{CallId, CallTable, InstanceId, PropertyKind, Transaction},
@@ -139,7 +140,7 @@ impl Context {
         if outcome.status == Status::Success {
             session.shared.count_success();
         }
-        self.credit.add(&session, executor, Some(transaction));
+        self.credit.add(&session, executor, Some(transaction), &outcome);
 
         let path = executor.observation().path;
         let is_sampled = outcome.status == Status::Success && !session.is_support();
@@ -158,7 +159,8 @@ impl Context {
                 continue;
             }
             if is_stated(violation.oracle) {
-                self.records.note_violation(transaction.call, violation);
+                let id = || finding_id(&session.harness, &violation);
+                self.records.note_violation(transaction.call, violation, executor.observation(), id);
                 self.invariants.note_violation(transaction.call, violation);
             }
             let way = || way(state, transaction, path, &session.harness.calls);

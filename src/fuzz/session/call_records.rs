@@ -2,15 +2,17 @@
 
 use crate::{
     code::ProgramId,
-    evm::{Observation, Outcome, Status},
+    evm::{BlockSet, Observation, Outcome, Status},
     input::{CallId, PropertyKind, Sequence},
     oracle::Violation,
 };
 use alloy_primitives::I256;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The calls of a function that must revert before it is reported as always reverting. A heuristic.
 pub(crate) const MANY_CALLS: u64 = 100;
+/// The passing runs of a test whose blocks are recorded, in each slice. A heuristic.
+const RECORDED_RUNS: u64 = 4;
 
 /// How the calls of each function ended.
 #[derive(Debug, Clone, Default)]
@@ -33,8 +35,12 @@ pub(crate) struct CallRecord {
     pub(crate) reverted: Option<Outcome>,
     /// The error of the first call that needed an unsupported cheatcode.
     pub(crate) unsupported: Option<String>,
-    /// The assertions and properties that its calls violated.
-    pub(crate) violations: BTreeSet<Violation>,
+    /// The assertions and properties that its calls violated, each with the id of its finding, which holds when lines move.
+    pub(crate) violations: BTreeMap<Violation, String>,
+    /// The blocks that its first violating calls entered.
+    pub(crate) failing_blocks: BlockSet,
+    /// If it is a test, the blocks that some of its passing runs entered.
+    pub(crate) passing_blocks: BlockSet,
     /// The last branch of the source that it decided: the program and the byte offset of the JUMPI.
     pub(crate) reverted_at: Option<(ProgramId, u32)>,
     /// Whether another one reverted after another branch.
@@ -76,6 +82,10 @@ impl CallRecords {
         record.succeeded += u64::from(outcome.status == Status::Success);
         record.given_up += u64::from(outcome.is_given_up());
         record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
+        let is_test = kind.is_some_and(|kind| !kind.holds_in_all_states());
+        if is_test && outcome.status == Status::Success && record.succeeded <= RECORDED_RUNS {
+            record.passing_blocks.add(&observation.blocks);
+        }
         if record.unsupported.is_none() && outcome.status != Status::Success && observation.lacks_cheatcode() {
             record.unsupported = Some(reason(outcome));
         }
@@ -106,8 +116,18 @@ impl CallRecords {
         self.0.entry(call).or_default().interrupted = true;
     }
 
-    pub(crate) fn note_violation(&mut self, call: CallId, violation: Violation) {
-        self.0.entry(call).or_default().violations.insert(violation);
+    pub(crate) fn note_violation(
+        &mut self,
+        call: CallId,
+        violation: Violation,
+        observation: &Observation,
+        id: impl FnOnce() -> String,
+    ) {
+        let CallRecord { violations, failing_blocks, .. } = self.0.entry(call).or_default();
+        violations.entry(violation).or_insert_with(|| {
+            failing_blocks.add(&observation.blocks);
+            id()
+        });
     }
 
     /// The calls of a function that `vm.assume` rejected.
@@ -125,6 +145,8 @@ impl CallRecords {
             record.rejected += other.rejected;
             record.interrupted |= other.interrupted;
             record.violations.extend(other.violations);
+            record.failing_blocks.merge(&other.failing_blocks);
+            record.passing_blocks.merge(&other.passing_blocks);
             record.unsupported = record.unsupported.take().or(other.unsupported);
             if let Some((blocks, outcome)) = &other.furthest {
                 record.keep_if_furthest(*blocks, outcome);

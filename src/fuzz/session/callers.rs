@@ -24,6 +24,14 @@ impl Session {
         }
     }
 
+    /// Credits the executor's last call to a test's `setUp()`.
+    pub(crate) fn credit_test_setup(&self, executor: &Executor) {
+        self.shared.successes().in_set_up.add(executor);
+        if self.harness.kind() == HarnessKind::Test {
+            self.credit(executor);
+        }
+    }
+
     /// Credits the executor's last call to the callers of this session.
     pub(crate) fn credit(&self, executor: &Executor) {
         if let Some(coverage) = &self.own_coverage {

@@ -17,6 +17,7 @@ mod shared;
 mod shrink_queue;
 pub(super) mod shrinks;
 mod store_handle;
+pub(super) mod successes;
 pub(super) mod verdicts;
 pub(super) mod worlds;
 

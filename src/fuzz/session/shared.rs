@@ -2,7 +2,7 @@
 //! still to be replayed, and counters. It belongs to code, not to a build: as long as the code stays the same, the sessions of
 //! all builds share it.
 
-use super::{call_records::CallRecords, reach_index::ReachIndex};
+use super::{call_records::CallRecords, reach_index::ReachIndex, successes::Successes};
 use crate::{
     code::{BlockId, ProgramId},
     corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus},
@@ -53,6 +53,7 @@ pub(crate) struct SessionShared {
     pub(crate) call_records: Mutex<CallRecords>,
     /// The functions that returned without a revert, each by its code and selector.
     pub(crate) succeeded_functions: Mutex<BTreeSet<(ProgramId, [u8; 4])>>,
+    successes: Mutex<Successes>,
     /// Whether all that can be run was run: nothing of it can be chosen.
     finished: AtomicBool,
     /// Whether the proofs for `unreachable` were started.
@@ -82,6 +83,7 @@ impl SessionShared {
             started: Instant::now(),
             call_records: Mutex::default(),
             succeeded_functions: Mutex::default(),
+            successes: Mutex::default(),
             finished: AtomicBool::new(false),
             proving: AtomicBool::new(false),
             unreachable: OnceLock::new(),
@@ -92,6 +94,11 @@ impl SessionShared {
     /// The sequences that reach each line.
     pub(crate) fn reach(&self) -> MutexGuard<'_, ReachIndex> {
         self.reach.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The code that ran in successful calls.
+    pub(crate) fn successes(&self) -> MutexGuard<'_, Successes> {
+        self.successes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Counts new fuzzers, and returns the number of those before.

@@ -6,9 +6,10 @@ use super::{
 };
 use crate::{
     compile::{Build, ContractId, NodeKind},
+    evm::BlockSet,
     finding::Finding,
     harness::HarnessKind,
-    input::{CallId, Function, Interface, Omission, PropertyKind},
+    input::{CallId, Function, Interface, Omission, PropertyKind, print::listed},
     oracle::is_stated,
     world::{
         crytic::{config_of, property_kind},
@@ -16,7 +17,7 @@ use crate::{
     },
 };
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, PoisonError},
 };
 
@@ -29,20 +30,35 @@ const UNDECIDED: &str =
 
 /// The result of one test.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct TestVerdict {
-    pub(crate) signature: String,
-    pub(crate) status: TestStatus,
+pub struct TestVerdict {
+    /// That of its function, after the instance's name if that is not the harness.
+    pub signature: String,
+    /// How it ended.
+    pub status: TestStatus,
     /// Its calls whose inputs it did not reject.
-    pub(crate) runs: u64,
+    pub runs: u64,
+}
+
+/// A verdict with the runs that it rests on.
+pub(in crate::fuzz) struct TestRun {
+    pub(in crate::fuzz) call: CallId,
+    pub(in crate::fuzz) verdict: TestVerdict,
+    /// The finding that it fails with.
+    pub(in crate::fuzz) finding: Option<Arc<Finding>>,
+    /// The blocks that it entered when it failed, or else when it passed.
+    pub(in crate::fuzz) blocks: BlockSet,
 }
 
 /// How a test ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum TestStatus {
+pub enum TestStatus {
+    /// It ran and held.
     Passed,
-    /// With the id and the message of the finding.
+    /// It has a finding.
     Failed {
+        /// The finding's id.
         finding: String,
+        /// Its message.
         message: String,
     },
     /// Its author switched it off.
@@ -53,8 +69,24 @@ pub(crate) enum TestStatus {
 
 impl TestVerdict {
     /// The function's name.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         self.signature.split_once('(').map_or(&self.signature, |(name, _)| name)
+    }
+
+    /// Whether it only waits for its turn.
+    pub fn is_queued(&self) -> bool {
+        matches!(&self.status, TestStatus::NotRun(why) if why.ends_with(TOO_SHORT))
+    }
+
+    /// The tests that could not run, one sentence for each reason.
+    pub(crate) fn not_run_reasons<'a>(tests: impl IntoIterator<Item = &'a Self>) -> Vec<String> {
+        let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for test in tests {
+            if let TestStatus::NotRun(why) = &test.status {
+                names.entry(why).or_default().push(test.name());
+            }
+        }
+        names.into_iter().map(|(why, names)| format!("{} could not run: {why}", listed(&names))).collect()
     }
 
     /// The tests of a contract that has no session.
@@ -86,7 +118,7 @@ struct Results<'a> {
 }
 
 /// The verdicts on the tests of a session, by instance and name.
-pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) -> Vec<TestVerdict> {
+pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) -> Vec<TestRun> {
     let calls = &session.harness.calls;
     let Some(rules) = calls.test_rules() else { return Vec::new() };
     let records = session.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -113,7 +145,16 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
             TestStatus::Passed | TestStatus::NotRun(_) if calls.is_symbolic_test(test) => record.succeeded,
             _ => record.calls - record.given_up,
         };
-        TestVerdict { signature: owner + &calls.function(test).signature, status, runs }
+        let finding = results.failure(test).filter(|_| matches!(status, TestStatus::Failed { .. })).cloned();
+        // An invariant is broken by the calls before it. Unit tests that share a finding each run their own code.
+        let is_unit = calls.property(test).is_some_and(|kind| !kind.holds_in_all_states());
+        let blocks = match &finding {
+            Some(_) if is_unit && !record.failing_blocks.is_empty() => &record.failing_blocks,
+            Some(finding) => &finding.blocks,
+            None => &record.passing_blocks,
+        };
+        let (blocks, signature) = (blocks.clone(), owner + &calls.function(test).signature);
+        TestRun { call: test, verdict: TestVerdict { signature, status, runs }, finding, blocks }
     };
     tests.into_iter().map(verdict).collect()
 }
@@ -148,7 +189,11 @@ impl Results<'_> {
         let last = |finding: &Finding| finding.sequence.transactions.last().map(|last| last.call);
         let is_own = |finding: &&Arc<Finding>| {
             last(finding) == Some(test)
-                || self.records.0.get(&test).is_some_and(|record| record.violations.contains(&finding.violation))
+                || self
+                    .records
+                    .0
+                    .get(&test)
+                    .is_some_and(|record| record.violations.values().any(|id| *id == finding.id))
         };
         let breaks_all = |finding: &&Arc<Finding>| {
             calls.property(test) == Some(PropertyKind::Invariant)

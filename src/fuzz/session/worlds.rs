@@ -3,6 +3,7 @@
 
 use super::{model::Session, sessions::Sessions};
 use crate::{
+    code::Stage,
     corpus::ReachedBy,
     fuzz::{
         progress::{Progress, TargetReport},
@@ -69,6 +70,8 @@ impl<'a> Worlds<'a> {
     pub(crate) fn progress(&self) -> Progress {
         let (first, reached) = (self.first(), self.reached());
         let contract = first.harness.contract;
+        let runtime = first.harness.programs.id(contract, Stage::Runtime);
+        let jumps = first.harness.programs.get(runtime).source_jumps(&first.harness.build);
         let suites = self.0.iter().filter_map(|session| session.harness.suite());
         Progress {
             harness: first.harness.clone(),
@@ -79,7 +82,7 @@ impl<'a> Worlds<'a> {
             given_up: self.given_up(),
             support: first.is_support(),
             paths: self.0.iter().map(|session| session.path_count()).sum(),
-            branches: reached.branches(contract),
+            branches: reached.edges(contract, runtime, jumps.iter().copied()),
             instructions: reached.instructions(contract),
             quiet: self.0.iter().all(|session| session.is_quiet()),
             memory: self.sum(|session| session.meter.bytes()),

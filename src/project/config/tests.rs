@@ -272,9 +272,9 @@ fn mistakes_are_warnings_that_name_key_and_line() {
         ("threads = 2", "1: unknown setting `threads`"),
         (
             "run = \"onsave\"",
-            "1: `run` must be one of `onSave`, `manual`, `off`, not \"onsave\"; did you mean `onSave`?",
+            "1: `run` must be one of `onSave`, `onType`, `manual`, `off`, not \"onsave\"; did you mean `onSave`?",
         ),
-        ("run = true", "1: `run` must be one of `onSave`, `manual`, `off`, not true; it is ignored"),
+        ("run = true", "1: `run` must be one of `onSave`, `onType`, `manual`, `off`, not true; it is ignored"),
         ("workers = 0", "1: `workers` must be a whole number, 1 or more, not 0; it is ignored"),
         ("seed = -1", "1: `seed` must be a whole number, 0 or more, not -1; it is ignored"),
         ("memory = 1.5", "1: `memory` must be a whole number, 64 or more, not a decimal number; it is ignored"),

@@ -2,13 +2,13 @@
 
 use maud::{Markup, html};
 
-/// A share in percent that is 100 only for all of it, with a bar.
-pub(super) fn bar(reached: usize, all: usize) -> Markup {
+/// A share of `things` in percent that is 100 only for all of them, with a bar: `81 % (13 of 16 branches)`.
+pub(super) fn bar(reached: usize, all: usize, things: &str) -> Markup {
     html! {
         span.share {
             @if let Some(percent) = (reached * 100).checked_div(all) {
-                meter min="0" max="100" value=(percent) {} " " (percent) " % " small { (reached) " of " (all) }
-            } @else { "–" }
+                meter min="0" max="100" value=(percent) {} " " (percent) " % " small { "(" (reached) " of " (all) " " (things) ")" }
+            } @else { "no " (things) }
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The contracts on the page, those that were not fuzzed first with the reason, and everything else that is wrong.
 
 use super::{
-    super::{ContractResult, Problem, ProblemKind, Report, ReportedFinding, count::counted, path::path},
+    super::{ContractResult, Problem, ProblemKind, Report, count::counted, path::path},
     bar::bar,
     text::with_code,
 };
@@ -22,12 +22,11 @@ pub(super) fn contracts(report: &Report) -> Markup {
 
 fn contract(report: &Report, contract: &ContractResult) -> Markup {
     let found = report.findings_of(contract).count() as u64;
-    let partly = report.partly_fuzzed(contract);
-    let (class, mark) = match (&contract.not_fuzzed, report.findings_of(contract).any(ReportedFinding::counts)) {
-        (_, true) => ("bad", "✗"),
-        (Some(_), false) => ("unsure", "–"),
-        (None, false) if partly.is_some() => ("unsure", "!"),
-        (None, false) => ("good", "✓"),
+    let mark = report.mark(contract);
+    let class = match mark {
+        "✗" => "bad",
+        "✓" => "good",
+        _ => "unsure",
     };
     html! {
         li {
@@ -38,13 +37,15 @@ fn contract(report: &Report, contract: &ContractResult) -> Markup {
                     p.unsure { "Not fuzzed: " (with_code(&reason)) }
                 } @else {
                     p {
-                        (bar(contract.branches.covered as usize, contract.branches.known as usize))
-                        " of branches · " (counted(contract.executions, "transaction"))
+                        (bar(contract.branches.covered as usize, contract.branches.known as usize, "branches"))
+                        " · " (counted(contract.executions, "transaction"))
                         @if let Some(suite) = &contract.suite { " · also in the world that setUp() of " (suite) " makes" }
                         @if found > 0 { " · " (counted(found, "finding")) }
                     }
                 }
-                @if let Some(why) = partly { p.unsure { "Partly fuzzed: " (with_code(&why)) } }
+                @if let Some(doubt) = report.doubt(contract) {
+                    p.unsure { (doubt.label[..1].to_uppercase()) (doubt.label[1..]) ": " (with_code(&doubt.to_string())) }
+                }
                 @if report.targeted && contract.not_fuzzed.is_none() { ul { (targets(contract)) } }
             }
         }

@@ -18,14 +18,20 @@ const AROUND: u32 = 2;
 
 /// The section.
 pub(super) fn findings(report: &Report) -> Markup {
-    let (new, known): (Vec<_>, Vec<_>) = report.findings.iter().partition(|reported| reported.known.is_none());
+    let known: Vec<_> = report.findings.iter().filter(|reported| reported.known.is_some()).collect();
     html! {
         section #findings {
             h2 { "Findings" }
             @if report.findings.is_empty() {
                 p { @if report.nothing_ran() { "Nothing was fuzzed, so nothing could be found." } @else { "None." } }
             }
-            @for (index, reported) in new.iter().enumerate() { (finding(reported, index < MAX_OPEN)) }
+            @for (index, group) in report.groups().iter().enumerate() {
+                div.cause[group.title.is_some()] {
+                    @if let Some(title) = group.title { h3 { (title[..1].to_uppercase()) (with_code(&title[1..])) } }
+                    (finding(group.first, index < MAX_OPEN))
+                    @for other in &group.others { (finding(other, false)) }
+                }
+            }
             @for (title, list) in [("Known", known), ("Ignored", report.ignored.iter().collect())] {
                 @if !list.is_empty() { h3 { (title) } }
                 @for reported in list { (finding(reported, false)) }

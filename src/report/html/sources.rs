@@ -31,10 +31,10 @@ pub(super) fn has_sources(report: &Report) -> bool {
 
 /// The section.
 pub(super) fn sources(report: &Report) -> Markup {
-    let sum = |counts: fn(&FileCoverage) -> (usize, usize)| {
+    let sum = |things: &str, counts: fn(&FileCoverage) -> (usize, usize)| {
         let all = report.coverage.iter().map(counts);
         let (reached, all) = all.fold((0, 0), |sum, it| (sum.0 + it.0, sum.1 + it.1));
-        bar(reached, all)
+        bar(reached, all, things)
     };
     let mut open = 0;
     let files = report.coverage.iter().map(|file| {
@@ -53,9 +53,9 @@ pub(super) fn sources(report: &Report) -> Markup {
                     }
                 }
                 p.totals {
-                    span { "Lines " (sum(FileCoverage::line_counts)) } " "
-                    span { "Branches " (sum(FileCoverage::branch_counts)) } " "
-                    span { "Functions " (sum(FileCoverage::function_counts)) }
+                    span { (sum("lines", FileCoverage::line_counts)) } " "
+                    span { (sum("branches", FileCoverage::branch_counts)) } " "
+                    span { (sum("functions", FileCoverage::function_counts)) }
                 }
                 @for file in files { (file) }
             }
@@ -102,7 +102,7 @@ fn source(
     };
     html! {
         details.source open[is_open] {
-            summary { b { (path(&file.project, &file.file)) } " " (bar(reached, all)) }
+            summary { b { (path(&file.project, &file.file)) } " " (bar(reached, all, "lines")) }
             div.code {
                 @for (number, line) in (1..).zip(LineIndex::split(&file.text)) {
                     @let (class, sign, words) = mark(number);

@@ -49,7 +49,7 @@ impl<'a> Instances<'a> {
             } else {
                 interface
             }),
-            layout: contract.storage.clone(),
+            layout: crate::code::named_layout(self.choice.build, of),
             origin,
         });
         self.blueprints.push(blueprint);

@@ -26,5 +26,5 @@ pub(super) use plan::plan;
 pub(super) use run_setup::set_up;
 pub(crate) use settings::is_deselected;
 pub use suite::is_suite;
-pub(crate) use suite::{is_script, only_sets_up};
+pub(crate) use suite::{is_dedicated_world, is_script, only_sets_up};
 pub(crate) use symbolic::symbolic_tests;

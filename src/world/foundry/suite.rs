@@ -25,6 +25,12 @@ pub(crate) fn only_sets_up(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "setUp") || is_script(build, id)
 }
 
+/// Whether a contract has a `setUp()`, no tests and no heirs: it was written to be a world.
+pub(crate) fn is_dedicated_world(build: &Build, id: ContractId) -> bool {
+    let mut contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
+    has_no_tests_but(build, id, "setUp") && !contracts.any(|it| it.bases.contains(&build.contract(id).name))
+}
+
 /// Whether a contract is a deploy script: it has a `run()` and uses cheatcodes.
 pub(crate) fn is_script(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "run") && may_cheat(&build.contract(id).runtime.code)

@@ -1,7 +1,9 @@
 //! [`Capabilities`] is the set of features that this client supports, resolved once into flags, and the answer in which we
 //! offer ours. Nothing else reads the client's tree of options.
 
-use super::command::{Control, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST};
+use super::command::{
+    Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST,
+};
 use crate::lsp::documents::position::Encoding;
 use tower_lsp_server::ls_types::{
     ClientCapabilities, CodeActionKind, CodeActionOptions, CodeActionProviderCapability, CodeLensOptions,
@@ -115,7 +117,13 @@ impl Capabilities {
         let write = self.actions_are_commands().then_some([WRITE_TEST, WRITE_IGNORE]).into_iter().flatten();
         let show = self.show_document.then_some([SHOW_TEST, SHOW_FINDING]).into_iter().flatten();
         let changes = self.apply_edit.then_some([PIN_BEHAVIOUR, IGNORE_CHANGE]).into_iter().flatten();
-        Control::ALL.map(Control::name).into_iter().chain(write).chain(show).chain(changes)
+        Control::ALL
+            .map(Control::name)
+            .into_iter()
+            .chain(write)
+            .chain(show)
+            .chain(changes)
+            .chain(self.code_lens.then_some(EXPLAIN))
     }
 
     /// The answer to `initialize`.

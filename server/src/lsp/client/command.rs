@@ -14,6 +14,9 @@ pub(crate) const SHOW_TEST: &str = "bellwether.showRegressionTest";
 /// The command that has the client show the finding whose id is the argument.
 pub(crate) const SHOW_FINDING: &str = "bellwether.showFinding";
 
+/// The command that has the client show its argument as a message. Lenses without a finding have it.
+pub(crate) const EXPLAIN: &str = "bellwether.explain";
+
 /// The command that has the client write a test for one side of a change. Arguments: its id, and `before` or `after`.
 pub(crate) const PIN_BEHAVIOUR: &str = "bellwether.pinBehaviour";
 

@@ -4,7 +4,7 @@
 //! The queue stays small even if the client reads slowly or not at all: once it is long, it keeps only the newest diagnostics
 //! of each file, the newest status, and a bounded number of log messages.
 
-use super::{coverage::FileCoverage, status::StatusParams};
+use super::{coverage::FileCoverage, status::StatusParams, test_item::TestItems};
 use std::{
     collections::VecDeque,
     path::PathBuf,
@@ -27,6 +27,7 @@ pub(crate) enum Outgoing {
     Diagnostics(PublishDiagnosticsParams),
     Status(StatusParams),
     Coverage(FileCoverage),
+    Tests(TestItems),
     Log(MessageType, String),
     Show(MessageType, String),
     Register(Vec<Registration>),
@@ -66,6 +67,7 @@ impl Outgoing {
             (Self::Diagnostics(old), Self::Diagnostics(new)) => old.uri == new.uri,
             (Self::Coverage(old), Self::Coverage(new)) => old.uri == new.uri,
             (Self::Status(_), Self::Status(_))
+            | (Self::Tests(_), Self::Tests(_))
             | (Self::PullConfiguration, Self::PullConfiguration)
             | (Self::RefreshLenses, Self::RefreshLenses)
             | (Self::RefreshHints, Self::RefreshHints) => true,

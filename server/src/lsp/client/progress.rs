@@ -1,11 +1,11 @@
-//! [`CompilationProgress`] shows that a compilation is under way, if the client supports it and if it takes a while: most are
-//! over before anybody could read that they began.
+//! [`WorkProgress`] shows that work is under way, if the client supports it and if it takes a while: most is
+//! over before anybody could read that it began.
 
 use super::outbox::{Outbox, Outgoing};
 use std::time::{Duration, Instant};
 use tower_lsp_server::ls_types::{WorkDoneProgress, WorkDoneProgressBegin, WorkDoneProgressEnd};
 
-/// The time after which a compilation is shown; chosen by hand.
+/// The time after which work is shown; chosen by hand.
 const SHOW_AFTER: Duration = Duration::from_millis(400);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,23 +24,32 @@ enum ProgressState {
     Shown,
 }
 
-/// The progress of all compilations together.
+/// The progress of all work together.
 #[derive(Debug)]
-pub(crate) struct CompilationProgress {
+pub(crate) struct WorkProgress {
     supported: bool,
     state: ProgressState,
     /// The number of the last progress that was requested: a token serves once.
     number: u32,
+    title: &'static str,
 }
 
-impl CompilationProgress {
+impl WorkProgress {
     /// Shows nothing where the client cannot.
     pub(crate) fn new(supported: bool) -> Self {
-        Self { supported, state: ProgressState::Idle, number: 0 }
+        Self { supported, state: ProgressState::Idle, number: 0, title: "" }
     }
 
-    /// Notes whether a compilation is under way at this time.
-    pub(crate) fn update(&mut self, working: bool, now: Instant, outbox: &Outbox) {
+    /// Notes the title of the work that is under way at this time. A progress that is shown under another title ends.
+    pub(crate) fn update(&mut self, work: Option<&'static str>, now: Instant, outbox: &Outbox) {
+        if self.state == ProgressState::Shown && work != Some(self.title) {
+            self.step(false, now, outbox);
+        }
+        self.title = work.unwrap_or(self.title);
+        self.step(work.is_some(), now, outbox);
+    }
+
+    fn step(&mut self, working: bool, now: Instant, outbox: &Outbox) {
         self.state = match (self.state, working) {
             (ProgressState::Idle, true) if self.supported => ProgressState::Waiting { since: now },
             (ProgressState::Waiting { since }, true) if now >= since + SHOW_AFTER => {
@@ -68,7 +77,7 @@ impl CompilationProgress {
         self.state = match self.state {
             ProgressState::Unanswered => ProgressState::Idle,
             ProgressState::Asked if allowed => {
-                let title = "Compiling Solidity".to_owned();
+                let title = self.title.to_owned();
                 let begin = WorkDoneProgressBegin { title, ..WorkDoneProgressBegin::default() };
                 outbox.send(Outgoing::Progress(number, WorkDoneProgress::Begin(begin)));
                 ProgressState::Shown
@@ -94,12 +103,12 @@ mod tests {
     /// The messages for work of this many milliseconds and this answer of the client.
     fn said(supported: bool, milliseconds: u64, allowed: bool) -> Vec<&'static str> {
         let (outbox, outgoing) = Outbox::new();
-        let mut progress = CompilationProgress::new(supported);
+        let mut progress = WorkProgress::new(supported);
         let start = Instant::now();
-        progress.update(true, start, &outbox);
-        progress.update(true, start + Duration::from_millis(milliseconds), &outbox);
+        progress.update(Some("Compiling"), start, &outbox);
+        progress.update(Some("Compiling"), start + Duration::from_millis(milliseconds), &outbox);
         progress.answered(1, allowed, &outbox);
-        progress.update(false, start + Duration::from_millis(milliseconds + 1), &outbox);
+        progress.update(None, start + Duration::from_millis(milliseconds + 1), &outbox);
         let mut words = Vec::new();
         while let Some(outgoing) = outgoing.next_waiting() {
             words.push(match outgoing {
@@ -123,11 +132,11 @@ mod tests {
     #[test]
     fn work_that_ended_before_the_answer_is_not_begun() {
         let (outbox, outgoing) = Outbox::new();
-        let mut progress = CompilationProgress::new(true);
+        let mut progress = WorkProgress::new(true);
         let start = Instant::now();
-        progress.update(true, start, &outbox);
-        progress.update(true, start + SHOW_AFTER, &outbox);
-        progress.update(false, start + SHOW_AFTER, &outbox);
+        progress.update(Some("Compiling"), start, &outbox);
+        progress.update(Some("Compiling"), start + SHOW_AFTER, &outbox);
+        progress.update(None, start + SHOW_AFTER, &outbox);
         progress.answered(1, true, &outbox);
         assert_eq!(outgoing.next_waiting(), Some(Outgoing::CreateProgress(1)));
         assert_eq!(outgoing.next_waiting(), None);
@@ -136,13 +145,13 @@ mod tests {
     #[test]
     fn a_client_that_never_answers_is_asked_once() {
         let (outbox, outgoing) = Outbox::new();
-        let mut progress = CompilationProgress::new(true);
+        let mut progress = WorkProgress::new(true);
         let start = Instant::now();
         for round in 0..10 {
             let begin = start + 10 * round * SHOW_AFTER;
-            progress.update(true, begin, &outbox);
-            progress.update(true, begin + SHOW_AFTER, &outbox);
-            progress.update(false, begin + 2 * SHOW_AFTER, &outbox);
+            progress.update(Some("Compiling"), begin, &outbox);
+            progress.update(Some("Compiling"), begin + SHOW_AFTER, &outbox);
+            progress.update(None, begin + 2 * SHOW_AFTER, &outbox);
         }
         assert_eq!(outgoing.next_waiting(), Some(Outgoing::CreateProgress(1)));
         assert_eq!(outgoing.next_waiting(), None);

@@ -2,7 +2,7 @@
 //! with `workspace/didChangeConfiguration`, or pulled with `workspace/configuration`. The engine's table defines each key, and
 //! a project's `bellwether.toml` is read with the project.
 
-use bellwether::project::{Config, DiffSettings};
+use bellwether::project::{Config, DiffSettings, OnType};
 use serde_json::Value;
 
 /// The section of the client's settings that is ours.
@@ -14,12 +14,17 @@ pub(crate) struct ClientSettings {
     /// The values that the user set.
     pub(crate) config: Config,
     pub(crate) diff: DiffSettings,
+    pub(crate) on_type: OnType,
     /// Whether the client allows executing what workspaces name; `None` if it does not say.
     pub(crate) trusted: Option<bool>,
     /// Whether the client shows diagnostics, with what belongs to them, in the same place as hovers.
     pub(crate) diagnostics_in_hover: bool,
     /// Whether the client has commands that show a finding's trace and copy it.
     pub(crate) finding_commands: bool,
+    /// Whether the client wants `bellwether/tests` notifications.
+    pub(crate) live_tests: bool,
+    /// Whether the client reports changes on disk.
+    pub(crate) watches_files: bool,
 }
 
 impl ClientSettings {
@@ -31,9 +36,20 @@ impl ClientSettings {
         let trusted = told("trusted").filter(|told| !told.is_null()).map(|told| told == Value::Bool(true));
         let diagnostics_in_hover = told("diagnosticsInHover") == Some(Value::Bool(true));
         let finding_commands = told("findingCommands") == Some(Value::Bool(true));
+        let live_tests = told("liveTests") == Some(Value::Bool(true));
         let (config, warnings) = Config::from_json(&options);
+        let (diff, on_type) = (DiffSettings::from_json(&options), OnType::from_json(&options));
         (
-            Self { config, diff: DiffSettings::from_json(&options), trusted, diagnostics_in_hover, finding_commands },
+            Self {
+                config,
+                diff,
+                on_type,
+                trusted,
+                diagnostics_in_hover,
+                finding_commands,
+                live_tests,
+                watches_files: false,
+            },
             warnings.into_iter().map(|warning| warning.message).collect(),
         )
     }
@@ -46,7 +62,7 @@ impl ClientSettings {
             return None;
         }
         let (config, warnings) = Config::from_json(ours);
-        (self.config, self.diff) = (config, DiffSettings::from_json(ours));
+        (self.config, self.diff, self.on_type) = (config, DiffSettings::from_json(ours), OnType::from_json(ours));
         Some(warnings.into_iter().map(|warning| warning.message).collect())
     }
 }

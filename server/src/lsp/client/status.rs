@@ -1,6 +1,7 @@
 //! [`StatusParams`] is the status of the server for an editor's status bar: the notification `bellwether/status`, which the VS
 //! Code client knows. It is sent when it changes, and at most once a second.
 
+use super::test_item::TestCounts;
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, Instant};
 use tower_lsp_server::ls_types::notification;
@@ -52,6 +53,9 @@ pub(crate) struct StatusParams {
     pub(crate) executions_per_second: u64,
     /// The number of findings that are shown.
     pub(crate) findings: usize,
+    /// The number of tests in each state, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) tests: Option<TestCounts>,
     /// The outcomes of the lines that the last save made worth reaching.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) targets: Option<Counts>,
@@ -103,6 +107,7 @@ mod tests {
             not_fuzzed: 4,
             executions_per_second: 2,
             findings: 3,
+            tests: None,
             targets: None,
             message: None,
         }
@@ -160,14 +165,21 @@ mod tests {
         assert_eq!(cells("state"), words);
         let targets = Some(Counts::default());
         let message = Some(String::new());
-        let whole = serde_json::to_value(StatusParams { targets, message, ..status(ServerState::Quiet) }).unwrap();
+        let whole = serde_json::to_value(StatusParams {
+            tests: Some(TestCounts::default()),
+            targets,
+            message,
+            ..status(ServerState::Quiet)
+        })
+        .unwrap();
         let fields: Vec<&String> = whole.as_object().unwrap().keys().collect();
         assert_eq!(cells("field"), fields);
         let counts: Vec<&String> = whole["targets"].as_object().unwrap().keys().collect();
         assert_eq!(cells("count"), counts);
         let editor = format!("\n## `{}`\n", attention::ACTIVE_EDITOR);
         assert!(page.contains(&editor));
-        let commands = Capabilities { apply_edit: true, show_document: true, ..Capabilities::default() };
+        let commands =
+            Capabilities { apply_edit: true, show_document: true, code_lens: true, ..Capabilities::default() };
         assert_eq!(cells("command"), commands.commands().collect::<Vec<_>>());
     }
 

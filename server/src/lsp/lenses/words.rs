@@ -1,42 +1,52 @@
-//! The words of lenses. A check mark stands only where something ran.
+//! The words of lenses. A check mark stands only for a verdict that holds on the current code.
 
+use crate::lsp::client::test_item::TestCounts;
 use bellwether::{
-    fuzz::{BlockState, ContractSurvey, FunctionSurvey, NeverSucceeded, Share},
+    fuzz::{
+        ContractSurvey, FunctionSurvey, NeverSucceeded, Share,
+        verdict::{Test, TestStatus, Verdict},
+    },
+    harness::HarnessKind,
     report::counted,
 };
 
 /// Above a contract whose assertions are all proved.
 pub(super) const PROVED: &str = "proved: no assertion here can fail within this world";
+pub(super) const PROOF: &str =
+    "Static analysis shows that no call, in any state, reaches a failing assertion of this contract.";
+pub(super) const QUICK_FIX: &str =
+    "A quick fix on the contract's name writes a `setUp()` or a `[world]` entry to fill in.";
 
-/// Transactions from which on it is told that none of them succeeded; chosen by hand.
-const MANY_TRANSACTIONS: u64 = 100;
+/// A title as it is shown for code that has changed since.
+pub(in crate::lsp) fn stale(title: &str) -> String {
+    format!("stale: {}", title.trim_start_matches(['✓', '✗', ' ']))
+}
 
 /// Above a contract that is not fuzzed, with the reason up to its first colon: a note on the contract's name has all of it.
 pub(super) fn not_fuzzed(why: &str) -> String {
-    let reason = why.split_once(": ").map_or(why, |(reason, _)| reason);
-    format!("not fuzzed: {reason}")
+    format!("not fuzzed: {}", first_clause(why))
 }
 
-/// Above a contract with a session, which has this number of findings.
-pub(super) fn of_contract(contract: &ContractSurvey, findings: usize) -> String {
-    let ContractSurvey { executions, succeeded, given_up, branches, .. } = contract;
-    if let Some(why) = given_up.as_deref().filter(|_| findings == 0) {
-        return not_fuzzed(why);
+fn first_clause(why: &str) -> &str {
+    why.split_once(": ").map_or(why, |(reason, _)| reason)
+}
+
+/// Above a contract with a session, which has these tests and this number of findings below warning.
+pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: TestCounts, minor: usize) -> String {
+    match (verdict, &contract.given_up) {
+        (Verdict::Inconclusive(doubt), Some(why)) if doubt.reason == *why => return not_fuzzed(why),
+        (Verdict::Inconclusive(doubt), _) if contract.executions == 0 => return doubt.label.clone(),
+        _ => {}
     }
-    if *executions == 0 && findings == 0 {
-        return "not fuzzed yet".to_owned();
+    let passed =
+        (tests.all() > 0).then(|| format!("{} of {} passed", tests.passed, counted(tests.all() as u64, "test")));
+    if contract.harness.kind() == HarnessKind::Test {
+        return joined(verdict, [notes(minor), passed]);
     }
-    let transactions = match executions {
-        1 => "1 transaction".to_owned(),
-        several => format!("{} transactions", rounded(*several)),
-    };
-    let none_succeeded = *succeeded == 0 && *executions >= MANY_TRANSACTIONS;
-    let verdict = match (findings, none_succeeded) {
-        (0, true) => Some("every call reverted".to_owned()),
-        (0, false) if !contract.never_succeeded.is_empty() => Some("partly fuzzed".to_owned()),
-        (findings, _) => found(findings),
-    };
-    joined(verdict, [covered(*branches), Some(transactions)])
+    joined(
+        verdict,
+        [notes(minor), passed, covered(contract.branches), Some(counted(rounded(contract.executions), "transaction"))],
+    )
 }
 
 /// Above a contract with functions that never succeeded: the first one's revert, and the remedy.
@@ -46,31 +56,62 @@ pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
     Some(format!("{first}{more}: {}", NeverSucceeded::REMEDY).replace('`', ""))
 }
 
-/// Above a function that has this number of findings; `None` where there is nothing to say.
-pub(super) fn of_function(function: &FunctionSurvey, findings: usize) -> Option<String> {
-    let covered = covered(function.branches);
-    match function.state {
-        _ if findings > 0 => Some(joined(found(findings), [covered])),
-        BlockState::Unreachable => Some("cannot be reached (proved)".to_owned()),
-        BlockState::Open => Some("not reached yet".to_owned()),
-        BlockState::Reached if function.always_reverted.is_some() => {
-            Some(joined(Some("every call reverted".to_owned()), [covered]))
+/// Above a function that has this number of findings below warning; `None` where there is nothing to say.
+pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize) -> Option<String> {
+    let covered = covered(function.branches).filter(|_| function.branches.covered > 0);
+    let is_silent = *verdict == Verdict::Holds && covered.is_none() && minor == 0;
+    (!is_silent).then(|| joined(verdict, [notes(minor), covered]))
+}
+
+/// The title above a test, and what a click explains.
+pub(super) fn of_test(test: &Test) -> (String, String) {
+    let name = test.verdict.name();
+    match &test.verdict.status {
+        _ if test.verdict.is_queued() => {
+            ("waiting to run".to_owned(), format!("`{name}` has not run on this code yet."))
         }
-        BlockState::Reached => covered.map(|covered| joined(None, [Some(covered)])),
+        TestStatus::Passed => {
+            ("✓ passed".to_owned(), format!("`{name}` held in {}.", counted(test.verdict.runs, "run")))
+        }
+        TestStatus::Failed { message, .. } => ("✗ failed".to_owned(), message.clone()),
+        TestStatus::Skipped(why) => ("skipped".to_owned(), format!("`{name}` is skipped: {why}.")),
+        TestStatus::NotRun(why) => {
+            (format!("not run: {}", first_clause(why).replace('`', "")), format!("`{name}` could not run: {why}."))
+        }
     }
 }
 
-fn found(findings: usize) -> Option<String> {
-    (findings > 0).then(|| format!("✗ {}", counted(findings as u64, "finding")))
+/// What a click on the lens of an edited function explains.
+pub(super) fn of_edit(summary: &str) -> String {
+    format!("Compared with the baseline: {summary}. Hover over the function for the calls.")
 }
 
-/// A verdict and what else is known; without a verdict, nothing was found.
-fn joined<const N: usize>(verdict: Option<String>, known: [Option<String>; N]) -> String {
-    let known = known.into_iter().flatten();
+/// What a click on the lens of a verdict explains.
+pub(super) fn explanation(verdict: &Verdict) -> String {
     match verdict {
-        Some(verdict) => [verdict].into_iter().chain(known).collect::<Vec<_>>().join(" · "),
-        None => format!("✓ {}", known.collect::<Vec<_>>().join(" · ")),
+        Verdict::Holds => {
+            "The fuzzer's own calls succeed here, it has found no bug, and no failing test points here.".to_owned()
+        }
+        Verdict::Violated(what) => format!("This code fails: {what}. The list of tests has the details."),
+        Verdict::Inconclusive(doubt) if doubt.remedy == NeverSucceeded::REMEDY => {
+            format!("{}: {doubt}. {QUICK_FIX}", doubt.label)
+        }
+        Verdict::Inconclusive(doubt) => format!("{}: {doubt}.", doubt.label),
     }
+}
+
+fn notes(minor: usize) -> Option<String> {
+    (minor > 0).then(|| counted(minor as u64, "minor finding"))
+}
+
+/// A verdict and what else is known.
+fn joined<const N: usize>(verdict: &Verdict, known: [Option<String>; N]) -> String {
+    let (mark, words) = match verdict {
+        Verdict::Holds => ("✓ ", None),
+        Verdict::Violated(what) => ("✗ ", Some(what.clone())),
+        Verdict::Inconclusive(doubt) => ("", Some(doubt.label.clone())),
+    };
+    format!("{mark}{}", Vec::from_iter(words.into_iter().chain(known.into_iter().flatten())).join(" · "))
 }
 
 /// The share of branches, rounded down: `97 % of branches`; `None` where there are none.
@@ -78,77 +119,36 @@ fn covered(share: Share) -> Option<String> {
     (share.known > 0).then(|| format!("{} % of branches", u64::from(share.covered) * 100 / u64::from(share.known)))
 }
 
-/// A number with two digits, rounded down: `999`, `1.2 k`, `41 k`, `120 k`, `1.3 M`. It changes seldom once it is large.
-fn rounded(number: u64) -> String {
-    let (unit, name) = match number {
-        0..1_000 => return number.to_string(),
-        1_000..1_000_000 => (1_000, "k"),
-        1_000_000..1_000_000_000 => (1_000_000, "M"),
-        _ => (1_000_000_000, "G"),
-    };
-    match number / unit {
-        whole @ 0..10 => format!("{whole}.{} {name}", number / (unit / 10) % 10),
-        whole @ 10..100 => format!("{whole} {name}"),
-        whole => format!("{} {name}", whole / 10 * 10),
-    }
+/// A number from 1,000 on, rounded down to two digits, so that it seldom changes.
+fn rounded(number: u64) -> u64 {
+    let unit = if number < 1_000 { 1 } else { 10_u64.pow(number.ilog10() - 1) };
+    number / unit * unit
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bellwether::fuzz::AlwaysReverted;
-
-    fn share(covered: u32, known: u32) -> Share {
-        Share { covered, known }
-    }
-
-    fn function(state: BlockState, branches: Share, always_reverted: Option<&str>) -> FunctionSurvey {
-        let always_reverted =
-            always_reverted.map(|first| AlwaysReverted { first: first.to_owned(), at: None, all_there: true });
-        FunctionSurvey {
-            definition: (bellwether::compile::SourceId(0), Default::default()),
-            state,
-            branches,
-            always_reverted,
-        }
-    }
-
-    #[test]
-    fn a_function_says_what_is_known_of_it() {
-        use BlockState::{Open, Reached, Unreachable};
-        for (survey, findings, title) in [
-            (function(Reached, share(3, 4), None), 0, Some("✓ 75 % of branches")),
-            (function(Reached, share(3, 4), None), 1, Some("✗ 1 finding · 75 % of branches")),
-            (function(Reached, share(0, 0), None), 2, Some("✗ 2 findings")),
-            (function(Reached, share(0, 0), None), 0, None),
-            (function(Reached, share(1, 2), Some("revert")), 0, Some("every call reverted · 50 % of branches")),
-            (function(Reached, share(1, 2), Some("revert")), 1, Some("✗ 1 finding · 50 % of branches")),
-            (function(Open, share(0, 2), None), 0, Some("not reached yet")),
-            (function(Unreachable, share(0, 2), None), 0, Some("cannot be reached (proved)")),
-        ] {
-            assert_eq!(of_function(&survey, findings).as_deref(), title, "{survey:?}");
-        }
-    }
 
     #[test]
     fn a_share_is_whole_only_where_nothing_is_left() {
-        for (part, words) in [
-            (share(199, 200), Some("99 % of branches")),
-            (share(200, 200), Some("100 % of branches")),
-            (share(0, 7), Some("0 % of branches")),
-            (share(0, 0), None),
+        for (covered, known, words) in [
+            (199, 200, Some("99 % of branches")),
+            (200, 200, Some("100 % of branches")),
+            (0, 7, Some("0 % of branches")),
+            (0, 0, None),
         ] {
-            assert_eq!(covered(part).as_deref(), words);
+            assert_eq!(super::covered(Share { covered, known }).as_deref(), words);
         }
     }
 
     #[test]
-    fn numbers_have_two_digits() {
-        let numbers = [0, 999, 1_000, 1_299, 41_022, 123_456, 999_999, 1_000_000, 45_678_901, 7_800_000_000];
-        assert_eq!(
-            numbers.map(rounded),
-            ["0", "999", "1.0 k", "1.2 k", "41 k", "120 k", "990 k", "1.0 M", "45 M", "7.8 G"]
-        );
+    fn large_numbers_have_two_digits() {
+        assert_eq!([0, 999, 1_299, 41_022, 999_999].map(rounded), [0, 999, 1_200, 41_000, 990_000]);
+    }
+
+    #[test]
+    fn a_stale_title_has_no_mark() {
+        assert_eq!(["✓ 75 % of branches", "✗ 1 finding"].map(stale), ["stale: 75 % of branches", "stale: 1 finding"]);
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use super::test_verifier::TestVerifier;
 use crate::lsp::client::settings::ClientSettings;
 use bellwether::{
-    compile::Build,
+    compile::{Build, Unsaved},
     fuzz::Campaign,
     project::{Project, ProjectError},
 };
@@ -61,6 +61,8 @@ pub(crate) struct BuildOrder {
     pub(crate) open: Option<PathBuf>,
     /// The files whose fast build has findings.
     pub(crate) to_confirm: BTreeSet<String>,
+    /// The texts that are compiled in place of what is on disk, if `run` is `onType`.
+    pub(crate) unsaved: Unsaved,
 }
 
 /// The result of an order.
@@ -99,6 +101,8 @@ pub(crate) struct Compiled {
     pub(crate) texts: BTreeMap<PathBuf, String>,
     /// Programs and folders that were not used because the workspace is not trusted, each with how to allow it.
     pub(crate) held_back: Vec<String>,
+    /// Whether `run` is `onType`.
+    pub(crate) runs_on_type: bool,
     /// Runs generated tests on it.
     pub(crate) verifier: TestVerifier,
 }

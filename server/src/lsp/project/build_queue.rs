@@ -4,6 +4,9 @@
 
 use std::time::{Duration, Instant};
 
+/// The reason of a build that gives work to the background, or picks up its results.
+pub(super) const BACKGROUND: &str = "background";
+
 /// The time without a further request after which a pending build starts; chosen by hand.
 const QUIET_PERIOD: Duration = Duration::from_millis(100);
 /// The longest time that a pending build is delayed by further requests; chosen by hand. Somebody who saves all the time still
@@ -33,7 +36,7 @@ enum QueueState {
 /// A build that has not started.
 #[derive(Debug, Clone, Copy)]
 struct PendingBuild {
-    /// The reason of the first request.
+    /// The reason of the first request that is not for the background.
     reason: &'static str,
     /// The time at which it starts, if the builder is idle.
     due: Instant,
@@ -46,6 +49,9 @@ impl BuildQueue {
     pub(crate) fn ask(&mut self, reason: &'static str, now: Instant) {
         let silent = self.asked.replace(now).is_none_or(|asked| asked + QUIET_PERIOD <= now);
         self.wanted = Some(match self.wanted {
+            Some(wanted) if wanted.reason == BACKGROUND => {
+                PendingBuild { reason, due: wanted.latest.min(now + QUIET_PERIOD), ..wanted }
+            }
             Some(wanted) => PendingBuild { due: wanted.latest.min(now + QUIET_PERIOD), ..wanted },
             None if silent && self.state == QueueState::Idle => PendingBuild { reason, due: now, latest: now },
             None => PendingBuild { reason, due: now + QUIET_PERIOD, latest: now + MAX_DELAY },
@@ -84,6 +90,11 @@ impl BuildQueue {
     /// Whether it is making a build.
     pub(crate) fn compiling(&self) -> bool {
         self.state == QueueState::Compiling
+    }
+
+    /// Whether a build is pending because files or settings changed.
+    pub(crate) fn has_edit(&self) -> bool {
+        self.wanted.is_some_and(|wanted| wanted.reason != BACKGROUND)
     }
 
     /// Whether a build is pending.

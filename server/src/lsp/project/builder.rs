@@ -5,6 +5,7 @@ use super::{
     build::{BuildFailure, BuildOrder, Built, Compiled, Enclosing, Extent, Success},
     comparer::{Comparer, Job},
     event::{EventSink, ProjectEvent, ProjectId},
+    stamps::Stamps,
     test_verifier::TestVerifier,
 };
 use crate::{
@@ -13,7 +14,7 @@ use crate::{
     seed::any_seed,
 };
 use bellwether::{
-    compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, programs_in},
+    compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, Unsaved, programs_in},
     corpus::{exchange::Exchange, store::CorpusStore},
     finding::ignore_mistakes,
     fuzz::{Campaign, Options, Pool, Techniques},
@@ -27,7 +28,7 @@ use std::{
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
-        mpsc::{Receiver, Sender, channel},
+        mpsc::{Receiver, RecvTimeoutError, Sender, channel},
     },
     thread::JoinHandle,
     time::{Duration, Instant},
@@ -36,10 +37,20 @@ use std::{
 /// How long worlds are still planned for a build that a save has outdated. Heuristic: the next build reuses them.
 const PATIENCE: Duration = Duration::from_secs(1);
 
+/// The least time between two looks at the files on disk, and the least ratio of that time to the time that a look takes.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_RATIO: u32 = 50;
+
+enum Order {
+    Build(Box<BuildOrder>),
+    /// Compiles these texts ahead of their save.
+    Draft(Unsaved),
+}
+
 /// The handle of the thread. The thread ends when this is dropped, once its current work is done.
 #[derive(Debug)]
 pub(crate) struct Builder {
-    orders: Sender<BuildOrder>,
+    orders: Sender<Order>,
     stale: Arc<AtomicBool>,
     thread: JoinHandle<()>,
 }
@@ -76,6 +87,8 @@ impl Builder {
             campaign: None,
             last: None,
             committed: Committed::default(),
+            project: None,
+            stamps: None,
         };
         let thread =
             std::thread::Builder::new().name(format!("build-{}", id.0)).spawn(move || builds.work(&receiver))?;
@@ -86,7 +99,12 @@ impl Builder {
     pub(crate) fn order(&self, order: BuildOrder) {
         self.stale.store(false, Ordering::SeqCst);
         // The thread ends only with the last sender.
-        let _ = self.orders.send(order);
+        let _ = self.orders.send(Order::Build(Box::new(order)));
+    }
+
+    /// Has it compile unsaved texts ahead of their save.
+    pub(crate) fn draft(&self, unsaved: Unsaved) {
+        let _ = self.orders.send(Order::Draft(unsaved));
     }
 
     /// Notes that files changed, so that the current build is outdated.
@@ -131,11 +149,52 @@ struct BuildLoop {
     /// What upgradeable contracts were in the last commit.
     committed: Committed,
     comparer: Sender<Job>,
+    /// The project, as it was last read.
+    project: Option<Arc<Project>>,
+    /// The state of its files, if the client does not watch them.
+    stamps: Option<Stamps>,
 }
 
 impl BuildLoop {
-    fn work(mut self, orders: &Receiver<BuildOrder>) {
-        while let Ok(order) = orders.recv() {
+    /// Waits for the order of a build. Meanwhile it compiles drafts, and looks for changes on disk.
+    fn next_order(&mut self, orders: &Receiver<Order>) -> Option<Box<BuildOrder>> {
+        let mut interval = POLL_INTERVAL;
+        loop {
+            let first = match orders.recv_timeout(if self.stamps.is_some() { interval } else { Duration::MAX }) {
+                Ok(order) => order,
+                Err(RecvTimeoutError::Disconnected) => return None,
+                Err(RecvTimeoutError::Timeout) => {
+                    let started = Instant::now();
+                    if self
+                        .stamps
+                        .as_mut()
+                        .zip(self.project.as_deref())
+                        .is_some_and(|(it, project)| it.refresh(project))
+                    {
+                        self.events.tell(ProjectEvent::FilesChanged);
+                    }
+                    interval = POLL_INTERVAL.max(started.elapsed() * POLL_RATIO);
+                    continue;
+                }
+            };
+            let mut unsaved = Unsaved::new();
+            for order in std::iter::once(first).chain(orders.try_iter()) {
+                match order {
+                    Order::Build(order) => return Some(order),
+                    Order::Draft(newer) => unsaved = newer,
+                }
+            }
+            if let Some(((_, compiler), project)) = self.compiler.as_mut().zip(self.project.as_deref())
+                && let Err(panic) = guarded(|| compiler.draft(project, &unsaved))
+            {
+                tracing::error!("internal error: compiling unsaved text panicked: {panic}");
+                self.compiler = None;
+            }
+        }
+    }
+
+    fn work(mut self, orders: &Receiver<Order>) {
+        while let Some(order) = self.next_order(orders) {
             let generation = order.generation;
             let (started, was_superseded) = (Instant::now(), self.superseded);
             let outcome = guarded(|| self.compile(&order)).unwrap_or_else(|panic| {
@@ -201,6 +260,10 @@ impl BuildLoop {
         let held_back = if order.trusted { Vec::new() } else { self.distrust(&mut project) };
         project.configure(order.settings.config.clone());
 
+        self.stamps = (!order.settings.watches_files).then(|| Stamps::of(&project));
+        let runs_on_type = order.settings.on_type.over_file(&project.root.join(CONFIG_FILE));
+        let unsaved = if runs_on_type { order.unsaved.clone() } else { Unsaved::new() };
+
         let cache = compile::cache_folder(&project);
         let key = CompilerKey { cache, root: project.root.clone(), trusted: order.trusted };
         // One that does not fit is dropped first: it has other rules of trust.
@@ -210,6 +273,7 @@ impl BuildLoop {
         };
         compiler.confirm(order.to_confirm.clone());
         compiler.focus(order.open.clone());
+        compiler.overlay(unsaved.clone());
         let is_superseded = || !self.superseded && self.stale.load(Ordering::SeqCst);
         let build = Arc::new(compiler.build(&project, &is_superseded));
         self.superseded = is_superseded();
@@ -222,7 +286,8 @@ impl BuildLoop {
         project.warnings.extend(unknown_harness_names(&build));
         let mistakes = mistaken_ignores(&project, &build);
         project.warnings.extend(mistakes);
-        let texts = texts_outside(&build);
+        let texts = texts_outside(&build, &unsaved);
+        self.stamps.iter_mut().for_each(|stamps| stamps.add_imports(&build));
         if std::mem::take(&mut self.forgets) {
             self.forget(&project, order.generation);
         }
@@ -234,7 +299,8 @@ impl BuildLoop {
             campaign.set_committed(self.committed(&project, &build, order.trusted));
         }
         let verifier = TestVerifier::new(self.enclosing.trusted_as.clone(), order.trusted);
-        let compiled = Compiled { project: Arc::new(project), build, texts, held_back, verifier };
+        let project = self.project.insert(Arc::new(project)).clone();
+        let compiled = Compiled { project, build, texts, held_back, runs_on_type, verifier };
         Ok(Success { compiled, campaign, rebases, in_background })
     }
 
@@ -380,12 +446,13 @@ fn archive(cache: &Path, root: &Path) -> Option<Arc<CorpusStore>> {
 }
 
 /// Texts of files that are not in the build, but have findings of an earlier one or diagnostics with a place.
-fn texts_outside(build: &Build) -> BTreeMap<PathBuf, String> {
+fn texts_outside(build: &Build, unsaved: &Unsaved) -> BTreeMap<PathBuf, String> {
     let placed = build.diagnostics.iter().filter(|diagnostic| diagnostic.span.is_some());
     let failed = build.failed.iter().map(|name| build.root.join(name));
     let files: BTreeSet<PathBuf> = placed.map(|diagnostic| diagnostic.file.clone()).chain(failed).collect();
     let outside = files.into_iter().filter(|file| build.source_at(file).is_none());
-    outside.filter_map(|file| std::fs::read_to_string(&file).ok().map(|text| (file, text))).collect()
+    let text = |file: &Path| unsaved.get(file).map(ToString::to_string).or_else(|| std::fs::read_to_string(file).ok());
+    outside.filter_map(|file| text(&file).map(|text| (file, text))).collect()
 }
 
 /// The comments of the project's own files that ignore nothing because of a mistake.

@@ -22,6 +22,8 @@ pub(crate) enum ProjectEvent {
     Comparing { build: String, baseline: Option<String> },
     /// The comparison found or shrank a change.
     BehaviourChanged,
+    /// Files have changed on disk, and the client does not watch them.
+    FilesChanged,
     /// The builder is idle again.
     BuilderIdle,
     /// Something happened while fuzzing.

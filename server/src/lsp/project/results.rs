@@ -2,8 +2,14 @@
 //! of it, and the contracts that are not fuzzed. It holds values alone, no thread and no campaign, so that requests can read a
 //! snapshot of it.
 
-use super::build::{BuildFailure, Compiled};
-use crate::lsp::documents::{Documents, TrackedRange};
+use super::{
+    build::{BuildFailure, Compiled},
+    measured::Measured,
+};
+use crate::lsp::{
+    client::test_item::TestCounts,
+    documents::{Documents, TrackedRange},
+};
 use bellwether::{
     compile::{self, Build, ContractId, Source},
     diff::DiffReport,
@@ -14,7 +20,7 @@ use bellwether::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
+    path::{Path, PathBuf},
     sync::Arc,
 };
 
@@ -36,8 +42,14 @@ pub(crate) struct Results {
     idle_ignores: Arc<[IdleIgnore]>,
     /// What there is to say of contracts beside their findings.
     remarks: Arc<[Remark]>,
-    /// What was and was not reached when that was last measured.
-    survey: Arc<Survey>,
+    /// The last measurement.
+    measured: Arc<Measured>,
+    /// For each file that has no code in the last build, the last measurement from before.
+    last_good: BTreeMap<PathBuf, Arc<Measured>>,
+    /// Whether files have changed since the last measurement.
+    is_stale: bool,
+    /// The files of earlier builds that no longer exist.
+    deleted: BTreeSet<PathBuf>,
     /// The name of the baseline, and how this build differs from it.
     pub(crate) behaviour: Option<Arc<(String, DiffReport)>>,
     /// Contracts that are not fuzzed, by file and name.
@@ -98,6 +110,13 @@ impl Results {
         for finding in self.findings.values_mut() {
             *finding = Finding::shared_under(finding, &compiled.project.config);
         }
+        let build = &compiled.build;
+        for name in &build.failed {
+            self.last_good.entry(build.root.join(name)).or_insert_with(|| self.measured.clone());
+        }
+        let earlier = self.compiled.iter().flat_map(|before| &before.build.sources).map(|source| &source.path);
+        self.deleted.extend(earlier.filter(|path| build.source_at(path).is_none()).cloned());
+        self.deleted.retain(|path| build.source_at(path).is_none() && !path.exists());
         self.failure = None;
         self.compiled = Some(compiled);
     }
@@ -114,7 +133,8 @@ impl Results {
         self.fuzzed = Arc::default();
         self.idle_ignores = Arc::default();
         self.remarks = Arc::default();
-        self.survey = Arc::default();
+        self.measured = Arc::default();
+        self.last_good.clear();
         self.not_fuzzed.clear();
     }
 
@@ -141,14 +161,42 @@ impl Results {
         changed
     }
 
-    /// Sets what was and was not reached.
-    pub(crate) fn set_survey(&mut self, survey: Survey) {
-        self.survey = Arc::new(survey);
+    /// Sets the measurement of the last build.
+    pub(crate) fn set_measured(&mut self, measured: Measured) {
+        self.measured = Arc::new(measured);
+        if let Some(Compiled { build, project, .. }) = self.compiled.as_deref() {
+            self.last_good.retain(|path, _| build.failed.contains(&project.relative(path)));
+        }
+    }
+
+    /// Sets whether files have changed since the last measurement.
+    pub(crate) fn set_stale(&mut self, is_stale: bool) {
+        self.is_stale = is_stale;
+    }
+
+    /// The last measurement, and whether it is stale.
+    pub(crate) fn measured(&self) -> (&Measured, bool) {
+        (&self.measured, self.is_stale)
+    }
+
+    /// The same for one file. If the file does not compile, the measurement is the last one that had its code.
+    pub(crate) fn measured_in(&self, path: &Path) -> (&Measured, bool) {
+        self.last_good.get(path).map_or(self.measured(), |measured| (measured, true))
+    }
+
+    /// The number of tests in each state.
+    pub(crate) fn test_counts(&self) -> TestCounts {
+        if self.is_stale { self.measured.counts.all_pending() } else { self.measured.counts }
+    }
+
+    /// Whether a file of an earlier build no longer exists.
+    pub(crate) fn is_deleted(&self, path: &Path) -> bool {
+        self.deleted.contains(path)
     }
 
     /// What was and was not reached when that was last measured.
     pub(crate) fn survey(&self) -> &Survey {
-        &self.survey
+        &self.measured.survey
     }
 
     /// What there is to say of contracts beside their findings.
@@ -201,7 +249,8 @@ impl Results {
 
     /// Confirmed findings that nobody said are meant, one for each place and oracle, in the order of files and lines.
     pub(crate) fn findings(&self) -> impl Iterator<Item = &Arc<Finding>> {
-        let shown = self.unignored_in_build().filter(|finding| !self.typed_ignores.contains(&finding.id));
+        let shown =
+            self.unignored_in_build().filter(|it| !self.typed_ignores.contains(&it.id) && !self.is_deleted(&it.path));
         let (mut outdated, current): (Vec<_>, Vec<_>) = shown.partition(|finding| self.is_outdated(finding));
         outdated.retain(|old| !current.iter().any(|new| place(old) == place(new)));
         distinct(current.into_iter().chain(outdated)).into_iter()

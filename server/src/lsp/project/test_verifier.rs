@@ -2,7 +2,7 @@
 
 use bellwether::{
     compile::{Compiler, Timeouts, Toolchain, cache_folder},
-    finding::{Finding, RegressionTest, Verified, VerifyError},
+    finding::{Finding, GeneratedTest, TestFiles, Verified, VerifyError},
     project::Project,
 };
 use std::{
@@ -17,32 +17,31 @@ pub(crate) struct TestVerifier {
     /// The folder that is trusted or not.
     workspace: PathBuf,
     trusted: bool,
-    /// The last file text and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
-    verdicts: Mutex<HashMap<String, (String, Verdict)>>,
+    /// The last drafts and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
+    verdicts: Mutex<HashMap<String, (Vec<GeneratedTest>, Verdict)>>,
 }
 
-type Verdict = Result<Verified, VerifyError>;
+type Verdict = Result<(GeneratedTest, Verified), VerifyError>;
 
 impl TestVerifier {
     pub(crate) fn new(workspace: PathBuf, trusted: bool) -> Self {
         Self { workspace, trusted, verdicts: Mutex::default() }
     }
 
-    /// See [`RegressionTest::verify`]. Verifies one test at a time.
+    /// See [`TestFiles::verified`]. Verifies one test at a time.
     pub(crate) fn verify(
         &self,
-        test: &RegressionTest,
+        files: &TestFiles,
+        drafts: Vec<GeneratedTest>,
         finding: &Finding,
         project: &Project,
-        existing: Option<&str>,
     ) -> Verdict {
-        let text = test.change.apply(existing.unwrap_or_default());
         let mut verdicts = self.verdicts.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, verdict)) = verdicts.get(&finding.id).filter(|(known, _)| *known == text) {
+        if let Some((_, verdict)) = verdicts.get(&finding.id).filter(|(known, _)| *known == drafts) {
             return verdict.clone();
         }
-        let verdict = test.verify(finding, project, existing, &mut self.compiler(project));
-        verdicts.insert(finding.id.clone(), (text, verdict.clone()));
+        let verdict = files.verified(drafts.clone(), finding, project, &mut self.compiler(project));
+        verdicts.insert(finding.id.clone(), (drafts, verdict.clone()));
         verdict
     }
 

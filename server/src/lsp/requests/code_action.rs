@@ -5,6 +5,7 @@ use super::{
     behaviour_actions,
     ignore::{WrittenIgnore, ignore},
     regression_test::{WrittenTest, draft_test, write_test},
+    world_actions,
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
@@ -56,6 +57,7 @@ pub(crate) fn code_actions(
             }
         }
         actions.extend(behaviour_actions::actions(view, results, path, range));
+        actions.extend(world_actions::actions(view, results, path, range));
     }
     Some(actions)
 }
@@ -88,13 +90,7 @@ fn generate_test(
         Err(reason) if capabilities.disabled_actions => (None, Some(CodeActionDisabled { reason })),
         Err(_) => return None,
     };
-    // A client runs the command after it applied the edit.
-    let show = |written: &WrittenTest| Command {
-        title: "Open regression test".to_owned(),
-        command: SHOW_TEST.to_owned(),
-        arguments: Some(vec![json!(written.uri), json!(written.function)]),
-    };
-    let command = written.as_ref().filter(|_| capabilities.show_document).map(show);
+    let command = written.as_ref().filter(|_| capabilities.show_document).map(WrittenTest::show);
     Some(CodeActionOrCommand::CodeAction(CodeAction {
         title,
         kind: Some(CodeActionKind::QUICKFIX),

@@ -1,36 +1,42 @@
-//! `textDocument/codeLens`: what was and was not done, above contracts and functions. A click on a finding's lens shows the
-//! finding, in a client that shows documents.
+//! `textDocument/codeLens`: what was and was not done, above contracts and functions. A click shows the lens's finding, in a client that
+//! shows documents, or else an explanation.
 
 use crate::lsp::{
-    client::command::SHOW_FINDING,
+    client::command::{EXPLAIN, SHOW_FINDING},
+    documents::Tracker,
     lenses::{self, Lens},
-    project::results::Results,
     view::View,
 };
 use serde_json::Value;
-use std::path::Path;
+use std::{collections::HashMap, path::Path, sync::Arc};
 use tower_lsp_server::ls_types::{CodeLens, Command};
+
+const STALE: &str =
+    "This result is for an earlier version of the code. It is updated once the code is saved and compiles.";
 
 /// The lenses of a file, at their current places.
 pub(crate) fn code_lenses(view: &View, path: &Path) -> Vec<CodeLens> {
-    let lenses = view
-        .projects
-        .iter()
-        .flat_map(|results| lenses::of_file(results, path).into_iter().map(move |lens| (results, lens)));
-    lenses.filter_map(|(results, lens)| placed(view, results, lens)).collect()
+    let mut placed = Vec::new();
+    for results in &view.projects {
+        let mut trackers: HashMap<*const str, Tracker<'_>> = HashMap::new();
+        for lens in lenses::of_file(results, path) {
+            let text = &lens.source.text;
+            let tracker = || view.documents.tracker(path, text, results.text_on_disk(path));
+            placed.extend(place(view, trackers.entry(Arc::as_ptr(text)).or_insert_with(tracker), lens));
+        }
+    }
+    placed
 }
 
-fn placed(view: &View, results: &Results, lens: Lens<'_>) -> Option<CodeLens> {
-    let Lens { source, span, title, finding } = lens;
-    let on_disk = results.text_on_disk(&source.path);
-    let range = view.documents.locate(&source.path, &source.text, span, on_disk)?.range;
-    let command = match finding.filter(|_| view.capabilities.show_document) {
-        Some(finding) => {
-            let arguments = Some(vec![Value::String(finding.id.clone())]);
-            Command { title, command: SHOW_FINDING.to_owned(), arguments }
-        }
-        // Without a name nothing happens at a click.
-        None => Command { title, command: String::new(), arguments: None },
+fn place(view: &View, tracker: &Tracker<'_>, lens: Lens<'_>) -> Option<CodeLens> {
+    let range = tracker.locate(lens.span)?.range;
+    let is_stale = lens.is_stale || tracker.locate(lens.subject).is_none_or(|subject| subject.edited);
+    let (command, argument) = match lens.finding.filter(|_| view.capabilities.show_document) {
+        Some(finding) => (SHOW_FINDING, finding.to_owned()),
+        None if is_stale => (EXPLAIN, STALE.to_owned()),
+        None => (EXPLAIN, lens.explanation.replace('`', "")),
     };
+    let title = if is_stale { lenses::stale(&lens.title) } else { lens.title };
+    let command = Command { title, command: command.to_owned(), arguments: Some(vec![Value::String(argument)]) };
     Some(CodeLens { range, command: Some(command), data: None })
 }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::lsp::{
     client::{
-        command::{IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
+        command::{EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
         outbox::Outgoing,
     },
     project::results::Results,
@@ -18,7 +18,7 @@ use crate::lsp::{
 use bellwether::{finding::Finding, project::Project};
 use serde::Deserialize;
 use serde_json::Value;
-use tower_lsp_server::ls_types::{ExecuteCommandParams, Range, Uri};
+use tower_lsp_server::ls_types::{ExecuteCommandParams, MessageType, Range, Uri};
 
 /// The message to the client for a command, or the reason why there is none.
 pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Result<Outgoing, String> {
@@ -27,6 +27,10 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
         WRITE_IGNORE => write_ignore(view, &params.arguments),
         PIN_BEHAVIOUR => behaviour_actions::pin(view, &params.arguments),
         IGNORE_CHANGE => behaviour_actions::ignore(view, &params.arguments),
+        EXPLAIN => match &params.arguments[..] {
+            [Value::String(text)] => Ok(Outgoing::Show(MessageType::INFO, text.clone())),
+            _ => Err("the argument must be one text".to_owned()),
+        },
         SHOW_TEST => show(&params.arguments),
         SHOW_FINDING => show_finding(view, &params.arguments),
         command => {

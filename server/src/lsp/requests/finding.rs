@@ -4,6 +4,7 @@ use crate::lsp::{project::results::Results, view::View};
 use bellwether::{finding::Finding, project::Project};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tower_lsp_server::ls_types::Uri;
 
 /// The name of the request for a trace.
 pub(crate) const TRACE: &str = "bellwether/trace";
@@ -22,14 +23,16 @@ pub(crate) struct Trace {
     /// A few words for a tab: the oracle, the file and the line.
     title: String,
     text: String,
+    /// The folder from which the paths in the text count.
+    root: Option<Uri>,
 }
 
 /// The trace of a finding, whose calls are run again for that.
 pub(crate) fn trace(view: &View, params: &FindingParams) -> Result<Trace, String> {
-    let (_, finding, _) = find(view, &params.id)?;
+    let (_, finding, project) = find(view, &params.id)?;
     let file = finding.path.file_name().map(|name| name.to_string_lossy()).unwrap_or_default();
     let title = format!("{} in {file}:{}", finding.violation.oracle, finding.lines.line);
-    Ok(Trace { title, text: finding.trace() })
+    Ok(Trace { title, text: finding.trace(), root: view.documents.uri(&project.root) })
 }
 
 /// The JSON form of a finding, as `bellwether replay` reads it.

@@ -4,13 +4,13 @@
 use crate::lsp::{
     behaviour,
     coverage::{UnreachedLine, unreached_at},
-    documents::TrackedRange,
+    documents::{Documents, TrackedRange},
     view::View,
 };
 use bellwether::{
-    finding::{Finding, escape_markdown, told_setup_calls},
+    finding::{Finding, Step, escape_markdown, told_setup_calls},
     harness::{Harness, Member},
-    input::print,
+    report::counted,
 };
 use std::{fmt::Write, path::Path};
 use tower_lsp_server::ls_types::{Hover, HoverContents, MarkupContent, MarkupKind, Position, Range};
@@ -38,7 +38,7 @@ pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hove
     let is_beside = view.diagnostics_in_hover && view.capabilities.related_information && here.len() == 1;
     let tell = |(finding, place): &(&Finding, TrackedRange)| {
         let told = if is_beside && !place.edited { Told::Beside } else { Told::Whole { edited: place.edited } };
-        tell(finding, told, markdown)
+        tell(finding, told, markdown, view)
     };
     let texts: Vec<String> = here.iter().map(tell).collect();
     Some(shown(markdown, texts.join(separator), *range))
@@ -104,9 +104,9 @@ enum Told {
     Beside,
 }
 
-/// A finding: why it is one, with the values that were compared first; the calls, each with what it changed; how it was found.
-fn tell(finding: &Finding, told: Told, markdown: bool) -> String {
-    let Finding { what, contract, because, .. } = finding;
+/// A finding: its cause, with the values that were compared first; the fix; the calls, each with what it changed; how it was found.
+fn tell(finding: &Finding, told: Told, markdown: bool, view: &View) -> String {
+    let (Finding { what, because, .. }, contract) = (finding, finding.contract_at_fault());
     let story = finding.summary();
     let mut parts: Vec<String> = Vec::new();
     if told == (Told::Whole { edited: true }) {
@@ -121,17 +121,40 @@ fn tell(finding: &Finding, told: Told, markdown: bool) -> String {
     }
     let compared = finding.comparison.told().filter(|_| told != Told::Beside).map(|compared| format!("{compared}. "));
     let inside = finding.dependency_line().map(|(file, line)| format!("Fails in `{file}:{line}`. "));
-    let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because;
-    parts.push(if markdown { escape_markdown(&why) } else { why.replace('`', "") });
+    let mut causes = view.projects.iter().flat_map(|results| results.measured().0.tests.causes());
+    let cause = causes.find(|cause| cause.tests.iter().any(|test| test.finding() == Some(&finding.id)));
+    let cause = cause.map(|cause| format!(" The {}.", cause.title())).unwrap_or_default();
+    let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because + &cause;
+    let prose = |text: &str| if markdown { escape_markdown(text) } else { text.replace('`', "") };
+    parts.push(prose(&why));
+    parts.extend(finding.fix().map(|fix| format!("{} {}", if markdown { "**Fix:**" } else { "Fix:" }, prose(fix))));
     if told != Told::Beside {
-        parts.push(if markdown { story.to_markdown() } else { story.to_text() }.trim_end().to_owned());
+        parts.push(
+            if markdown {
+                story.to_linked_markdown(|step| link(finding, step, &view.documents))
+            } else {
+                story.to_text()
+            }
+            .trim_end()
+            .to_owned(),
+        );
     }
     let how = found(finding);
     parts.push(if markdown { format!("*{how}*") } else { how });
     parts.join("\n\n") + "\n"
 }
 
-/// The origin of a finding: `Found after 41 022 transactions, 0.1 s after the build, with seed 7.` Time in an earlier process is
+/// The address of the line that defines the function of a step, or for a deployment the contract.
+fn link(finding: &Finding, step: &Step, documents: &Documents) -> Option<String> {
+    let build = &finding.harness.build;
+    let (source, span) =
+        step.definition.map_or_else(|| build.shown_at(finding.harness.contract), |it| build.shown_range(it));
+    let source = build.source(source);
+    let line = documents.locate(&source.path, &source.text, span, None)?.range.start.line + 1;
+    (step.definition.is_some() || step.is_setup).then_some(format!("{}#L{line}", documents.uri(&source.path)?.as_str()))
+}
+
+/// The origin of a finding: `Found after 41,022 transactions, 0.1 s after the build, with seed 7.` Time in an earlier process is
 /// not known. As long as its calls may still become fewer, the text says so.
 fn found(finding: &Finding) -> String {
     let discovery = &finding.discovery;
@@ -141,26 +164,9 @@ fn found(finding: &Finding) -> String {
         Some((_, seconds)) => format!(" {seconds:.1} s after the build,"),
     };
     let pending = if finding.shrunk { "" } else { " Its calls are not shortened yet." };
-    let plural = if discovery.executions == 1 { "" } else { "s" };
-    let transactions = grouped(discovery.executions);
-    format!("Found after {transactions} transaction{plural},{time} with seed {}.{pending}", discovery.seed)
-}
-
-/// The number with narrow spaces between thousands, where no line breaks.
-fn grouped(number: u64) -> String {
-    print::grouped(&number.to_string(), '\u{202f}')
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn long_numbers_are_grouped() {
-        for (number, text) in
-            [(0, "0"), (999, "999"), (1_000, "1\u{202f}000"), (41_022_333, "41\u{202f}022\u{202f}333")]
-        {
-            assert_eq!(grouped(number), text);
-        }
-    }
+    format!(
+        "Found after {},{time} with seed {}.{pending}",
+        counted(discovery.executions, "transaction"),
+        discovery.seed
+    )
 }

@@ -1,7 +1,7 @@
 //! Makes the edit that ignores a finding: a comment on the line before it, with a place for the reason. Until somebody writes the
 //! reason, the comment ignores nothing, and says so.
 
-use super::regression_test::insertion;
+use super::file_edits::insertion;
 use crate::lsp::{client::capabilities::Capabilities, documents::Documents, project::results::Results};
 use bellwether::{
     compile::{Comments, Source, Span},

@@ -1,5 +1,5 @@
     // What the view function returned during the last call.
-    bytes private _told;
+    bytes internal _told;
 
     // Calls a view function from the attacker's callback.
     function askMeanwhile(address whom, bytes memory question) external {

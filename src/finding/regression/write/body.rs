@@ -92,7 +92,7 @@ impl Test {
                 body.require("success", "a deployment reverted");
                 body.line(&format!("vm.etch({name}, code);"));
             }
-            (Place::Fixed(_), Code::New { .. }) => self.create(name, creation, body),
+            (Place::Anywhere | Place::Fixed(_), _) => self.create(name, creation, body),
         }
     }
 
@@ -102,6 +102,15 @@ impl Test {
                 self.prank(sender, body);
                 let new = format!("new {alias}{}({})", options(*value, None), arguments.join(", "));
                 body.call(&format!("{name} = address"), &[new], ";");
+            }
+            Code::Typed { alias, arguments, variable, statements } => {
+                statements.iter().for_each(|statement| body.line(statement));
+                self.prank(sender, body);
+                body.declare(
+                    &format!("{alias} {variable}"),
+                    &format!("new {alias}{}", options(*value, None)),
+                    arguments,
+                );
             }
             Code::Bytes { creation, arguments } => {
                 body.code("code", creation, arguments);
@@ -116,7 +125,10 @@ impl Test {
         let panics = matches!(self.evidence, Evidence::Reverts(_));
         self.before(body);
         match code {
-            Code::New { alias, arguments } => {
+            Code::New { alias, arguments } | Code::Typed { alias, arguments, .. } => {
+                if let Code::Typed { statements, .. } = code {
+                    statements.iter().for_each(|statement| body.line(statement));
+                }
                 self.prank(sender, body);
                 let head = format!("try new {alias}{}", options(*value, None));
                 body.call(&head, arguments, if panics { " {}" } else { " {} catch {}" });
@@ -155,6 +167,7 @@ impl Test {
             body.moment(*moment);
             body.block(*moment, block.replace(*moment));
         }
+        call.statements.iter().for_each(|statement| body.line(statement));
         if !matches!(call.expect, Expect::Finding(_)) || matches!(call.form, Form::Internal(..)) {
             return self.one_call(call, body);
         }
@@ -181,7 +194,7 @@ impl Test {
         let options = options(call.value, (call.expect == Expect::Finding(Evidence::Burns)).then_some(GAS.0));
         let (method, data) = match &call.form {
             Form::Internal(function, arguments) => return body.call(function, arguments, ";"),
-            Form::Typed(TypedCall { interface, function, arguments }) => {
+            Form::Typed(TypedCall { receiver, function, arguments }) => {
                 self.prank(&call.sender, body);
                 let (head, tail) = match (&call.creates, call.expect) {
                     (Some(created), _) => (format!("{created} = "), ";"),
@@ -189,7 +202,7 @@ impl Test {
                     (None, Expect::Finding(Evidence::Reverts(_))) => ("try ".to_owned(), " {}"),
                     (None, _) => ("try ".to_owned(), " {} catch {}"),
                 };
-                let receiver = format!("{head}{interface}({})", call.target);
+                let receiver = format!("{head}{receiver}");
                 return body.member_call(&receiver, &format!("{function}{options}"), arguments, tail);
             }
             Form::LowLevel(data) => {

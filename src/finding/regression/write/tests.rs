@@ -4,6 +4,8 @@ use expect_test::expect;
 
 fn suite() -> Suite {
     Suite {
+        style: Default::default(),
+        support: String::new(),
         contract: "Vault".to_owned(),
         name: "VaultBellwetherTest".to_owned(),
         pragmas: vec!["solidity ^0.8.20".to_owned()],
@@ -41,6 +43,7 @@ fn call<const N: usize>(arguments: [&str; N]) -> Call {
         moment: None,
         creates: None,
         reaction: None,
+        statements: Vec::new(),
     }
 }
 
@@ -49,6 +52,7 @@ fn test(code: Code, mut calls: Vec<Call>, evidence: Evidence) -> Test {
         last.expect = Expect::Finding(evidence);
     }
     Test {
+        imports: Default::default(),
         name: "test_regression_assertion_skim".to_owned(),
         comment: vec![
             "Finding 00: assertion can fail, src/Vault.sol:7.".to_owned(),

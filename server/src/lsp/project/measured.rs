@@ -1,0 +1,32 @@
+//! [`Measured`] is what a campaign had reached, and how its tests stood, at one moment.
+
+use crate::lsp::client::test_item::{TestCounts, TestState};
+use bellwether::fuzz::{
+    Campaign, Survey,
+    verdict::{Test, TestStatus, Tests},
+};
+
+#[derive(Debug, Default)]
+pub(crate) struct Measured {
+    pub(crate) survey: Survey,
+    pub(crate) tests: Tests,
+    pub(crate) counts: TestCounts,
+}
+
+impl Measured {
+    pub(crate) fn of(campaign: &Campaign) -> Self {
+        let tests = campaign.tests();
+        Self { survey: campaign.survey(), counts: tests.list.iter().map(state).collect(), tests }
+    }
+}
+
+/// The state of a test on the build that was measured.
+pub(crate) fn state(test: &Test) -> TestState {
+    match test.verdict.status {
+        _ if test.is_pending() => TestState::Pending,
+        TestStatus::Passed => TestState::Passed,
+        TestStatus::Failed { .. } => TestState::Failed,
+        TestStatus::Skipped(_) => TestState::Skipped,
+        TestStatus::NotRun(_) => TestState::NotRun,
+    }
+}

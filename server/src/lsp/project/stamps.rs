@@ -1,0 +1,58 @@
+//! [`Stamps`] notice changes on disk for a client that does not watch files: a checkout, a move, an installed dependency.
+
+use bellwether::{
+    compile::Build,
+    project::{CONFIG_FILE, Project},
+};
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+    time::SystemTime,
+};
+
+const CONFIGURATION: [&str; 6] =
+    [CONFIG_FILE, "foundry.toml", "remappings.txt", ".env", "hardhat.config.ts", "hardhat.config.js"];
+
+/// The modification time and the size of a file or folder, if it exists.
+type Stamp = Option<(SystemTime, u64)>;
+
+/// The state of the inputs of a build.
+#[derive(Debug)]
+pub(super) struct Stamps {
+    /// The project's own files, its configuration and the folders of its dependencies.
+    own: BTreeMap<PathBuf, Stamp>,
+    /// The other files that were compiled.
+    imported: BTreeMap<PathBuf, Stamp>,
+}
+
+impl Stamps {
+    /// Taken before a build reads anything, so that a change during the build is noticed.
+    pub(super) fn of(project: &Project) -> Self {
+        let packages = project.libraries.iter().flat_map(|folder| fs::read_dir(folder).into_iter().flatten().flatten());
+        let configuration = CONFIGURATION.iter().map(|name| project.root.join(name));
+        let paths =
+            project.files_and_tests().into_iter().chain(configuration).chain(packages.map(|entry| entry.path()));
+        Self { own: paths.map(|path| (path.clone(), stamp(&path))).collect(), imported: BTreeMap::new() }
+    }
+
+    pub(super) fn add_imports(&mut self, build: &Build) {
+        let imported = build.sources.iter().filter(|source| !self.own.contains_key(&source.path));
+        self.imported = imported.map(|source| (source.path.clone(), stamp(&source.path))).collect();
+    }
+
+    /// Whether an input has changed since the last call.
+    pub(super) fn refresh(&mut self, project: &Project) -> bool {
+        let own = Self::of(project).own;
+        let mut has_changed = std::mem::replace(&mut self.own, own) != self.own;
+        for (path, known) in &mut self.imported {
+            has_changed |= std::mem::replace(known, stamp(path)) != *known;
+        }
+        has_changed
+    }
+}
+
+fn stamp(path: &Path) -> Stamp {
+    let metadata = fs::metadata(path).ok()?;
+    Some((metadata.modified().ok()?, metadata.len()))
+}

@@ -1,0 +1,84 @@
+//! The quick fixes on a contract that is not fuzzed, or has functions that never succeed: each writes a start for setting up its world.
+
+use super::file_edits;
+use crate::lsp::{client::command::SHOW_TEST, lenses::head, project::results::Results, view::View};
+use bellwether::{
+    compile::{Build, ContractId, SourceRange},
+    finding::{FileChange, scaffold},
+    harness::HarnessKind,
+    project::{CONFIG_FILE, Project},
+};
+use ropey::Rope;
+use serde_json::json;
+use std::path::Path;
+use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Range};
+
+/// The actions for the contracts whose name, or whose always reverting function, is on the lines of a range.
+pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
+    let Some(compiled) = results.compiled.as_ref().filter(|_| view.capabilities.code_action_literals) else {
+        return Vec::new();
+    };
+    let is_here = |build: &Build, (source, span): SourceRange| {
+        let source = build.source(source);
+        let place = (source.path == path)
+            .then(|| view.documents.locate(path, &source.text, head(source, span), None))
+            .flatten();
+        place.is_some_and(|place| (range.start.line..=range.end.line).contains(&place.range.start.line))
+    };
+    let left_out = results.not_fuzzed().filter(|it| is_here(&it.build, it.build.shown_at(it.contract)));
+    let blocked = results.survey().contracts.iter().filter(|contract| {
+        let (build, reverting) =
+            (&contract.harness.build, contract.functions.iter().filter(|it| it.always_reverted.is_some()));
+        let mut places =
+            reverting.map(|function| function.definition).chain([build.shown_at(contract.harness.contract)]);
+        !contract.never_succeeded.is_empty() && places.any(|place| is_here(build, place))
+    });
+    let contracts =
+        left_out.map(|it| (&it.build, it.contract)).chain(blocked.map(|it| (&it.harness.build, it.harness.contract)));
+    let contracts =
+        contracts.filter(|(build, id)| HarnessKind::of(build, *id) == HarnessKind::Contract && !build.is_wrapper(*id));
+    let fixes =
+        contracts.flat_map(|(build, id)| [set_up, world_entry].map(|fix| fix(view, &compiled.project, build, id)));
+    fixes.flatten().filter_map(|(title, change)| action(view, title, &change)).collect()
+}
+
+fn set_up(view: &View, project: &Project, build: &Build, contract: ContractId) -> Option<(String, FileChange)> {
+    let (path, after) = scaffold::set_up_file(build, contract, project);
+    let is_free = project.may_write_test(&path) && file_edits::text(&view.documents, &path).ok()?.is_none();
+    let title = format!("Write a setUp() that deploys {}", build.contract(contract).name);
+    is_free.then_some((title, FileChange { path, before: None, after }))
+}
+
+fn world_entry(view: &View, project: &Project, build: &Build, contract: ContractId) -> Option<(String, FileChange)> {
+    let (path, name) = (project.root.join(CONFIG_FILE), &build.contract(contract).name);
+    let before = file_edits::text(&view.documents, &path).ok()?;
+    let old = before.as_deref().unwrap_or_default();
+    let has_entry = project.config.world.contains_key(name)
+        || [']', '.'].iter().any(|end| old.contains(&format!("[world.{name}{end}")));
+    let gap = if old.is_empty() {
+        ""
+    } else if old.ends_with('\n') {
+        "\n"
+    } else {
+        "\n\n"
+    };
+    let entry = format!("{gap}{}", scaffold::world_entry(build, contract));
+    let after = old.to_owned() + &if old.contains("\r\n") { entry.replace('\n', "\r\n") } else { entry };
+    let is_writable = !path.is_symlink();
+    (is_writable && !has_entry)
+        .then(|| (format!("Add [world.{name}] to {CONFIG_FILE}"), FileChange { path, before, after }))
+}
+
+fn action(view: &View, title: String, change: &FileChange) -> Option<CodeActionOrCommand> {
+    let start = change.before.as_ref().map_or(0, String::len);
+    let at = view.documents.encoding.range(&Rope::from_str(&change.after), start..start);
+    let arguments = Some(vec![json!(view.documents.uri(&change.path)?), json!(at)]);
+    let open = Command { title: "Open the file".to_owned(), command: SHOW_TEST.to_owned(), arguments };
+    Some(CodeActionOrCommand::CodeAction(CodeAction {
+        title,
+        kind: Some(CodeActionKind::QUICKFIX),
+        edit: Some(file_edits::of_changes(&view.documents, view.capabilities, std::slice::from_ref(change))?),
+        command: view.capabilities.show_document.then_some(open),
+        ..CodeAction::default()
+    }))
+}

@@ -1,0 +1,110 @@
+//! The tests of all projects at their current places, and [`TestNews`], which decides when the client gets them.
+
+use super::{
+    client::test_item::{TestItem, TestItems, TestState},
+    documents::{Documents, Tracker},
+    lenses::head,
+    pace::{Pace, are_same},
+    project::{measured::state, results::Results},
+};
+use bellwether::{
+    finding::Finding,
+    fuzz::verdict::{Test, TestStatus},
+};
+use std::{collections::HashMap, sync::Arc, time::Instant};
+use tower_lsp_server::ls_types::Location;
+
+/// The tests of these projects. One whose file has changed since it ran is pending.
+pub(super) fn of_projects(projects: &[Arc<Results>], documents: &Documents) -> TestItems {
+    TestItems { tests: projects.iter().flat_map(|results| of_project(results, documents)).collect() }
+}
+
+fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
+    let (measured, is_stale) = results.measured();
+    let findings: HashMap<&str, &Finding> =
+        results.findings().map(|finding| (finding.id.as_str(), &**finding)).collect();
+    let causes = measured.tests.causes();
+    let causes: HashMap<String, String> = causes
+        .iter()
+        .flat_map(|cause| cause.tests.iter().map(|test| (test.id(), cause.functions.join(", "))))
+        .collect();
+    let mut trackers: HashMap<*const str, Tracker<'_>> = HashMap::new();
+    let mut items = Vec::new();
+    for test in &measured.tests.list {
+        let (source, span) = test.location();
+        let tracker = || documents.tracker(&source.path, &source.text, results.text_on_disk(&source.path));
+        let tracker = trackers.entry(Arc::as_ptr(&source.text)).or_insert_with(tracker);
+        let place = tracker.locate(head(source, span)).filter(|_| !results.is_deleted(&source.path));
+        let Some((uri, place)) = documents.uri(&source.path).zip(place) else { continue };
+        let is_edited = tracker.locate(span).is_none_or(|whole| whole.edited);
+        let state = if is_stale || is_edited { TestState::Pending } else { state(test) };
+        let finding = test.finding().and_then(|id| findings.get(id).copied()).filter(|_| state == TestState::Failed);
+        let failure = |finding: &Finding| {
+            let (source, span) = finding.failing_check().unwrap_or((finding.place().source, finding.span));
+            let source = finding.harness.build.source(source);
+            let place = documents.locate(&source.path, &source.text, span, results.text_on_disk(&source.path))?;
+            Some(Location::new(documents.uri(&source.path)?, place.range))
+        };
+        let (file, contract) = test.build.qualified_name(test.contract);
+        items.push(TestItem {
+            id: format!("{}/{}", test.build.root.display(), test.id()),
+            file: file.to_owned(),
+            contract: contract.to_owned(),
+            name: test.verdict.name().to_owned(),
+            location: Location::new(uri, place.range),
+            message: message(test, finding, causes.get(&test.id())).filter(|_| state != TestState::Pending),
+            state,
+            finding: finding.map(|finding| finding.id.clone()),
+            failure: finding.and_then(failure),
+        });
+    }
+    items
+}
+
+/// Why a test does not pass: how it ends, the functions that are the likely `cause`, and for an invariant the calls before.
+fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Option<String> {
+    match &test.verdict.status {
+        TestStatus::Passed => None,
+        TestStatus::Skipped(why) | TestStatus::NotRun(why) => Some(why.clone()),
+        TestStatus::Failed { message, .. } => {
+            let ending = finding.and_then(|finding| finding.summary().steps.last()).map(|last| last.ending.clone());
+            let cause = cause.map(|functions| format!("Likely cause: {functions}"));
+            Some(Vec::from_iter(ending.into_iter().chain(cause).chain([message.clone()])).join("\n"))
+        }
+    }
+}
+
+/// What the client was last sent. It gets the whole list when that changes, at most once a second.
+#[derive(Debug, Default)]
+pub(super) struct TestNews {
+    sent: TestItems,
+    /// The results and documents that this was made of.
+    seen: (Vec<Arc<Results>>, Arc<Documents>),
+    pace: Pace,
+}
+
+impl TestNews {
+    /// The list to send now, if any.
+    pub(super) fn tell(
+        &mut self,
+        now: Instant,
+        results: Vec<Arc<Results>>,
+        documents: &Arc<Documents>,
+    ) -> Option<TestItems> {
+        self.pace.set_news(!Arc::ptr_eq(&self.seen.1, documents) || !are_same(&self.seen.0, &results));
+        if !self.pace.tell(now) {
+            return None;
+        }
+        let tests = of_projects(&results, documents);
+        self.seen = (results, documents.clone());
+        (tests != self.sent).then(|| {
+            self.sent = tests.clone();
+            tests
+        })
+    }
+
+    /// When there is something to send, if there is.
+    pub(super) fn due(&self) -> Option<Instant> {
+        self.pace.due()
+    }
+}

@@ -1,0 +1,111 @@
+//! What the text report says, and what a generated test looks like.
+
+use crate::client::project::Project;
+use expect_test::expect;
+use std::{fs, process::Command};
+
+const PRAGMA: &str = "pragma solidity ^0.8.20;\n";
+
+fn project(source: &str) -> Project {
+    Project::files(&[("foundry.toml", ""), ("src/A.sol", &format!("{PRAGMA}{source}"))])
+}
+
+fn run(project: &Project, arguments: &str) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let output = command.args(arguments.split(' ')).current_dir(project.root()).output().unwrap();
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+fn fuzz(project: &Project) -> String {
+    run(project, "fuzz --workers=1 --seed=1 --executions=3000 --findings=found")
+}
+
+#[test]
+fn no_name_earns_a_check_mark() {
+    let contract = |name: &str| {
+        format!(
+            "contract Of_{name} {{ bool open; uint count; function poke() external {{ count++; }}
+                function {name}() external {{ require(open); count = 0; }} }}"
+        )
+    };
+    let report = fuzz(&project(&["initialize", "initiateExit", "requestExit"].map(contract).concat()));
+    assert_eq!((report.matches("never succeeded").count(), report.contains('✓')), (3, false), "{report}");
+}
+
+#[test]
+fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
+    let source = "contract A {
+        struct Ticket { address guest; uint96 price; uint16 row; uint16 seat; uint8 kind; uint serial; }
+        function sell(Ticket calldata ticket) external pure { assert(ticket.row != 7); } }";
+    let project = project(source);
+    let report = fuzz(&project);
+    assert!(report.contains("row: 7") && !report.contains("seat"), "{report}");
+    run(&project, "test found");
+    expect![[r#"
+        // SPDX-License-Identifier: UNLICENSED
+        pragma solidity ^0.8.20;
+
+        import {A} from "../src/A.sol";
+        import {BellwetherTest} from "./Support.bellwether.sol";
+
+        contract ABellwetherTest is BellwetherTest {
+            // Finding 8405ccefa4aef941: assertion can fail, src/A.sol:4.
+            function test_regression_assertion_sell() public {
+                vm.prank(owner);
+                A a = new A();
+
+                A.Ticket memory ticket;
+                ticket.row = 7;
+                bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
+                vm.prank(owner);
+                try a.sell(ticket) {}
+                catch (bytes memory reason) {
+                    require(keccak256(reason) != keccak256(panic), "assertion can fail: src/A.sol:4");
+                }
+            }
+        }
+    "#]]
+    .assert_eq(&fs::read_to_string(project.path("test/A.bellwether.t.sol")).unwrap());
+    let report = fuzz(&project);
+    assert!(report.contains("tests: 0 passed, 1 failed"), "{report}");
+    project.write("src/A.sol", &format!("{PRAGMA}{}", source.replace("sell", "issue")));
+    let report = fuzz(&project);
+    assert!(report.contains("Member \"sell\" not found"), "{report}");
+}
+
+#[test]
+fn nested_calls_and_namespaced_variables_have_names() {
+    let report = fuzz(&project(
+        "contract A {
+            /// @custom:storage-location erc7201:example.main
+            struct Main { uint size; }
+            function main() private pure returns (Main storage $) {
+                assembly { $.slot := 0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500 }
+            }
+            function run(bytes calldata data) external { (bool ok,) = address(this).call(data); require(ok); }
+            function grow(uint8 by) external { require(msg.sender == address(this)); main().size += by; }
+            function check() external view { assert(main().size == 0); } }",
+    ));
+    assert!(report.contains("run(grow(1))") && report.contains("size: 0 → 1"), "{report}");
+}
+
+#[test]
+fn failing_tests_are_grouped_by_their_cause() {
+    let project = project(
+        "contract A { uint public total;
+            function add(uint8 amount) external { total += amount + 1; }
+            function reset() external { total = 0; } }",
+    );
+    let failing = (1..4).map(|n| format!("function test_{n}() public {{ a.add({n}); require(a.total() == {n}); }}\n"));
+    project.write(
+        "test/A.t.sol",
+        &format!(
+            "{PRAGMA}import '../src/A.sol'; contract ATest {{ A a; function setUp() public {{ a = new A(); }}
+            function test_reset() public {{ a.reset(); require(a.total() == 0); }}\n{} }}",
+            String::from_iter(failing)
+        ),
+    );
+    let report = fuzz(&project);
+    assert_eq!(report.matches("test fails").count(), 1, "{report}");
+    assert!(report.contains("likely cause of 3 failing tests: `A.add`") && !report.contains('✓'), "{report}");
+}

@@ -1,0 +1,350 @@
+//! [`SourceTypes`] writes calls with the project's own contracts, structs and enums, so that a rename breaks the test's build.
+//! Structs and arrays become local variables, of which only the parts that are not zero are assigned.
+
+use super::{
+    abi::{integer, is_identifier},
+    artifacts::compiles_with,
+    calls::RESERVED,
+    support_file::STAND_IN,
+};
+use crate::{
+    compile::{ContractId, SourceId},
+    harness::Harness,
+    input::{
+        Function, FunctionKind, InstanceId, Origin, Transaction, Type, Value,
+        encode::is_default,
+        print::{Names, solidity_literal},
+    },
+    syntax::tokens::tokens,
+};
+use alloy_json_abi::{InternalType, JsonAbi, Param};
+use heck::ToLowerCamelCase;
+use semver::Version;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+/// The most statements that build the arguments of one call.
+const MAX_STATEMENTS: usize = 64;
+/// Words that cannot name a variable, beside those of [`is_identifier`].
+const KEYWORDS: &str = "address after anonymous as assembly assert block bool break bytes case catch constant continue contract default \
+    delete do else enum ether event external false final for function if import in indexed inline int interface internal is let \
+    library mapping match memory modifier msg new null of payable pragma private public pure require return returns revert static \
+    storage string struct switch true try tx type typeof uint using var view while bw";
+
+/// Where a name is imported from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Provider {
+    Source(SourceId),
+    SupportFile,
+}
+
+/// The imports and local variables of one test.
+#[derive(Clone)]
+pub(super) struct SourceTypes<'a> {
+    harness: &'a Harness,
+    /// The compiler of the test.
+    solc: Version,
+    pub(super) imports: BTreeMap<String, Provider>,
+    /// Statements that must come before the expressions that were returned since they were last taken.
+    pub(super) statements: Vec<String>,
+    /// The contract type of each variable.
+    variables: BTreeMap<String, String>,
+    taken: BTreeSet<String>,
+}
+
+/// A contract type that a test can name.
+#[derive(Clone, Copy)]
+struct ContractType<'a> {
+    name: &'a str,
+    abi: &'a JsonAbi,
+    /// The file that declares it; none for a built-in mock.
+    source: Option<SourceId>,
+}
+
+impl<'a> SourceTypes<'a> {
+    pub(super) fn new(harness: &'a Harness, solc: &Version, taken: impl IntoIterator<Item = String>) -> Self {
+        let (imports, statements, variables) = Default::default();
+        let solc = Version::new(solc.major, solc.minor, solc.patch);
+        Self { harness, solc, imports, statements, variables, taken: taken.into_iter().collect() }
+    }
+
+    /// Records that a variable has a contract type.
+    pub(super) fn know(&mut self, variable: &str, contract: &str) {
+        self.variables.insert(variable.to_owned(), contract.to_owned());
+    }
+
+    /// A name for a local variable that nothing else has.
+    pub(super) fn local(&mut self, wanted: &str) -> String {
+        let plain = wanted.to_lower_camel_case();
+        let is_word = plain.starts_with(char::is_alphabetic) && is_identifier(&plain);
+        let is_free = is_word && !RESERVED.contains(&&*plain) && KEYWORDS.split_whitespace().all(|it| it != plain);
+        let plain = if is_free { plain } else { format!("the_{plain}").to_lower_camel_case() };
+        let numbered = (2..).map(|number| format!("{plain}{number}"));
+        let mut names = std::iter::once(plain.clone()).chain(numbered);
+        let name = names.find(|name| !self.taken.contains(name)).unwrap_or_default();
+        self.taken.insert(name.clone());
+        name
+    }
+
+    /// The contract to create with `new` for an instance, and the arguments.
+    pub(super) fn creation(
+        &mut self,
+        id: InstanceId,
+        values: &[Value],
+        names: Names<'_>,
+    ) -> Option<(String, Vec<String>)> {
+        match self.harness.calls.instance(id).origin {
+            Origin::StandIn => {
+                self.imports.insert(STAND_IN.to_owned(), Provider::SupportFile);
+                Some((STAND_IN.to_owned(), Vec::new()))
+            }
+            Origin::Deployed => self.attempt(|types| {
+                let contract = types.type_of(id)?;
+                let inputs = contract.abi.constructor.as_ref().map_or(&[][..], |it| &it.inputs);
+                let arguments = types.arguments(contract, values, inputs, names)?;
+                types.import(contract.name, contract.source)?;
+                Some((contract.name.to_owned(), arguments))
+            }),
+            _ => None,
+        }
+    }
+
+    /// The receiver and the arguments of a call, whose callee is at the expression `address`.
+    pub(super) fn call(
+        &mut self,
+        call: &Transaction,
+        address: &str,
+        names: Names<'_>,
+    ) -> Option<(String, Vec<String>)> {
+        self.attempt(|types| {
+            let contract = types.type_of(call.call.target)?;
+            let function = types.harness.calls.function(call.call);
+            let (inputs, overloads) = declaration(contract.abi, function)?;
+            if overloads.iter().filter(|it| it.inputs.len() == inputs.len()).count() > 1 {
+                return None;
+            }
+            let arguments = types.arguments(contract, &call.arguments, inputs, names)?;
+            Some((types.cast(contract, address)?, arguments))
+        })
+    }
+
+    /// The arguments of `abi.encodeWithSelector` for a call.
+    pub(super) fn encoded(&mut self, call: &Transaction, address: &str, names: Names<'_>) -> Option<Vec<String>> {
+        let function = self.harness.calls.function(call.call);
+        let (_, [_]) = declaration(self.type_of(call.call.target)?.abi, function)? else { return None };
+        let (receiver, arguments) = self.call(call, address, names)?;
+        Some(std::iter::once(format!("{receiver}.{}.selector", function.name)).chain(arguments).collect())
+    }
+
+    /// The arguments for an inherited function of a test contract.
+    pub(super) fn inherited(&mut self, suite: ContractId, call: &Transaction, names: Names<'_>) -> Option<Vec<String>> {
+        let (contract, function) = (self.contract_type(suite), self.harness.calls.function(call.call));
+        let (inputs, _) = declaration(contract.abi, function)?;
+        self.attempt(|types| types.arguments(contract, &call.arguments, inputs, names))
+    }
+
+    /// Leaves no import or statement behind if `write` gives up.
+    fn attempt<T>(&mut self, write: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
+        let mut trial = self.clone();
+        let written = write(&mut trial).filter(|_| trial.statements.len() <= MAX_STATEMENTS)?;
+        *self = trial;
+        Some(written)
+    }
+
+    fn type_of(&self, id: InstanceId) -> Option<ContractType<'a>> {
+        let built_in =
+            self.harness.blueprint(id).built_in().map(|(name, abi)| ContractType { name, abi, source: None });
+        built_in.or_else(|| Some(self.contract_type(self.harness.contract_of(id)?)))
+    }
+
+    fn contract_type(&self, id: ContractId) -> ContractType<'a> {
+        let contract = self.harness.build.contract(id);
+        ContractType { name: &contract.name, abi: &contract.abi, source: Some(contract.source) }
+    }
+
+    fn import(&mut self, name: &str, from: Option<SourceId>) -> Option<()> {
+        let is_usable = from.is_none_or(|source| compiles_with(&self.harness.build, source, &self.solc));
+        let provider = from.map_or(Provider::SupportFile, Provider::Source);
+        (is_usable && !RESERVED.contains(&name)).then(|| {
+            self.imports.entry(name.to_owned()).or_insert(provider);
+        })
+    }
+
+    /// An expression of type `address` as this contract type.
+    fn cast(&mut self, contract: ContractType<'_>, address: &str) -> Option<String> {
+        let variable = address.strip_prefix("address(").and_then(|it| it.strip_suffix(')'));
+        if let Some(variable) = variable.filter(|it| self.variables.get(*it).is_some_and(|ty| ty == contract.name)) {
+            return Some(variable.to_owned());
+        }
+        self.import(contract.name, contract.source)?;
+        let JsonAbi { receive, fallback, .. } = contract.abi;
+        let is_payable = receive.is_some() || fallback.is_some_and(|it| it.state_mutability.as_json_str() == "payable");
+        Some(if is_payable {
+            format!("{}(payable({address}))", contract.name)
+        } else {
+            format!("{}({address})", contract.name)
+        })
+    }
+
+    /// The nearest file that a contract's source imports and that declares the first part of a type's name.
+    fn declarer(&self, owner: ContractType<'_>, ty: &str) -> Option<SourceId> {
+        let (build, name) = (&self.harness.build, top_name(ty));
+        let (mut seen, mut open) = (BTreeSet::new(), VecDeque::from([owner.source?]));
+        while let Some(id) = open.pop_front() {
+            let declared = &build.source(id).ast.declarations;
+            let contracts =
+                declared.contracts.iter().map(|it| &it.name).chain(declared.structs.iter().map(|it| &it.name));
+            let values = declared.enums.iter().map(|it| &it.0).chain(declared.value_types.iter().map(|it| &it.0));
+            if contracts.chain(values).any(|it| it == name) {
+                return Some(id);
+            }
+            open.extend(build.source(id).imports.iter().filter(|id| seen.insert(**id)));
+        }
+        None
+    }
+
+    /// Imports what a type needs. A dependency's type is taken from the contract's own file if that names it, which spares a path
+    /// into `lib`.
+    fn import_type(&mut self, owner: ContractType<'_>, ty: &str) -> Option<()> {
+        let (build, name, declarer) = (&self.harness.build, top_name(ty), self.declarer(owner, ty)?);
+        let names_it = |id: &SourceId| tokens(&build.source(*id).text).iter().any(|token| token.text == name);
+        self.import(name, owner.source.filter(|id| build.source(declarer).foreign && names_it(id)).or(Some(declarer)))
+    }
+
+    fn arguments(
+        &mut self,
+        owner: ContractType<'_>,
+        values: &[Value],
+        inputs: &[Param],
+        names: Names<'_>,
+    ) -> Option<Vec<String>> {
+        let argument = |(value, input): (&Value, &Param)| {
+            let ty = source_type(input);
+            if !matches!(value, Value::Tuple(_) | Value::Array(_) | Value::FixedArray(_)) {
+                return self.leaf(owner, value, (input, &ty), names);
+            }
+            self.import_base(owner, input, &ty)?;
+            if matches!(value, Value::Array(items) if items.is_empty()) {
+                return Some(format!("new {ty}(0)"));
+            }
+            let fallback = ty.split('[').next().and_then(|base| base.rsplit('.').next()).unwrap_or_default();
+            let name = self.local(if input.name.is_empty() { fallback } else { &input.name });
+            self.statements.push(match value {
+                Value::Array(items) => format!("{ty} memory {name} = new {ty}({});", items.len()),
+                _ => format!("{ty} memory {name};"),
+            });
+            self.assign_parts(owner, &name, value, (input, &ty), names)?;
+            Some(name)
+        };
+        values.iter().zip(inputs).map(argument).collect()
+    }
+
+    /// Imports the element type of an array, or the type itself, unless it is elementary.
+    fn import_base(&mut self, owner: ContractType<'_>, input: &Param, ty: &str) -> Option<()> {
+        if is_elementary(input, ty) { Some(()) } else { self.import_type(owner, ty) }
+    }
+
+    /// Assigns the fields or elements of the variable at `path` that are not zero.
+    fn assign_parts(
+        &mut self,
+        owner: ContractType<'_>,
+        path: &str,
+        value: &Value,
+        (input, ty): (&Param, &str),
+        names: Names<'_>,
+    ) -> Option<()> {
+        let parts: Vec<(String, &Value, &Param, String)> = match value {
+            Value::Tuple(items) => {
+                let fields = items.iter().zip(&input.components);
+                fields
+                    .map(|(item, field)| (format!("{path}.{}", field.name), item, field, source_type(field)))
+                    .collect()
+            }
+            Value::Array(items) | Value::FixedArray(items) => {
+                let element = &ty[..ty.rfind('[')?];
+                (0..).zip(items).map(|(at, item)| (format!("{path}[{at}]"), item, input, element.to_owned())).collect()
+            }
+            _ => return None,
+        };
+        for (path, value, input, ty) in parts.into_iter().filter(|(_, value, ..)| !is_default(value)) {
+            if let Value::Array(items) = value {
+                self.import_base(owner, input, &ty)?;
+                self.statements.push(format!("{path} = new {ty}({});", items.len()));
+            }
+            if matches!(value, Value::Tuple(_) | Value::Array(_) | Value::FixedArray(_)) {
+                self.assign_parts(owner, &path, value, (input, &ty), names)?;
+            } else {
+                let leaf = self.leaf(owner, value, (input, &ty), names)?;
+                self.statements.push(format!("{path} = {leaf};"));
+            }
+        }
+        Some(())
+    }
+
+    /// An expression for a value that is no struct or array.
+    fn leaf(
+        &mut self,
+        owner: ContractType<'_>,
+        value: &Value,
+        (input, ty): (&Param, &str),
+        names: Names<'_>,
+    ) -> Option<String> {
+        let literal = match (value, solidity_literal(value, &Type::Bool, names)?) {
+            (Value::Function(_), _) => return None,
+            (Value::Bytes(bytes), literal) => self.nested_call(bytes, names).unwrap_or(literal),
+            (_, literal) if literal.starts_with("type(") => literal,
+            (Value::Uint(number, _), _) => integer(&number.to_string()),
+            (Value::Int(number, _), _) => number.to_string(),
+            (Value::FixedBytes(word, length), _) if word.is_zero() => format!("bytes{length}(0)"),
+            (_, literal) => literal,
+        };
+        match (&input.internal_type, value) {
+            (Some(InternalType::AddressPayable(_)), _) => Some(format!("payable({literal})")),
+            _ if is_elementary(input, ty) => Some(literal),
+            (Some(InternalType::Contract(_)), _) => {
+                let declarer = self.declarer(owner, ty)?;
+                let contract = self.harness.build.contracts_in(declarer).find(|it| it.name == ty)?;
+                self.import_type(owner, ty)?;
+                self.cast(ContractType { name: ty, abi: &contract.abi, source: Some(declarer) }, &literal)
+            }
+            (Some(InternalType::Enum { .. }), Value::Uint(number, _)) => {
+                let declared = &self.harness.build.source(self.declarer(owner, ty)?).ast.declarations.enums;
+                let member = declared.iter().find(|(name, _)| name == ty)?.1.get(usize::try_from(*number).ok()?)?;
+                self.import_type(owner, ty).map(|()| format!("{ty}.{member}"))
+            }
+            _ => self.import_type(owner, ty).map(|()| format!("{ty}.wrap({literal})")),
+        }
+    }
+
+    /// Bytes that are a call of a contract of the world, as `abi.encodeWithSelector(…)`.
+    fn nested_call(&mut self, bytes: &[u8], names: Names<'_>) -> Option<String> {
+        let calls = &self.harness.calls;
+        let call = Transaction::encoded_by(bytes, calls)?;
+        let address = names(calls.instance(call.call.target).address)?;
+        Some(format!("abi.encodeWithSelector({})", self.encoded(&call, &address, names)?.join(", ")))
+    }
+}
+
+/// The parameters of a function as its source declares them, and all functions of its name.
+fn declaration<'a>(abi: &'a JsonAbi, function: &Function) -> Option<(&'a [Param], &'a [alloy_json_abi::Function])> {
+    let overloads = abi.function(&function.name).filter(|_| function.kind == FunctionKind::Function)?;
+    let declared = overloads.iter().find(|it| Some(it.selector().0) == function.selector)?;
+    is_identifier(&function.name).then_some((&declared.inputs, overloads))
+}
+
+/// The type of a parameter as Solidity names it: `Desk.Ticket[]`.
+pub(crate) fn source_type(input: &Param) -> String {
+    let declared = input.internal_type.as_ref().map_or_else(|| input.ty.clone(), ToString::to_string);
+    let prefix = ["struct ", "enum ", "contract "].into_iter().find(|prefix| declared.starts_with(prefix));
+    declared[prefix.map_or(0, str::len)..].to_owned()
+}
+
+/// Whether a type, or the elements of an array, need no import.
+fn is_elementary(input: &Param, ty: &str) -> bool {
+    let base = |ty: &str| ty.split(['[', ' ']).next().map(str::to_owned);
+    base(ty) == base(&input.ty)
+}
+
+/// `Desk` for `Desk.Ticket[]`.
+fn top_name(ty: &str) -> &str {
+    ty.split(['.', '[']).next().unwrap_or(ty)
+}

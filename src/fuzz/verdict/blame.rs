@@ -1,0 +1,130 @@
+//! Finds the production functions that a failing test points to. If the test passed on an earlier build, those are the functions
+//! edited since that it or its `setUp()` runs. Otherwise the functions that it runs are ranked by the Ochiai coefficient, as in
+//! spectrum-based fault localization.
+
+use super::{
+    history::{History, is_production},
+    test_list::{Test, Tests},
+};
+use crate::{
+    compile::{Build, ContractId, NodeKind, SourceRange},
+    evm::BlockSet,
+    finding::Finding,
+    fuzz::{
+        coverage::outlines::Outlines,
+        session::{
+            Session,
+            verdicts::{TestRun, TestStatus, TestVerdict, verdicts},
+        },
+    },
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+type Functions = BTreeSet<SourceRange>;
+
+/// The tests of these sessions and of the contracts without one. Records the passing ones in the history.
+pub(in crate::fuzz) fn judge_tests(
+    sessions: &[Arc<Session>],
+    reported: &[Arc<Finding>],
+    history: &mut History,
+    outlines: &Outlines,
+) -> Tests {
+    let Some(build) = history.build.clone() else { return Tests::default() };
+    let (mut list, mut runs) = (Vec::new(), Vec::new());
+    for session in sessions {
+        let harness = &session.harness;
+        for run in verdicts(session, reported) {
+            let definition = harness.definition(run.call);
+            let mut test = test(&harness.build, harness.contract, run.verdict.clone(), definition);
+            test.is_stale = !Arc::ptr_eq(&harness.build, &build);
+            list.push(test);
+            runs.push(Some((&**session, run)));
+        }
+    }
+    for (contract, why) in &history.worldless {
+        for verdict in TestVerdict::not_run(&build, *contract, why) {
+            let definition = own_function(&build, *contract, verdict.name());
+            list.push(test(&build, *contract, verdict, definition));
+            runs.push(None);
+        }
+    }
+    for (test, run) in list.iter_mut().zip(&runs) {
+        match test.verdict.status {
+            TestStatus::Passed if !test.is_stale => history.record_pass(test.id(), &build),
+            TestStatus::Skipped(_) => {}
+            _ => suspect(test, run.as_ref(), history, outlines),
+        }
+    }
+    if list.iter().any(|test| !test.suspects.run.is_empty()) {
+        let passing = runs.iter().zip(&list).filter(|(_, it)| it.verdict.status == TestStatus::Passed && !it.is_stale);
+        let passing = passing.filter_map(|(run, _)| run.as_ref());
+        let passing = Vec::from_iter(passing.map(|(session, run)| functions(session, &run.blocks, outlines)));
+        rank(&mut list, &passing);
+    }
+    Tests { list, build: Some(build) }
+}
+
+fn test(build: &Arc<Build>, contract: ContractId, verdict: TestVerdict, definition: Option<SourceRange>) -> Test {
+    let definition = definition.unwrap_or_else(|| build.shown_at(contract));
+    Test { build: build.clone(), contract, verdict, is_stale: false, definition, suspects: Default::default() }
+}
+
+fn own_function(build: &Build, contract: ContractId, name: &str) -> Option<SourceRange> {
+    let contract = build.contract(contract);
+    let mut nodes = build.source(contract.source).ast.nodes.iter();
+    let node = nodes.find(|it| it.kind == NodeKind::Function && it.name == name && contract.span.contains(it.span))?;
+    Some((contract.source, node.span))
+}
+
+/// Sets the suspects of a test that does not pass on the newest build.
+fn suspect(test: &mut Test, run: Option<&(&Session, TestRun)>, history: &mut History, outlines: &Outlines) {
+    let edited = history.edited_since_pass(&test.id()).unwrap_or_default();
+    let failing = run.filter(|(_, run)| run.finding.is_some() && !test.is_stale);
+    let Some((session, run)) = failing else {
+        // It has not run, so any edit may break it.
+        return test.suspects.edited.clone_from(&edited);
+    };
+    if run.finding.as_ref().is_some_and(|finding| finding.ignored.is_some()) {
+        return;
+    }
+    let ran = functions(session, &run.blocks, outlines);
+    if !edited.is_empty() {
+        let in_set_up = session.shared.successes().in_set_up.blocks.clone();
+        let all = &ran | &functions(session, &in_set_up, outlines);
+        // The optimizer may leave no trace of an edited function.
+        test.suspects.edited = if edited.is_disjoint(&all) { (*edited).clone() } else { &*edited & &all };
+    } else {
+        test.suspects.run = ran;
+    }
+}
+
+/// The production functions that ran in these blocks.
+fn functions(session: &Session, blocks: &BlockSet, outlines: &Outlines) -> Functions {
+    let (build, programs) = (&session.harness.build, &session.harness.programs);
+    let mut found = Functions::new();
+    for id in blocks.programs().filter(|id| session.harness.code().contains(id)) {
+        let outline = outlines.of(build, programs, id);
+        let production = outline.functions.iter().filter(|it| is_production(build.source(it.definition.0)));
+        found.extend(production.filter(|it| it.ran(programs.get(id), blocks.of(id))).map(|it| it.definition));
+    }
+    found
+}
+
+/// Marks the most suspicious of the functions that each failing test runs.
+fn rank(tests: &mut [Test], passing: &[Functions]) {
+    let mut failures: BTreeMap<SourceRange, u64> = BTreeMap::new();
+    tests.iter().flat_map(|test| &test.suspects.run).for_each(|function| *failures.entry(*function).or_default() += 1);
+    // The square of the coefficient, without the number of all failing tests, which is the same for each function.
+    let score = |(function, failed): (SourceRange, u64)| {
+        let passed = passing.iter().filter(|functions| functions.contains(&function)).count() as u64;
+        (function, (failed * failed * 1_000_000) / (failed + passed))
+    };
+    let scores: BTreeMap<SourceRange, u64> = failures.into_iter().map(score).collect();
+    for suspects in tests.iter_mut().map(|test| &mut test.suspects) {
+        let best = suspects.run.iter().map(|function| scores[function]).max();
+        suspects.likely = suspects.run.iter().copied().filter(|function| Some(scores[function]) == best).collect();
+    }
+}

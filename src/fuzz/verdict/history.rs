@@ -1,0 +1,71 @@
+//! The [`History`] of a campaign's tests: the sources on which each one last passed, and the contracts that have no session now.
+
+use crate::compile::{Build, ContractId, NodeKind, Source, SourceId, SourceRange};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::{Arc, Weak},
+};
+
+/// The texts of a build's production sources, by name.
+type Texts = HashMap<String, Arc<str>>;
+
+#[derive(Debug, Default)]
+pub(in crate::fuzz) struct History {
+    /// The build that the campaign is on.
+    pub(super) build: Option<Arc<Build>>,
+    /// Its contracts without a world, each with the reason.
+    pub(super) worldless: Vec<(ContractId, String)>,
+    /// By test id.
+    passed_on: HashMap<String, Arc<Texts>>,
+    /// The texts of the builds that are still in use.
+    texts: Vec<(Weak<Build>, Arc<Texts>)>,
+    /// The functions of the build that differ from such texts.
+    edits: Vec<(Arc<Texts>, Arc<BTreeSet<SourceRange>>)>,
+}
+
+impl History {
+    pub(in crate::fuzz) fn turn_to(&mut self, build: &Arc<Build>) {
+        self.build = Some(build.clone());
+        self.worldless.clear();
+        self.edits.clear();
+        self.texts.retain(|(build, _)| build.strong_count() > 0);
+    }
+
+    pub(in crate::fuzz) fn add_worldless(&mut self, contract: ContractId, why: String) {
+        self.worldless.push((contract, why));
+    }
+
+    pub(super) fn record_pass(&mut self, test: String, build: &Arc<Build>) {
+        let known = self.texts.iter().find(|(of, _)| of.as_ptr() == Arc::as_ptr(build)).map(|(_, texts)| texts.clone());
+        let texts = known.unwrap_or_else(|| {
+            let production = build.sources.iter().filter(|source| is_production(source));
+            let texts: Arc<Texts> = Arc::new(production.map(|it| (it.name.clone(), it.text.clone())).collect());
+            self.texts.push((Arc::downgrade(build), texts.clone()));
+            texts
+        });
+        self.passed_on.insert(test, texts);
+    }
+
+    /// The production functions that were edited or added since a test last passed; `None` if it never did.
+    pub(super) fn edited_since_pass(&mut self, test: &str) -> Option<Arc<BTreeSet<SourceRange>>> {
+        let (build, texts) = (self.build.as_ref()?, self.passed_on.get(test)?);
+        if let Some((_, edits)) = self.edits.iter().find(|(of, _)| Arc::ptr_eq(of, texts)) {
+            return Some(edits.clone());
+        }
+        let mut edits = BTreeSet::new();
+        for (id, source) in (0..).map(SourceId).zip(&build.sources).filter(|(_, source)| is_production(source)) {
+            let before = texts.get(&source.name).map_or("", |text| text);
+            let nodes = source.ast.nodes.iter().filter(|_| *before != *source.text);
+            let functions = nodes.filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+            edits.extend(functions.filter(|it| !before.contains(it.span.text(&source.text))).map(|it| (id, it.span)));
+        }
+        let edits = Arc::new(edits);
+        self.edits.push((texts.clone(), edits.clone()));
+        Some(edits)
+    }
+}
+
+/// Whether a source is neither a test nor a dependency.
+pub(super) fn is_production(source: &Source) -> bool {
+    !source.foreign && !source.is_test
+}

@@ -1,0 +1,18 @@
+//! A [`Verdict`] is what is known of a function or a contract. Lenses, the status and every report render it, and only
+//! [`Verdict::Holds`] gets a check mark. [`Tests`] are the project's own tests with their results, and with the functions that
+//! the failing ones point to.
+//!
+//! This module is internal to Bellwether's own programs, and may change in any release.
+
+mod blame;
+mod code;
+mod history;
+mod model;
+mod test_list;
+
+pub use super::session::verdicts::{TestStatus, TestVerdict};
+pub(super) use blame::judge_tests;
+pub(crate) use code::PARTLY_FUZZED;
+pub(super) use history::History;
+pub use model::{Doubt, Verdict};
+pub use test_list::{Cause, Test, Tests};

@@ -1,0 +1,39 @@
+//! The types of a verdict.
+
+use std::fmt;
+
+/// What is known of a function or a contract.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Verdict {
+    /// The fuzzer's own calls succeeded in it, and nothing fails because of it.
+    Holds,
+    /// What fails, in a few words: `1 finding`, `breaks 13 tests`.
+    Violated(String),
+    /// Neither is known.
+    Inconclusive(Doubt),
+}
+
+/// Why a verdict is inconclusive.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Doubt {
+    /// A few words for a lens: `partly fuzzed`.
+    pub label: String,
+    /// The reason, with code in backticks.
+    pub reason: String,
+    /// What the user can do; empty if the reason says so.
+    pub remedy: &'static str,
+}
+
+impl Verdict {
+    pub(super) fn inconclusive(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
+        Self::Inconclusive(Doubt { label: label.into(), reason: reason.into(), remedy })
+    }
+}
+
+/// The reason and the remedy.
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let separator = if self.remedy.is_empty() { "" } else { ": " };
+        write!(f, "{}{separator}{}", self.reason, self.remedy)
+    }
+}

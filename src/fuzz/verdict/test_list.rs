@@ -1,0 +1,127 @@
+//! [`Tests`] lists the tests, invariants and properties of a campaign at one moment.
+
+use crate::{
+    compile::{Build, ContractId, Source, SourceRange, Span},
+    fuzz::session::verdicts::{TestStatus, TestVerdict},
+    input::print::{counted, listed},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// A test, an invariant or a property.
+#[derive(Debug, Clone)]
+pub struct Test {
+    /// The build that it ran on.
+    pub build: Arc<Build>,
+    /// Its test contract or harness.
+    pub contract: ContractId,
+    /// Its result.
+    pub verdict: TestVerdict,
+    /// Whether its file is not compiled for the newest build, so that the result is that of older code.
+    pub is_stale: bool,
+    pub(super) definition: SourceRange,
+    pub(super) suspects: Suspects,
+}
+
+/// The production functions that keep a test from passing, by their definitions in the newest build.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Suspects {
+    /// Those that were edited since it last passed.
+    pub(super) edited: BTreeSet<SourceRange>,
+    /// If none was: those that it runs.
+    pub(super) run: BTreeSet<SourceRange>,
+    /// Of those, the ones that most failing and fewest passing tests run.
+    pub(super) likely: BTreeSet<SourceRange>,
+}
+
+impl Test {
+    /// An id that holds across builds: `test/Vault.t.sol:VaultTest:test_deposit()`.
+    pub fn id(&self) -> String {
+        let (file, name) = self.build.qualified_name(self.contract);
+        format!("{file}:{name}:{}", self.verdict.signature)
+    }
+
+    /// Its definition, which may be in a base contract; the name of its contract if that is not known.
+    pub fn location(&self) -> (&Source, Span) {
+        (self.build.source(self.definition.0), self.definition.1)
+    }
+
+    /// The id of the finding that it fails with.
+    pub fn finding(&self) -> Option<&str> {
+        match &self.verdict.status {
+            TestStatus::Failed { finding, .. } => Some(finding),
+            _ => None,
+        }
+    }
+
+    /// Whether it has yet to run on the newest build.
+    pub fn is_pending(&self) -> bool {
+        self.is_stale || self.verdict.is_queued()
+    }
+}
+
+/// The tests of a campaign.
+#[derive(Debug, Clone, Default)]
+pub struct Tests {
+    /// In the order of files, contracts and functions.
+    pub list: Vec<Test>,
+    /// The newest build.
+    pub(super) build: Option<Arc<Build>>,
+}
+
+/// Failing tests that point to the same functions.
+#[derive(Debug)]
+pub struct Cause<'a> {
+    /// `Vault.withdraw`, in order.
+    pub functions: Vec<String>,
+    /// The tests.
+    pub tests: Vec<&'a Test>,
+}
+
+impl Cause<'_> {
+    /// `` likely cause of 13 failing tests: `Vault.withdraw` ``.
+    pub fn title(&self) -> String {
+        format!("likely cause of {}: {}", counted(self.tests.len() as u64, "failing test"), listed(&self.functions))
+    }
+}
+
+impl Tests {
+    /// The tests that do not pass and may depend on this function of a build.
+    pub fn pointing_to<'a>(&'a self, build: &Arc<Build>, function: SourceRange) -> impl Iterator<Item = &'a Test> {
+        let points =
+            move |test: &&Test| [&test.suspects.edited, &test.suspects.run].iter().any(|it| it.contains(&function));
+        self.on(build).iter().filter(points)
+    }
+
+    /// All tests, if their suspects are functions of this build.
+    pub(super) fn on(&self, build: &Arc<Build>) -> &[Test] {
+        if self.build.as_ref().is_some_and(|newest| Arc::ptr_eq(newest, build)) { &self.list } else { &[] }
+    }
+
+    /// The failing tests by the functions that they point to, the largest group first.
+    pub fn causes(&self) -> Vec<Cause<'_>> {
+        let mut groups: BTreeMap<&BTreeSet<SourceRange>, Vec<&Test>> = BTreeMap::new();
+        for test in self.list.iter().filter(|test| test.finding().is_some()) {
+            if let Some(functions) =
+                [&test.suspects.edited, &test.suspects.likely].into_iter().find(|it| !it.is_empty())
+            {
+                groups.entry(functions).or_default().push(test);
+            }
+        }
+        let names = |functions: &BTreeSet<SourceRange>| {
+            self.build.iter().flat_map(|build| functions.iter().map(|it| function_name(build, *it))).collect()
+        };
+        let mut causes = Vec::from_iter(groups.into_iter().map(|(it, tests)| Cause { functions: names(it), tests }));
+        causes.sort_by_key(|cause| std::cmp::Reverse(cause.tests.len()));
+        causes
+    }
+}
+
+/// `Vault.withdraw`.
+pub(super) fn function_name(build: &Build, (source, span): SourceRange) -> String {
+    let ast = &build.source(source).ast;
+    let name = ast.function_at(span).map(|it| it.name.as_str()).filter(|it| !it.is_empty()).unwrap_or("constructor");
+    ast.contract_at(span).map_or_else(|| name.to_owned(), |contract| format!("{}.{name}", contract.name))
+}
