@@ -1,12 +1,11 @@
 // The extension: what VS Code activates. It ties the client to the editor's commands, settings and trust, and does nothing else.
 
 import * as path from "node:path";
-import { commands, ConfigurationTarget, Uri, window, workspace, type ExtensionContext } from "vscode";
+import { commands, ConfigurationTarget, Uri, window, workspace, type ExtensionContext, type TextDocument } from "vscode";
 import { whyNot, type Situation } from "./applicable";
 import { Client } from "./client";
 import { COMMANDS, isServerCommand, type Command, type ServerCommand } from "./commands";
 import { CoverageGutter } from "./coverageGutter";
-import { CoverageView } from "./coverageView";
 import { findingCommands } from "./findings";
 import { describe } from "./generated";
 import { showMenu, type Declared } from "./menu";
@@ -14,6 +13,7 @@ import { regressionTestLenses, RUN_COMMAND, runRegressionTest } from "./regressi
 import { declaredKeys, SECTION } from "./settings";
 import { isRunning, show } from "./status";
 import { StatusItem } from "./statusItem";
+import { TestView } from "./testView";
 import { traceChannel } from "./trace";
 
 let client: Client | undefined;
@@ -25,7 +25,8 @@ export async function activate(context: ExtensionContext): Promise<void> {
   const item = new StatusItem();
   const gutter = new CoverageGutter(context.extensionPath);
   const situation: Situation = { status: { from: "client", state: "stopped" }, paused: false };
-  const started = new Client({
+  const view: TestView = new TestView(() => started.coverage());
+  const started: Client = new Client({
     extensionFolder: context.extensionPath,
     settingKeys: declaredKeys(manifest),
     output,
@@ -36,12 +37,13 @@ export async function activate(context: ExtensionContext): Promise<void> {
       situation.paused &&= isRunning(status);
       if (!isRunning(status)) {
         gutter.clear();
+        view.update([]);
       }
     },
     cover: (coverage) => gutter.update(coverage),
+    list: (tests) => view.update(tests),
   });
   client = started;
-  const view = new CoverageView(() => started.coverage());
 
   const own: Record<Exclude<Command, ServerCommand>, () => unknown> = {
     "bellwether.start": () => started.start(),
@@ -49,7 +51,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
     "bellwether.restart": () => started.restart(),
     "bellwether.generateTests": () => generateTests(started),
     "bellwether.toggleCoverage": () => change("coverage", (shown) => shown !== true),
-    "bellwether.showCoverage": () => view.show(),
+    "bellwether.showCoverage": () => view.showCoverage(),
     "bellwether.showOutput": () => output.show(),
     "bellwether.toggleTrace": async () => {
       if ((await change("trace.server", (level) => (level === "off" ? "messages" : "off"))) !== "off") {
@@ -83,6 +85,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
     commands.registerCommand(RUN_COMMAND, runRegressionTest),
     regressionTestLenses(),
     findingCommands(started),
+    workspace.onDidSaveTextDocument(saveSupportFile),
     // Trust is told in `initialize`, and it also frees settings that name executables.
     workspace.onDidGrantWorkspaceTrust(() => started.restartIfRunning()),
     workspace.onDidChangeConfiguration((event) => {
@@ -116,6 +119,14 @@ async function generateTests(running: Client): Promise<void> {
     await window.showTextDocument(Uri.parse(first.file));
   }
   void window.showInformationMessage(describe(outcomes));
+}
+
+/** A generated test does not compile without its support file. */
+async function saveSupportFile(saved: TextDocument): Promise<void> {
+  const isWaiting = (document: TextDocument) => document.isDirty && document.fileName.endsWith("Support.bellwether.sol");
+  if (saved.fileName.endsWith(".bellwether.t.sol")) {
+    await Promise.all(workspace.textDocuments.filter(isWaiting).map((document) => document.save()));
+  }
 }
 
 /** What is cleared cannot be brought back, so it is asked first. */

@@ -7,6 +7,8 @@ export const FINDING = "bellwether/finding";
 export interface Trace {
   title: string;
   text: string;
+  /** The URI of the folder from which the paths in the text count. */
+  root?: string;
 }
 
 /** What is told as a `Trace`, or undefined if it is none. */
@@ -14,6 +16,6 @@ export function parseTrace(told: unknown): Trace | undefined {
   if (typeof told !== "object" || told === null) {
     return undefined;
   }
-  const { title, text } = told as Record<string, unknown>;
-  return typeof title === "string" && typeof text === "string" ? { title, text } : undefined;
+  const { title, text, root } = told as Record<string, unknown>;
+  return typeof title === "string" && typeof text === "string" ? { title, text, ...(typeof root === "string" ? { root } : {}) } : undefined;
 }

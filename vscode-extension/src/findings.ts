@@ -1,7 +1,7 @@
 // What the code actions on a finding do that the server leaves to the client: the trace of its calls as a document that is not on disk,
 // and its JSON form in the clipboard.
 
-import { commands, Disposable, env, EventEmitter, Uri, window, workspace, type TextDocumentContentProvider } from "vscode";
+import { commands, Disposable, DocumentLink, env, EventEmitter, languages, Range, Uri, window, workspace, type TextDocument, type TextDocumentContentProvider } from "vscode";
 import type { Trace } from "./findingRequests";
 
 const SCHEME = "bellwether-trace";
@@ -20,6 +20,7 @@ export function findingCommands(source: FindingSource): Disposable {
   return Disposable.from(
     traces,
     workspace.registerTextDocumentContentProvider(SCHEME, traces),
+    languages.registerDocumentLinkProvider({ scheme: SCHEME }, { provideDocumentLinks: (document) => traces.links(document) }),
     commands.registerCommand(
       "bellwether.openTrace",
       tell((id) => traces.open(id)),
@@ -38,6 +39,8 @@ export function findingCommands(source: FindingSource): Disposable {
 class Traces implements TextDocumentContentProvider, Disposable {
   readonly #source: FindingSource;
   readonly #texts = new Map<string, string>();
+  /** The root of the project of each trace. */
+  readonly #roots = new Map<string, string>();
   readonly #changed = new EventEmitter<Uri>();
   readonly onDidChange = this.#changed.event;
 
@@ -52,8 +55,23 @@ class Traces implements TextDocumentContentProvider, Disposable {
     }
     const uri = Uri.from({ scheme: SCHEME, path: `/${trace.title}.txt`, query: id });
     this.#texts.set(uri.toString(), trace.text);
+    if (trace.root !== undefined) {
+      this.#roots.set(uri.toString(), trace.root);
+    }
     this.#changed.fire(uri);
     await window.showTextDocument(await workspace.openTextDocument(uri), { preview: true });
+  }
+
+  /** Each `src/Vault.sol:12` of a trace as a link to that line. */
+  links(document: TextDocument): DocumentLink[] {
+    const root = this.#roots.get(document.uri.toString());
+    return root === undefined
+      ? []
+      : [...document.getText().matchAll(/([^\s(]+\.sol):(\d+)/g)].map(({ 0: whole, 1: file = "", 2: line = "", index }) => {
+          const range = new Range(document.positionAt(index), document.positionAt(index + whole.length));
+          const target = file.startsWith("/") ? Uri.file(file) : Uri.joinPath(Uri.parse(root), file);
+          return new DocumentLink(range, target.with({ fragment: `L${line}` }));
+        });
   }
 
   provideTextDocumentContent(uri: Uri): string {

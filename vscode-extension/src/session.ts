@@ -23,6 +23,7 @@ import {
   type RegistrationData,
 } from "vscode-languageclient/node";
 import { isServerCommand, type ServerCommand } from "./commands";
+import { CompilerErrors } from "./compilerErrors";
 import { COVERAGE, parseFileCoverage, type FileCoverage } from "./coverage";
 import { FINDING, parseTrace, TRACE, type Trace } from "./findingRequests";
 import type { Outcome } from "./generated";
@@ -30,6 +31,7 @@ import { parseLogLine } from "./log";
 import { serverEnvironment } from "./server";
 import { chosenSettings, isOurs, SECTION, settingsAt, type Settings } from "./settings";
 import { parseServerStatus, STATUS_NOTIFICATION, type ServerStatus, type Status } from "./status";
+import { parseTests, TESTS, type Test } from "./tests";
 
 /** How long a server may take to go after it was told to, in milliseconds. VS Code grants an extension five seconds to end, and two of
  * them are the language client's own, for the answer to `shutdown`. */
@@ -49,6 +51,7 @@ export interface Surface {
   trace: LogOutputChannel;
   show(status: Status): void;
   cover(coverage: FileCoverage): void;
+  list(tests: Test[]): void;
 }
 
 /** How a session ended. */
@@ -82,6 +85,7 @@ export class Session {
   readonly #surface: Surface;
   readonly #process: ChildProcessWithoutNullStreams;
   readonly #client: LanguageClient;
+  readonly #compilerErrors = new CompilerErrors();
   /** Settles with the reason when there is no process any more. */
   readonly #gone: Promise<string>;
   /** Set while the server is asked to go: the language client calls itself stopped before it has asked. */
@@ -126,6 +130,7 @@ export class Session {
     );
     this.#client.onNotification(STATUS_NOTIFICATION, (params: unknown) => this.#statusCame(params));
     this.#client.onNotification(COVERAGE, (params: unknown) => this.#coverageCame(params));
+    this.#client.onNotification(TESTS, (params: unknown) => surface.list(parseTests(params)));
     const down = new Promise<void>((resolve) => {
       this.#isDown = resolve;
       this.#client.onDidChangeState(({ newState }) => {
@@ -140,6 +145,7 @@ export class Session {
     const listener = window.onDidChangeActiveTextEditor(() => this.#tellActiveEditor());
     this.ended = down.then(async () => {
       listener.dispose();
+      this.#compilerErrors.dispose();
       return { why: await this.#reap(), ranForMs: Date.now() - startedAt };
     });
     // Why it failed is in the output, and the state says that it did.
@@ -216,14 +222,17 @@ export class Session {
       }
     }
     const edit = await this.#client.protocol2CodeConverter.asWorkspaceEdit(resolved.edit);
-    const file = edit?.entries()[0]?.[0];
+    const files = edit?.entries().map(([changed]) => changed) ?? [];
+    const file = files.find((changed) => changed.path.endsWith(".t.sol"));
     if (edit === undefined || file === undefined) {
       return { refused: action.disabled?.reason ?? "the server returned no test" };
     }
     if (!(await workspace.applyEdit(edit))) {
       return { refused: `${file.fsPath} cannot be written` };
     }
-    await (await workspace.openTextDocument(file)).save();
+    for (const changed of files.reverse()) {
+      await (await workspace.openTextDocument(changed)).save();
+    }
     return { file: file.toString() };
   }
 
@@ -287,10 +296,13 @@ export class Session {
     const { output, trace } = this.#surface;
     return {
       documentSelector: [{ scheme: "file", language: "solidity" }],
-      initializationOptions: () => ({ ...this.#settings(), trusted: workspace.isTrusted, diagnosticsInHover: true, findingCommands: true }),
+      initializationOptions: () => ({ ...this.#settings(), trusted: workspace.isTrusted, diagnosticsInHover: true, findingCommands: true, liveTests: true }),
       // eslint-disable-next-line @typescript-eslint/no-deprecated -- the server takes settings pushed as well as pulled
       synchronize: { configurationSection: SECTION },
-      middleware: { workspace: this.#configurationMiddleware() },
+      middleware: {
+        workspace: this.#configurationMiddleware(),
+        handleDiagnostics: (uri, diagnostics, next) => this.#compilerErrors.handle(uri, diagnostics, next),
+      },
       outputChannel: output,
       traceOutputChannel: trace,
       revealOutputChannelOn: RevealOutputChannelOn.Never,

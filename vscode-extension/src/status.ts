@@ -12,6 +12,11 @@ export interface Targets {
   open: number;
 }
 
+const TEST_STATES = ["passed", "failed", "notRun", "skipped", "pending"] as const;
+
+/** The number of tests in each state. */
+export type TestCounts = Record<(typeof TEST_STATES)[number], number>;
+
 /** The parameters of `bellwether/status`. */
 export interface ServerStatus {
   state: (typeof STATES)[number];
@@ -20,6 +25,7 @@ export interface ServerStatus {
   notFuzzed?: number;
   executionsPerSecond: number;
   findings: number;
+  tests?: TestCounts;
   targets?: Targets;
   message?: string;
 }
@@ -46,7 +52,7 @@ export function parseServerStatus(params: unknown): ServerStatus | undefined {
   if (typeof params !== "object" || params === null) {
     return undefined;
   }
-  const { state, contracts, notFuzzed, executionsPerSecond, findings, targets, message } = params as Record<string, unknown>;
+  const { state, contracts, notFuzzed, executionsPerSecond, findings, tests, targets, message } = params as Record<string, unknown>;
   const known = STATES.find((name) => name === state);
   if (known === undefined || !isCount(contracts) || !isCount(executionsPerSecond) || !isCount(findings)) {
     return undefined;
@@ -57,9 +63,14 @@ export function parseServerStatus(params: unknown): ServerStatus | undefined {
     executionsPerSecond,
     findings,
     ...(isCount(notFuzzed) ? { notFuzzed } : {}),
+    ...(areTestCounts(tests) ? { tests } : {}),
     ...(areTargets(targets) ? { targets } : {}),
     ...(typeof message === "string" ? { message } : {}),
   };
+}
+
+function areTestCounts(value: unknown): value is TestCounts {
+  return typeof value === "object" && value !== null && TEST_STATES.every((state) => isCount((value as Record<string, unknown>)[state]));
 }
 
 function areTargets(value: unknown): value is Targets {
@@ -78,21 +89,15 @@ export function isRunning(status: Status): boolean {
 export function show(status: Status): Shown {
   const lines = status.from === "client" ? clientLines(status) : serverLines(status);
   return {
-    text: `bellwether${headline(status)}`,
+    text: [`bellwether${headline(status)}`, ...(status.from === "server" ? results(status) : [])].join(" · "),
     tooltip: [...lines, CLICK].join("\n"),
-    alarming: ["missing", "restarting", "error"].includes(status.state),
+    alarming: ["missing", "restarting", "error"].includes(status.state) || (status.from === "server" && (status.tests?.failed ?? 0) > 0),
   };
 }
 
-/** `405 k`, `1.2 M`: three digits are enough for a rate. */
-export function shortNumber(value: number): string {
-  if (value < 999.5) {
-    return String(Math.round(value));
-  }
-  if (value < 999_500) {
-    return `${Math.round(value / 1_000)} k`;
-  }
-  return `${(value / 1_000_000).toFixed(1)} M`;
+/** `405,186`, as in all reports. */
+function grouped(value: number): string {
+  return Math.round(value).toLocaleString("en-US");
 }
 
 function headline(status: Status): string {
@@ -110,6 +115,16 @@ function headline(status: Status): string {
     default:
       return `: ${status.state}`;
   }
+}
+
+/** `2 findings`, `tests: 13 failed, 40 passed`. */
+function results({ findings, tests }: ServerStatus): string[] {
+  const verbs = { failed: "failed", passed: "passed", notRun: "not run", pending: "pending" } as const;
+  const counts = Object.entries(verbs).flatMap(([state, verb]) => {
+    const count = tests?.[state as keyof typeof verbs] ?? 0;
+    return count === 0 ? [] : [`${grouped(count)} ${verb}`];
+  });
+  return [...(findings === 0 ? [] : [counted(findings, "finding")]), ...(counts.length === 0 ? [] : [`tests: ${counts.join(", ")}`])];
 }
 
 function clientLines(status: Extract<Status, { from: "client" }>): string[] {
@@ -132,7 +147,7 @@ function clientLines(status: Extract<Status, { from: "client" }>): string[] {
 function serverLines(status: ServerStatus): string[] {
   const lines = [counted(status.findings, "finding")];
   if (status.state === "fuzzing") {
-    lines.unshift(`${shortNumber(status.executionsPerSecond)} transactions per second`);
+    lines.unshift(`${grouped(status.executionsPerSecond)} transactions per second`);
   }
   if (status.targets !== undefined) {
     lines.push(targetsLine(status.targets));
@@ -156,7 +171,7 @@ function targetsLine({ reached, unreachable, open }: Targets): string {
 }
 
 function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+  return `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 function isCount(value: unknown): value is number {

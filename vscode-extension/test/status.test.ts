@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isRunning, parseServerStatus, shortNumber, show, type ServerStatus } from "../src/status";
+import { isRunning, parseServerStatus, show, type ServerStatus } from "../src/status";
 
 function status(changes: Partial<ServerStatus>): { from: "server" } & ServerStatus {
   return { from: "server", state: "fuzzing", contracts: 3, executionsPerSecond: 405_186, findings: 2, ...changes };
@@ -18,11 +18,11 @@ const texts: [Partial<ServerStatus>, string][] = [
   [{ state: "error", message: "no compiler for 0.4.3" }, "bellwether: error"],
 ];
 for (const [changes, text] of texts) {
-  test(`text: ${text}`, () => assert.equal(show(status(changes)).text, text));
+  test(`text: ${text}`, () => assert.equal(show(status({ findings: 0, ...changes })).text, text));
 }
 
 test("tooltip: rate and findings while fuzzing", () => {
-  assert.equal(show(status({})).tooltip, "405 k transactions per second\n2 findings\nClick for what can be done.");
+  assert.equal(show(status({})).tooltip, "405,186 transactions per second\n2 findings\nClick for what can be done.");
 });
 
 const targets: [NonNullable<ServerStatus["targets"]>, string][] = [
@@ -100,15 +100,8 @@ for (const params of bad) {
   test(`parameters: ${JSON.stringify(params)} is no status`, () => assert.equal(parseServerStatus(params), undefined));
 }
 
-const numbers: [number, string][] = [
-  [0, "0"],
-  [999.4, "999"],
-  [999.5, "1 k"],
-  [41_022, "41 k"],
-  [999_499, "999 k"],
-  [999_500, "1.0 M"],
-  [1_250_000, "1.3 M"],
-];
-for (const [value, text] of numbers) {
-  test(`number: ${value} is ${text}`, () => assert.equal(shortNumber(value), text));
-}
+void test("the status bar counts findings and tests, and a failing test is alarming", () => {
+  const shown = show(status({ tests: { passed: 1200, failed: 13, notRun: 0, skipped: 2, pending: 1 } }));
+  assert.equal(shown.text, "bellwether: fuzzing 3 contracts · 2 findings · tests: 13 failed, 1,200 passed, 1 pending");
+  assert.ok(shown.alarming);
+});

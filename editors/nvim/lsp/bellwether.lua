@@ -12,7 +12,7 @@ return {
     'hardhat.config.mjs',
     '.git',
   },
-  init_options = { findingCommands = true },
+  init_options = { findingCommands = true, liveTests = true },
   capabilities = { workspace = { codeLens = { refreshSupport = true } } },
   commands = {
     ['bellwether.openTrace'] = function(command, context)
@@ -28,6 +28,12 @@ return {
     end,
     ['bellwether/status'] = function(_, status, context)
       require('bellwether')._told(context.client_id, status)
+    end,
+    ['textDocument/publishDiagnostics'] = function(...)
+      require('bellwether.compiler_errors').publish(...)
+    end,
+    ['bellwether/tests'] = function(_, params, context)
+      require('bellwether.tests').update(context.client_id, params.tests)
     end,
     ['bellwether/coverage'] = function(_, coverage)
       require('bellwether.coverage').show(coverage)

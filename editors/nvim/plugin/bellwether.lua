@@ -20,7 +20,7 @@ vim.api.nvim_create_user_command('Bellwether', function(call)
   else
     vim.notify(('Bellwether: no command %q; the commands are %s'):format(call.args, table.concat(names(''), ', ')), vim.log.levels.ERROR)
   end
-end, { nargs = 1, complete = names, desc = 'Bellwether: pause, resume, clear, targets, coverage, restart, stop, status, log' })
+end, { nargs = 1, complete = names, desc = 'Bellwether: pause, resume, clear, tests, targets, coverage, restart, stop, status, log' })
 
 local group = vim.api.nvim_create_augroup('bellwether', {})
 
@@ -38,6 +38,28 @@ vim.api.nvim_create_autocmd('LspDetach', {
   group = group,
   callback = function(event)
     require('bellwether')._detached(event.data.client_id)
+  end,
+})
+
+vim.api.nvim_create_autocmd('DiagnosticChanged', {
+  group = group,
+  pattern = '*.sol',
+  callback = vim.schedule_wrap(function(event)
+    require('bellwether.compiler_errors').recheck(event.buf)
+  end),
+})
+
+-- A generated test does not compile without its support file.
+vim.api.nvim_create_autocmd('BufWritePre', {
+  group = group,
+  pattern = '*.bellwether.t.sol',
+  nested = true,
+  callback = function()
+    for _, buffer in ipairs(vim.fn.getbufinfo({ bufmodified = 1 })) do
+      if vim.endswith(buffer.name, 'Support.bellwether.sol') then
+        vim.api.nvim_buf_call(buffer.bufnr, vim.cmd.write)
+      end
+    end
   end,
 })
 

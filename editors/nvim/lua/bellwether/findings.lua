@@ -31,6 +31,10 @@ function M.open_trace(command, context)
     vim.api.nvim_buf_set_lines(buffer, 0, -1, false, vim.split(trace.text, '\n', { trimempty = true }))
     vim.bo[buffer].modifiable = false
     vim.b[buffer].bellwether_trace = trace.title
+    -- `gF` opens the `src/Vault.sol:12` under the cursor.
+    if type(trace.root) == 'string' then
+      vim.opt_local.path:prepend(vim.fn.escape(vim.uri_to_fname(trace.root), ' ,'))
+    end
   end)
 end
 

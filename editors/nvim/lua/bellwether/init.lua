@@ -16,6 +16,7 @@ local told = {}
 --- @field notFuzzed integer how many are not, although they should be
 --- @field executionsPerSecond integer transactions a second
 --- @field findings integer how many are shown
+--- @field tests? table<'passed'|'failed'|'notRun'|'skipped'|'pending', integer> how many tests are in each state
 --- @field targets? { reached: integer, unreachable: integer, open: integer } how what the last save changed stands
 --- @field message? string what else there is to know
 
@@ -40,10 +41,10 @@ function M.status()
       for _, key in ipairs({ 'contracts', 'notFuzzed', 'executionsPerSecond', 'findings' }) do
         all[key] = all[key] + (status[key] or 0)
       end
-      if status.targets then
-        all.targets = all.targets or { reached = 0, unreachable = 0, open = 0 }
-        for key, number in pairs(status.targets) do
-          all.targets[key] = all.targets[key] + number
+      for _, counts in ipairs({ 'tests', 'targets' }) do
+        for key, number in pairs(status[counts] or {}) do
+          all[counts] = all[counts] or {}
+          all[counts][key] = (all[counts][key] or 0) + number
         end
       end
       all.message = all.message and status.message and all.message .. '; ' .. status.message or all.message or status.message
@@ -76,7 +77,13 @@ function M.statusline()
   if status.findings > 0 then
     words = words .. ', ' .. counted(status.findings, 'finding')
   end
-  return 'bellwether: ' .. words
+  local tests = {}
+  for _, state in ipairs({ { 'failed', 'failed' }, { 'passed', 'passed' }, { 'notRun', 'not run' }, { 'pending', 'pending' } }) do
+    if status.tests and status.tests[state[1]] > 0 then
+      table.insert(tests, status.tests[state[1]] .. ' ' .. state[2])
+    end
+  end
+  return 'bellwether: ' .. words .. (#tests > 0 and ' · tests: ' .. table.concat(tests, ', ') or '')
 end
 
 local function changed()
@@ -150,6 +157,11 @@ M.commands = {
     -- What is cleared cannot be brought back.
     if vim.fn.confirm('Clear all findings and the corpus of the open projects, also on disk?', '&Clear\n&Keep', 2) == 1 then
       execute('bellwether.clear')
+    end
+  end,
+  tests = function()
+    if not require('bellwether.tests').open() then
+      say(#clients() == 0 and NO_SERVER or 'no tests have been compiled')
     end
   end,
   targets = function()
