@@ -35,7 +35,11 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, all: &
     print(format!("mutants: {}\npreserving edits: {}", share(&mutants), share(&preserving)));
     print(format!("server's peak memory: {:.0} MiB", memory.most));
     if !arguments.skip_forge {
-        let killed = killed(&ProjectCopy::new(&arguments.folder, work.join("forge")), work, &mutants);
+        let killed = killed(
+            &ProjectCopy::new(&arguments.folder, work.join("forge")),
+            work,
+            &Vec::from_iter(mutants.iter().map(|it| it.0)),
+        );
         let label = |mutant: &Mutant| mutant.label(&copy.read(&mutant.file));
         let with =
             |is_killed| Vec::from_iter(mutants.iter().copied().filter(|it| killed[&label(it.0)] == Some(is_killed)));
@@ -57,7 +61,7 @@ fn share(rows: &[&(&Mutant, Reaction)]) -> String {
 
 /// Whether forge fails a test with each mutant that passes without it; `None` if the tests do not compile with it. The answers
 /// are kept for later runs.
-fn killed(copy: &ProjectCopy, work: &Path, mutants: &[&(&Mutant, Reaction)]) -> BTreeMap<String, Option<bool>> {
+pub(crate) fn killed(copy: &ProjectCopy, work: &Path, mutants: &[&Mutant]) -> BTreeMap<String, Option<bool>> {
     let stored = work.join("killed.json");
     let mut known: BTreeMap<String, Option<bool>> =
         fs::read(&stored).map(|it| serde_json::from_slice(&it).unwrap()).unwrap_or_default();
@@ -73,7 +77,7 @@ fn killed(copy: &ProjectCopy, work: &Path, mutants: &[&(&Mutant, Reaction)]) -> 
         Ok(results(forge)?.into_iter().filter(|(_, it)| it["status"] == "Failure").map(|(test, _)| test).collect())
     };
     let mut anyway = None;
-    for (mutant, _) in mutants {
+    for mutant in mutants {
         let original = copy.read(&mutant.file);
         known.entry(mutant.label(&original)).or_insert_with(|| {
             let anyway =

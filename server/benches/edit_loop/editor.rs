@@ -21,6 +21,8 @@ pub(crate) const LIMIT: Duration = Duration::from_secs(30);
 const DIFF_LIMIT: Duration = Duration::from_secs(10);
 /// Fuzzing before the first edit.
 const WARM_UP: Duration = Duration::from_secs(20);
+/// The time after which the server takes typing for paused.
+const TYPING_PAUSE: Duration = Duration::from_millis(400);
 /// Between two edits. The status is sent once a second.
 const PAUSE: Duration = Duration::from_millis(1_200);
 
@@ -29,11 +31,19 @@ const PAUSE: Duration = Duration::from_millis(1_200);
 pub(crate) struct Shown {
     pub(crate) squiggle: Option<Duration>,
     pub(crate) cleared: Option<Duration>,
-    /// The file and text of the generated test, or why there is none.
-    pub(crate) test: Option<Result<(PathBuf, String), String>>,
+    /// The generated test, or why there is none.
+    pub(crate) test: Option<Result<Generated, String>>,
     /// From the server's log: the build, and solc's part of it.
     pub(crate) build: Duration,
     pub(crate) solc: Duration,
+}
+
+/// A generated test.
+pub(crate) struct Generated {
+    /// The test file, and the support file if it has one, each with its text.
+    pub(crate) files: Vec<(PathBuf, String)>,
+    /// The number of its finding's calls.
+    pub(crate) calls: usize,
 }
 
 /// What the editor showed for one mutant.
@@ -48,13 +58,14 @@ pub(crate) struct Editor<'a> {
     client: Client,
     copy: &'a ProjectCopy,
     shown: Vec<Shown>,
+    pauses: bool,
 }
 
 impl<'a> Editor<'a> {
     pub(crate) fn open(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
         let options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
         let client = Client::open_folder(&copy.root, options);
-        let mut editor = Self { client, copy, shown: Vec::new() };
+        let mut editor = Self { client, copy, shown: Vec::new(), pauses: arguments.pause };
         editor.wait_for_compilers();
         std::thread::sleep(WARM_UP);
         editor
@@ -91,7 +102,19 @@ impl<'a> Editor<'a> {
             all.iter().filter(is_it).find(|it| it["severity"].as_u64() <= Some(2)).cloned()
         };
         let (client, limit, mut shown) = (&mut self.client, LIMIT + 2 * solc, Shown::default());
-        let saved = save(client, &unseen(&plant.insert_into(&original)));
+        let text = unseen(&plant.insert_into(&original));
+        if self.pauses {
+            // A comment in place of the plant changes the same function.
+            let mut lines = Vec::from_iter(original.split_inclusive('\n').map(str::to_owned));
+            lines[plant.site.line as usize].insert_str(0, &unseen(""));
+            let saved = save(client, &lines.concat());
+            let compile = client.next_build().saturating_duration_since(saved);
+            std::thread::sleep(PAUSE);
+            client.change(&path, json!([{ "text": text }]));
+            std::thread::sleep(TYPING_PAUSE + compile);
+            client.discard_unread();
+        }
+        let saved = save(client, &text);
         if let Some(first) = client.diagnostics_within(&path, limit, planted) {
             shown.squiggle = Some(saved.elapsed());
             let shrunk = |all: &[Value]| planted(all).filter(|it| is_shrunk(std::slice::from_ref(it)));
@@ -137,6 +160,45 @@ impl<'a> Editor<'a> {
         (answer != Some(false)).then_some(Reaction { shown, text })
     }
 
+    /// Saves a mutant, and returns the lenses on its function once the tests have run. `None` if it does not compile.
+    pub(crate) fn lenses_on(&mut self, mutant: &Mutant) -> Option<Vec<String>> {
+        let path = self.copy.root.join(&mutant.file);
+        let original = self.client.open(&path);
+        let mutated = mutant.apply(&original);
+        save(&mut self.client, &path, &mutated);
+        let compiles = self.wait_for_tests();
+        let same = original.lines().zip(mutated.lines()).take_while(|(old, new)| old == new).count();
+        let is_head = |line: &str| {
+            ["function ", "modifier ", "constructor", "receive(", "fallback("]
+                .iter()
+                .any(|word| line.trim_start().starts_with(word))
+        };
+        let head =
+            mutated.lines().take(same + 1).enumerate().filter(|(_, line)| is_head(line)).last().map(|(at, _)| at);
+        let lenses = self.client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&path) } }));
+        let here = lenses.as_array().into_iter().flatten().filter(|lens| lens["range"]["start"]["line"] == json!(head));
+        let titles = here.filter_map(|lens| Some(lens["command"]["title"].as_str()?.to_owned())).collect();
+        save(&mut self.client, &path, &original);
+        self.wait_for_tests();
+        compiles.then_some(titles)
+    }
+
+    /// Waits until no test is pending, or for [`LIMIT`] after the compilers. Returns whether all files compile.
+    pub(crate) fn wait_for_tests(&mut self) -> bool {
+        self.wait_for_compilers();
+        let started = Instant::now();
+        let last = |client: &Client| client.statuses.last().cloned().unwrap_or_default();
+        let is_broken = |status: Value| status["message"].as_str().is_some_and(|it| it.contains("not compile"));
+        while last(&self.client)["tests"]["pending"].as_u64() > Some(0)
+            && !is_broken(last(&self.client))
+            && started.elapsed() < LIMIT
+        {
+            std::thread::sleep(PAUSE / 2);
+            self.client.discard_unread();
+        }
+        !is_broken(last(&self.client))
+    }
+
     /// Ends the server. Returns what it showed, its memory, and its log.
     pub(crate) fn close(mut self) -> (Vec<Shown>, Memory, String) {
         let memory = Memory::of(self.client.id());
@@ -144,7 +206,8 @@ impl<'a> Editor<'a> {
         self.client.complaints.clear();
         self.client.shown.clear();
         let log = self.client.shut_down_while_fuzzing();
-        for (shown, part) in self.shown.iter_mut().zip(log.split(": saved ").skip(1).step_by(3)) {
+        let extra = usize::from(self.pauses);
+        for (shown, part) in self.shown.iter_mut().zip(log.split(": saved ").skip(1 + extra).step_by(3 + extra)) {
             let own: Vec<&str> = part.lines().filter(|line| !line.contains("background:")).collect();
             let built = own.iter().position(|line| line.contains(" compiled ")).map_or(0, |at| at + 1);
             let times = Times::of(own[..built].iter().copied());
@@ -165,11 +228,15 @@ pub(crate) fn unseen(text: &str) -> String {
     format!("{text}\n// {:?}\n", SystemTime::now())
 }
 
-fn generated_test(client: &mut Client, id: &Value) -> Result<(PathBuf, String), String> {
+fn generated_test(client: &mut Client, id: &Value) -> Result<Generated, String> {
+    let finding = client.try_request("bellwether/finding", json!({ "id": id })).unwrap_or_default();
+    let calls = finding["message"].as_str().map_or(0, |message| message.matches("), ").count() + 1);
     let command = json!({ "command": "bellwether.writeRegressionTest", "arguments": [id] });
     client.try_request("workspace/executeCommand", command).map_err(|error| error["message"].to_string())?;
     let edit = client.edit();
-    let change = edit["documentChanges"].as_array().and_then(|changes| changes.last()).unwrap();
-    let path = change["textDocument"]["uri"].as_str().unwrap().trim_start_matches("file://");
-    Ok((path.into(), change["edits"][0]["newText"].as_str().unwrap().to_owned()))
+    let file = |change: &Value| {
+        let path = change["textDocument"]["uri"].as_str()?.trim_start_matches("file://");
+        Some((path.into(), change["edits"][0]["newText"].as_str()?.to_owned()))
+    };
+    Ok(Generated { files: edit["documentChanges"].as_array().unwrap().iter().filter_map(file).collect(), calls })
 }

@@ -20,6 +20,7 @@ mod plants;
 mod process;
 mod sites;
 mod table;
+mod verdicts;
 
 use bellwether::compile::{Build, Compiler, Contract, default_cache};
 use clap::Parser;
@@ -46,6 +47,12 @@ struct Arguments {
     /// Measure the behaviour diff on this many mutants, in place of plants.
     #[arg(long)]
     mutants: Option<usize>,
+    /// With `--mutants`: count the check marks on mutated functions once the tests have run, in place of the behaviour diff.
+    #[arg(long, requires = "mutants")]
+    verdicts: bool,
+    /// Before a plant is saved, pause typing for as long as a build of its file takes.
+    #[arg(long)]
+    pause: bool,
     /// Time the plants with lookahead and without, for this many seeds.
     #[arg(long)]
     lookahead: Option<u64>,
@@ -85,7 +92,8 @@ fn main() {
     if let Some(count) = arguments.mutants {
         drop(compiler);
         let all = mutants::mutants(&build, &sites::sites(&copy.project(), &build), seed);
-        return behaviour::run(&arguments, &copy, &work, &all, count);
+        let run = if arguments.verdicts { verdicts::run } else { behaviour::run };
+        return run(&arguments, &copy, &work, &all, count);
     }
 
     let stored = work.join(format!("plants-{seed}-{}.json", build.id));
@@ -138,16 +146,16 @@ fn solc_time(copy: &ProjectCopy, compiler: &mut Compiler, build: &Build, plant: 
 
 /// Runs the generated test with the plant in place.
 fn run_red(copy: &ProjectCopy, plant: &Plant, shown: &Shown) -> Option<Verdict> {
-    let (path, test) = match shown.test.as_ref()? {
+    let test = match shown.test.as_ref()? {
         Ok(test) => test,
         Err(why) => return Some(Verdict::Refused(why.clone())),
     };
     let original = copy.read(&plant.site.file);
     copy.write(&plant.site.file, &plant.insert_into(&original));
-    copy.write(path, test);
+    test.files.iter().for_each(|(path, text)| copy.write(path, text));
     let results = run_generated(copy);
     copy.write(&plant.site.file, &original);
-    fs::remove_file(path).unwrap();
+    test.files.iter().for_each(|(path, _)| fs::remove_file(path).unwrap());
     Some(match results {
         Err(output) => Verdict::DoesNotCompile(output),
         Ok(results) if results.iter().all(|(_, passed)| *passed) => Verdict::GreenWithBug,
@@ -159,9 +167,12 @@ fn run_red(copy: &ProjectCopy, plant: &Plant, shown: &Shown) -> Option<Verdict> 
 fn run_green(copy: &ProjectCopy, rows: &mut [Row<'_>]) {
     let mut red = Vec::new();
     for (number, row) in rows.iter_mut().enumerate() {
-        if let (Some(Ok((path, test))), Some(Verdict::StaysRed)) = (&row.shown.test, &row.verdict) {
-            let name = format!("Plant{number}.bellwether.t.sol");
-            copy.write(path.with_file_name(&name), test);
+        if let (Some(Ok(test)), Some(Verdict::StaysRed)) = (&row.shown.test, &row.verdict) {
+            let (name, support) =
+                (format!("Plant{number}.bellwether.t.sol"), format!("Support{number}.bellwether.sol"));
+            for ((path, text), name) in test.files.iter().zip([&name, &support]) {
+                copy.write(path.with_file_name(name), &text.replace("Support.bellwether.sol", &support));
+            }
             red.push((name, row));
         }
     }

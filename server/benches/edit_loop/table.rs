@@ -53,6 +53,13 @@ pub(crate) fn print(rows: &[Row<'_>], has_tests: bool, memory: &Memory) {
     let verdicts = || rows.iter().filter_map(|row| row.verdict.as_ref());
     let good = verdicts().filter(|verdict| **verdict == Verdict::RedThenGreen).count();
     lines.push(format!("tests red, then green: {good} of {}", verdicts().count()));
+    let tests = rows.iter().filter_map(|row| row.shown.test.as_ref()?.as_ref().ok());
+    let mut sizes = Vec::from_iter(tests.map(|test| (test.calls, test.files[0].1.lines().count())));
+    sizes.sort_unstable();
+    for same in sizes.chunk_by(|one, next| one.0 == next.0) {
+        let (calls, median) = same[same.len() / 2];
+        lines.push(format!("test files for {calls} calls: {}, median {median} lines", same.len()));
+    }
     lines.push(format!(
         "server's peak memory: {:.0} MiB; compilers at the end: {:.0} MiB",
         memory.most, memory.compilers
