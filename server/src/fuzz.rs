@@ -15,6 +15,7 @@ mod wanted;
 pub(crate) use arguments::Arguments;
 
 use crate::{
+    baseline::OldFindings,
     exchange::{Account, Joined, Machine, News},
     output,
     seed::any_seed,
@@ -29,7 +30,7 @@ use bellwether::{
     report::{Report, ReportedFinding},
 };
 use budget::Budget;
-use known::{Baseline, ChangedLines, known};
+use known::{Baseline, known};
 use prepared::{Prepared, Run};
 use std::{
     path::{Path, PathBuf},
@@ -78,8 +79,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let prepare = |root: &PathBuf| Prepared::new(arguments, &toolchain, root, alone, &mut report);
     let prepared = roots.iter().map(prepare).collect::<Result<Vec<_>>>()?;
     let mut prepared = target::choose(arguments, prepared)?;
-    let changes = prepared.iter().map(|project| ChangedLines::read(arguments, &project.project.root));
-    let changes = changes.collect::<Result<Vec<_>>>()?;
+    let since = |prepared: &Prepared, revision: &String| {
+        let old = OldFindings::since(revision, &prepared.project, &toolchain, arguments.trust);
+        old.with_context(|| format!("--new-since {revision}"))
+    };
+    let old = prepared.iter().map(|prepared| arguments.new_since.as_ref().map(|it| since(prepared, it)).transpose());
+    let old = old.collect::<Result<Vec<_>>>()?;
     let mut left: u64 = prepared.iter().map(|prepared| prepared.contracts).sum();
     if left == 0 && report.errors.is_empty() && report.targeted {
         output::note("no line with code differs from git HEAD: nothing to fuzz");
@@ -95,8 +100,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     check_contracts(arguments, &prepared)?;
     let mut news = news::News::new(seed);
     let mut budget = Budget { executions: arguments.executions, time: arguments.time(start.elapsed()) };
-    for (prepared, changes) in prepared.iter_mut().zip(&changes).filter(|(prepared, _)| prepared.contracts > 0) {
-        let known = |finding: &Finding| known(baseline.as_ref(), changes.as_ref(), finding);
+    for (prepared, old) in prepared.iter_mut().zip(&old).filter(|(prepared, _)| prepared.contracts > 0) {
+        let known = |finding: &Finding| known(baseline.as_ref(), old.as_ref(), finding);
         let run = Run { arguments, seed, interrupted: &interrupted, known: &known, joined: joined.as_ref() };
         if let Some(why) = run.why_ended(&report) {
             prepared.skip(arguments, why, &mut report)?;

@@ -2,7 +2,6 @@
 //! what reads the outside world can be tried on its own.
 
 mod baseline;
-mod committed;
 mod completions;
 mod corpus;
 mod deadline;

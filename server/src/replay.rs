@@ -1,9 +1,9 @@
 //! `bellwether replay` and `bellwether test`: what a saved finding is good for.
 
-use crate::{committed::Committed, output, trust, user_file};
+use crate::{baseline::Committed, output, trust, user_file};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether::{
-    code::Programs,
+    code::{Programs, predecessor},
     compile::{Compiler, cache_folder},
     corpus::store::{FORM, Kind},
     finding::{
@@ -164,7 +164,8 @@ fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: b
                 saved.oracle
             )
         })?;
-    let contract = saved.contract(&committed)?;
+    let contract =
+        predecessor(&committed, &harness.build, harness.contract).map_or_else(|| saved.contract(&committed), Ok)?;
     let programs = Arc::new(Programs::of(&committed));
     let before = Harness::with_config(committed, programs, contract, &project.config)?;
     let level = project.config.level(saved.oracle);

@@ -1,52 +1,72 @@
-//! A [`Repository`] is what git knows of a folder: the last commit, and the Solidity files in it.
+//! A [`Repository`] is what git knows of a folder: its commits, and the files in them.
 //!
 //! A repository may be anybody's, and its configuration and attributes name programs: filters, text conversions, hooks, a file system
 //! monitor, a program that shows differences, one that fetches. `git diff` runs them. So git is only asked which files there are and
-//! what was committed (`rev-parse`, `ls-tree`, `ls-files`, `cat-file`).
+//! what was committed (`rev-parse`, `merge-base`, `ls-tree`, `ls-files`, `cat-file`).
 
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether::compile;
 use std::{
     collections::BTreeMap,
     io::{Seek, Write},
-    path::{Path, PathBuf},
+    path::{Component, Path},
     process::Stdio,
-    sync::Arc,
 };
+
+/// Variables with which git tells a hook about its own repository. They would hide the repository of the folder.
+const HOOK_VARIABLES: [&str; 5] = ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_PREFIX"];
 
 /// A folder in a git repository.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Repository<'a> {
-    /// The folder.
-    pub(crate) folder: &'a Path,
-    /// Whether a git that is in the repository may be run.
-    pub(crate) trusted: bool,
+    folder: &'a Path,
+    /// The work tree, if no git that is inside it may be run.
+    untrusted: Option<&'a Path>,
 }
 
-impl Repository<'_> {
-    /// The hash of the last commit.
-    pub(crate) fn head(self) -> Result<String> {
-        self.commit("HEAD")
+/// Some files of a commit, and its submodules with their commits, by their paths from the folder.
+pub(crate) struct Tree {
+    pub(crate) files: BTreeMap<String, Vec<u8>>,
+    pub(crate) submodules: BTreeMap<String, String>,
+}
+
+impl<'a> Repository<'a> {
+    pub(crate) fn at(folder: &'a Path, trusted: bool) -> Self {
+        let work_tree = folder.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(folder);
+        Self { folder, untrusted: (!trusted).then_some(work_tree) }
+    }
+
+    /// The submodule in this folder, if it is checked out.
+    pub(crate) fn submodule(self, folder: &'a Path) -> Option<Self> {
+        folder.join(".git").exists().then_some(Self { folder, ..self })
+    }
+
+    pub(crate) fn folder(self) -> &'a Path {
+        self.folder
     }
 
     /// The hash of the commit that a revision names. One that begins with a dash would be an option of git.
     pub(crate) fn commit(self, revision: &str) -> Result<String> {
-        let hash = self.ask(&["rev-parse", "--verify", "--quiet", &format!("{revision}^{{commit}}")])?;
-        Ok(String::from_utf8_lossy(&hash).trim().to_owned())
+        self.hash(&["rev-parse", "--verify", "--quiet", &format!("{revision}^{{commit}}")])
     }
 
-    /// The Solidity files of a commit below the folder, by their paths from there. Links and submodules are left out.
-    pub(crate) fn sources(self, commit: &str) -> Result<BTreeMap<String, Vec<u8>>> {
-        let hashes = hashes(&self.ask(&["ls-tree", "-r", "-z", commit])?);
-        let texts = self.texts(hashes.values())?;
-        Ok(hashes.into_keys().zip(texts).collect())
+    /// The commit at which `HEAD` branched off a revision, or else the revision's own, as in a shallow clone.
+    pub(crate) fn merge_base(self, revision: &str) -> Result<String> {
+        let commit = self.commit(revision)?;
+        Ok(if revision == "HEAD" { commit } else { self.hash(&["merge-base", &commit, "HEAD"]).unwrap_or(commit) })
     }
 
-    /// The same by absolute path, without files that are not UTF-8.
-    pub(crate) fn texts_by_path(self, commit: &str) -> Result<BTreeMap<PathBuf, Arc<str>>> {
-        let text =
-            |(file, bytes): (String, Vec<u8>)| Some((self.folder.join(file), String::from_utf8(bytes).ok()?.into()));
-        Ok(self.sources(commit)?.into_iter().filter_map(text).collect())
+    fn hash(self, arguments: &[&str]) -> Result<String> {
+        Ok(String::from_utf8_lossy(&self.ask(arguments)?).trim().to_owned())
+    }
+
+    /// The wanted files of a commit below the folder. Links are left out.
+    pub(crate) fn tree(self, commit: &str, is_wanted: impl Fn(&str) -> bool) -> Result<Tree> {
+        let listed = self.ask(&["ls-tree", "-r", "-z", commit])?;
+        let mut blobs = hashes(&listed, &["100644 blob ", "100755 blob "]);
+        blobs.retain(|path, _| is_wanted(path));
+        let texts = self.texts(blobs.values())?;
+        Ok(Tree { files: blobs.into_keys().zip(texts).collect(), submodules: hashes(&listed, &["160000 commit "]) })
     }
 
     /// What git says to standard output.
@@ -55,7 +75,7 @@ impl Repository<'_> {
     }
 
     /// The contents of blobs, in this order.
-    fn texts<'a>(self, hashes: impl Iterator<Item = &'a String>) -> Result<Vec<Vec<u8>>> {
+    fn texts<'h>(self, hashes: impl Iterator<Item = &'h String>) -> Result<Vec<Vec<u8>>> {
         let hashes: Vec<&String> = hashes.collect();
         // From a file, since git begins to answer before it has read all.
         let mut list = tempfile::tempfile().context("a temporary file cannot be made")?;
@@ -78,10 +98,11 @@ impl Repository<'_> {
 
     /// What git says to standard output. Without trust, no git that is in the repository is run.
     fn run(self, arguments: &[&str], input: Stdio) -> Result<Vec<u8>> {
-        let Self { folder, trusted } = self;
-        let work_tree = folder.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(folder);
-        let output = compile::command("git", folder, (!trusted).then_some(work_tree))
-            .context("there is no git on PATH; install it")?
+        let Self { folder, untrusted } = self;
+        let mut git = compile::command("git", folder, untrusted).context("there is no git on PATH; install it")?;
+        let output = HOOK_VARIABLES
+            .iter()
+            .fold(&mut git, |git, variable| git.env_remove(variable))
             // The one program of the repository's configuration that listing files would run.
             .args(["--no-pager", "-c", "core.fsmonitor=false"])
             .args(arguments)
@@ -100,12 +121,13 @@ impl Repository<'_> {
     }
 }
 
-/// The hashes of the Solidity files that `git ls-tree` lists, by their paths. Links and submodules are left out.
-fn hashes(tree: &[u8]) -> BTreeMap<String, String> {
+/// The hashes of the entries of these kinds that `git ls-tree` lists, by their paths.
+fn hashes(tree: &[u8], kinds: &[&str]) -> BTreeMap<String, String> {
     let file = |entry: String| {
         let (facts, path) = entry.split_once('\t')?;
-        let hash = facts.strip_prefix("100644 blob ").or_else(|| facts.strip_prefix("100755 blob "))?;
-        path.ends_with(".sol").then(|| (path.to_owned(), hash.to_owned()))
+        let hash = kinds.iter().find_map(|kind| facts.strip_prefix(kind))?;
+        let is_inside = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
+        is_inside.then(|| (path.to_owned(), hash.to_owned()))
     };
     names(tree).filter_map(file).collect()
 }
@@ -123,8 +145,8 @@ mod tests {
     fn a_tree_lists_files_links_and_submodules() {
         let tree = b"100644 blob 1a\tsrc/A.sol\x00100755 blob 2b\ta b\tc.sol\x00120000 blob 3c\tlink.sol\x00160000 commit 4d\tlib.sol\x00\
                      100644 blob 5e\tREADME.md\0";
-        let expected =
-            [("a b\tc.sol", "2b"), ("src/A.sol", "1a")].map(|(path, hash)| (path.to_owned(), hash.to_owned()));
-        assert_eq!(hashes(tree), BTreeMap::from(expected));
+        let paths = |kinds| Vec::from_iter(hashes(tree, kinds).into_keys());
+        assert_eq!(paths(&["100644 blob ", "100755 blob "]), ["README.md", "a b\tc.sol", "src/A.sol"]);
+        assert_eq!(paths(&["160000 commit "]), ["lib.sol"]);
     }
 }

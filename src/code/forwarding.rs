@@ -8,6 +8,15 @@ use crate::{
 
 /// Whether a contract's fallback reaches a `delegatecall`, directly or through its own functions and modifiers.
 pub(crate) fn forwards_calls(build: &Build, contract: ContractId) -> bool {
+    fallback_reaches(build, contract, "delegatecall")
+}
+
+/// Whether its fallback reads `msg.sig`, as that of a diamond does.
+pub(super) fn routes_calls(build: &Build, contract: ContractId) -> bool {
+    fallback_reaches(build, contract, "sig")
+}
+
+fn fallback_reaches(build: &Build, contract: ContractId, wanted: &str) -> bool {
     let contract = build.contract(contract);
     if contract.abi.fallback.is_none() {
         return false;
@@ -21,7 +30,7 @@ pub(crate) fn forwards_calls(build: &Build, contract: ContractId) -> bool {
     }
     let mut open = vec!["fallback"];
     while let Some(word) = open.pop() {
-        if word == "delegatecall" {
+        if word == wanted {
             return true;
         }
         for (source, function) in functions.extract_if(.., |(_, function)| function.name == word) {

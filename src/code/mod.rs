@@ -7,6 +7,7 @@ mod claims;
 mod condition;
 mod contract_types;
 mod definitions;
+mod delegates;
 mod embedded;
 mod forwarding;
 mod instruction;
@@ -15,11 +16,13 @@ mod lines;
 mod memo;
 mod numbering;
 mod outline;
+mod predecessor;
 mod prefixes;
 mod program;
 mod programs;
 mod recognition;
 mod sides;
+mod used_layout;
 
 pub use crate::deprecated::code::*;
 
@@ -33,6 +36,9 @@ pub use claims::{
 pub use condition::{Conditions, StackEffect, Test, WordOrigin};
 pub use contract_types::{ContractTypes, Kept};
 pub use definitions::Definitions;
+pub(crate) use delegates::Delegates;
+#[doc(hidden)]
+pub use delegates::may_be_upgraded;
 pub(crate) use forwarding::forwards_calls;
 pub use instruction::{Instruction, disassemble};
 pub(crate) use layout::Declarers;
@@ -45,6 +51,9 @@ pub use layout::{
 pub use lines::{Line, Lines};
 pub use numbering::Numbering;
 pub use outline::{FunctionOutline, ProgramOutline};
+#[doc(hidden)]
+pub use predecessor::predecessor;
 pub(crate) use program::PANIC_SELECTOR;
 pub use program::{Program, ProgramId, Stage};
 pub use programs::Programs;
+pub(crate) use used_layout::upgrade_layouts;

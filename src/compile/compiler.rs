@@ -107,7 +107,18 @@ impl Compiler {
     /// Compiles these of the project's own files, by their paths, with these texts in place of what is on disk, such as those of a
     /// commit. What they import and is not among them is read as it is.
     pub fn build_texts(&mut self, project: &Project, texts: &BTreeMap<PathBuf, Arc<str>>) -> Build {
-        let graph = Graph::read_texts(project, self.trusted, texts);
+        self.build_overlaid(project, texts.keys().cloned().collect(), texts)
+    }
+
+    /// Compiles these files and their imports, with `texts` in place of what is on disk.
+    #[doc(hidden)]
+    pub fn build_overlaid(
+        &mut self,
+        project: &Project,
+        files: Vec<PathBuf>,
+        texts: &BTreeMap<PathBuf, Arc<str>>,
+    ) -> Build {
+        let graph = Graph::follow(project, self.trusted, files, texts);
         self.build_graph(project, &graph, BTreeSet::new())
     }
 

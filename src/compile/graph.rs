@@ -7,7 +7,7 @@ use super::{
     closures::{Closures, FileId},
     file::File,
     header::Header,
-    imports::{add_remappings, normalize, paths_config, relative_remappings, resolve, source_name},
+    imports::{add_remappings, paths_config, relative_remappings, resolve, source_name},
     optional, wrappers,
 };
 use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
@@ -112,12 +112,13 @@ impl Graph {
         self
     }
 
-    /// The same from these files alone, with these texts in place of what is on disk.
-    pub(super) fn read_texts(project: &Project, trusted: bool, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
-        Self::follow(project, trusted, texts.keys().cloned().collect(), texts)
-    }
-
-    fn follow(project: &Project, trusted: bool, files: Vec<PathBuf>, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
+    /// Follows imports from these files alone, with these texts in place of what is on disk.
+    pub(super) fn follow(
+        project: &Project,
+        trusted: bool,
+        files: Vec<PathBuf>,
+        texts: &BTreeMap<PathBuf, Arc<str>>,
+    ) -> Self {
         Self::follow_with(project, trusted, files, texts, &|_| Vec::new())
     }
 
@@ -192,9 +193,8 @@ impl Graph {
             let target = &super::unescape::import_path(Path::new(written));
             let statement =
                 MissingImport { importer: name.clone(), span: *span, target: target.to_string_lossy().into_owned() };
-            let beside = || Some(normalize(&path.parent()?.join(target)));
-            let unwritten = || beside().filter(|beside| written.starts_with('.') && texts.contains_key(beside));
-            let Some(found) = resolve(paths, &self.remappings, project, &path, target).or_else(unwritten) else {
+            let is_overlaid = |path: &Path| texts.contains_key(path);
+            let Some(found) = resolve(paths, &self.remappings, project, &path, target, &is_overlaid) else {
                 self.missing.push(statement);
                 continue;
             };

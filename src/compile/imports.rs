@@ -45,13 +45,14 @@ pub(super) fn apply_remappings(remappings: &[Remapping], importer: &str, import:
         .map_or_else(|| import.to_owned(), |remapping| format!("{}{}", remapping.path, &import[remapping.name.len()..]))
 }
 
-/// The file of an import. `remappings` are the project's, relative to its root.
+/// The file of an import. `remappings` are the project's, relative to its root, and `is_overlaid` says whether a file exists in memory.
 pub(super) fn resolve(
     paths: &ProjectPathsConfig,
     remappings: &[Remapping],
     project: &Project,
     importer: &Path,
     import: &Path,
+    is_overlaid: &dyn Fn(&Path) -> bool,
 ) -> Option<PathBuf> {
     let folder = importer.parent()?;
     let relative = import.starts_with(".") || import.starts_with("..");
@@ -59,7 +60,8 @@ pub(super) fn resolve(
     let in_root = || project.root.join(import);
     let by_rules = || paths.resolve_import(folder, import).ok().map(|found| project.root.join(found));
     // A pipe or a device counts as well: reading it reports that it is none to be read.
-    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir());
+    let is_there =
+        |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir()) || is_overlaid(&normalize(path));
     let in_library = || project.libraries.iter().map(|library| library.join(import)).find(is_there);
     let found = if relative {
         Some(beside()).filter(is_there).or_else(by_rules)
@@ -76,6 +78,7 @@ pub(super) fn resolve(
         let nearest = (project.layout == Layout::Hardhat && !project.is_hardhat_2).then(by_node).flatten();
         nearest
             .or_else(|| by_rules().filter(is_there))
+            .or_else(|| Some(project.root.join(&remapped)).filter(|path| is_overlaid(&normalize(path))))
             .or_else(|| Some(in_root()).filter(is_there))
             .or_else(in_library)
             .or_else(by_node)
@@ -84,7 +87,7 @@ pub(super) fn resolve(
 }
 
 /// Removes `.` and `..` without following links, as the compiler does with names.
-pub(super) fn normalize(path: &Path) -> PathBuf {
+fn normalize(path: &Path) -> PathBuf {
     let mut parts = PathBuf::new();
     for part in path.components() {
         match part {

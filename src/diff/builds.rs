@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     code::{Lines, ProgramId, Programs, Stage},
-    compile::Build,
+    compile::{Build, Span},
     evm::{Branch, Observation},
     harness::Harness,
 };
@@ -17,6 +17,16 @@ use std::{
 
 /// The index of an edit.
 pub(super) type EditId = usize;
+
+/// A condition on a line that an edit changed, added or removed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Condition {
+    pub(super) edit: EditId,
+    pub(super) in_baseline: bool,
+    pub(super) line: u32,
+    /// Tells it from the others on its line.
+    span: Span,
+}
 
 /// The edits in one program.
 #[derive(Debug)]
@@ -94,6 +104,32 @@ impl BuildPair {
         }
         global.retain(|edit| !entered.contains(edit));
         entered.into_iter().chain(global).collect()
+    }
+
+    /// The branches of both sides, the baseline's first, that are changed conditions.
+    pub(super) fn changed_conditions<'a>(
+        &'a self,
+        branches: &'a [Vec<Branch>; 2],
+    ) -> impl Iterator<Item = (Condition, &'a Branch)> {
+        let all = [true, false].into_iter().zip(branches).flat_map(|(side, all)| all.iter().map(move |it| (side, it)));
+        all.filter_map(|(in_baseline, branch)| Some((self.condition(branch, in_baseline)?, branch)))
+    }
+
+    fn condition(&self, branch: &Branch, in_baseline: bool) -> Option<Condition> {
+        let (build, programs) =
+            if in_baseline { (&self.baseline.build, &self.baseline.programs) } else { (&self.build, &self.programs) };
+        let (source, span) = programs.get(branch.program).range(branch.pc)?;
+        let edit = self.edits.iter().position(|edit| {
+            let place = if in_baseline { edit.before } else { Some(edit.place) };
+            !edit.function.is_empty() && place.is_some_and(|(of, whole)| of == source && whole.contains(span))
+        })?;
+        let file = build.source(source);
+        // The branch of an `if` is mapped to the whole statement.
+        let condition = file.ast.decision_at(span).map_or(Span::new(span.start, span.start), |it| it.condition);
+        let lines = file.lines.line(span.start.min(condition.start))..=file.lines.line(condition.end);
+        let changed = if in_baseline { &self.edits[edit].removed } else { &self.edits[edit].lines };
+        let line = *changed.iter().find(|line| lines.contains(line))?;
+        Some(Condition { edit, in_baseline, line, span })
     }
 
     /// Whether a branch of the baseline or of the current build is in an edited function.

@@ -28,6 +28,8 @@ pub struct Edit {
     pub(super) place: SourceRange,
     /// The changed lines, from 1.
     pub(super) lines: Vec<u32>,
+    /// The lines of the baseline that were changed or removed.
+    pub(super) removed: Vec<u32>,
     /// Its definition in the baseline.
     pub(super) before: Option<SourceRange>,
 }
@@ -72,12 +74,20 @@ impl Edits {
             if old.text == source.text || !source.is_test {
                 files.insert(id, old_id);
             }
-            if old.text != source.text && !source.foreign && wrapped_file(&source.name) == source.name {
-                list.extend(in_file((old_id, old), (id, source)));
+            if old.text != source.text && wrapped_file(&source.name) == source.name {
+                let edits = in_file((old_id, old), (id, source)).into_iter();
+                list.extend(edits.filter(|edit| !source.foreign || !source.is_test && is_used(after, edit)));
             }
         }
         Self { list, files }
     }
+}
+
+/// Whether the project's own contracts have code of an edit in a dependency.
+fn is_used(build: &Build, Edit { place: (source, span), .. }: &Edit) -> bool {
+    let own = build.contracts.iter().filter(|it| !build.source(it.source).foreign && !build.source(it.source).is_test);
+    let mut elements = own.flat_map(|contract| contract.runtime.map.iter().chain(&contract.creation.map));
+    elements.any(|element| element.source == Some(*source) && span.contains(element.span))
 }
 
 /// The files that a baseline must hold, besides the `edited` ones, for a comparison with `build`: those whose contracts may
@@ -97,7 +107,10 @@ pub fn focus_on_edits(before: &Build, after: &Build) -> (Vec<String>, Vec<(PathB
     let dependents: Vec<Vec<bool>> = edits.iter().map(|edit| after.dependents_of(edit.place.0)).collect();
     let contracts = after.contracts.iter().filter(|it| dependents.iter().any(|of| of[it.source.0 as usize]));
     let lines = edits.iter().flat_map(|edit| edit.lines.iter().map(|line| (edit.source.path.clone(), *line as usize)));
-    (contracts.map(|it| format!("{}:{}", after.source(it.source).name, it.name)).collect(), lines.collect())
+    (
+        contracts.map(|it| format!("{}:{}", wrapped_file(&after.source(it.source).name), it.name)).collect(),
+        lines.collect(),
+    )
 }
 
 pub(super) fn has_code_of(contract: &Contract, files: &BTreeSet<SourceId>) -> bool {
@@ -138,10 +151,14 @@ fn in_file((old_id, old): (SourceId, &Source), (id, source): (SourceId, &Arc<Sou
             changed: lines.iter().find_map(|line| source.code_on(*line)).unwrap_or(head),
             place: (id, span),
             lines: if function.is_empty() { Vec::new() } else { lines },
+            removed: before.map_or_else(Vec::new, |it| {
+                removed_lines(it.text(&old.text), span.text(&source.text), old.lines.line(it.start))
+            }),
             before: before.map(|span| (old_id, span)),
         }
     };
-    let mut left: Vec<_> = functions(old).map(|(contract, node)| (contract, node, code(old, node.span))).collect();
+    let now = |contract| current_name(contract, old, source);
+    let mut left: Vec<_> = functions(old).map(|(contract, node)| (now(contract), node, code(old, node.span))).collect();
     let mut changed: Vec<_> = functions(source).collect();
     changed.retain(|(contract, node)| {
         let code = code(source, node.span);
@@ -161,6 +178,15 @@ fn in_file((old_id, old): (SourceId, &Source), (id, source): (SourceId, &Arc<Sou
         }
     }
     edits
+}
+
+/// The name that a contract of the old file has in the new one: another if it is the only one to go, and one came.
+fn current_name<'a>(name: &'a str, old: &'a Source, new: &'a Source) -> &'a str {
+    let [old, new] = [old, new].map(|source| BTreeSet::from_iter(scopes(source).map(|(name, _)| name)));
+    match (&Vec::from_iter(&old - &new)[..], &Vec::from_iter(&new - &old)[..]) {
+        ([gone], [added]) if *gone == name => added,
+        _ => name,
+    }
 }
 
 /// The contracts of a file, and the file itself without a name.
@@ -183,11 +209,21 @@ fn declarations(source: &Source, name: &str, scope: Span) -> String {
 
 /// The lines of `after` that are new or follow a deletion. Its first line has the number `first`.
 fn changed_lines(before: &str, after: &str, first: u32) -> Vec<u32> {
-    let [before, after] = [before, after]
-        .map(|text| crate::syntax::LineIndex::split(text).map(without_comments).collect::<Vec<_>>().join("\n"));
+    let [before, after] = [before, after].map(code_lines);
     let is_code: Vec<bool> = after.lines().map(|line| !line.is_empty()).collect();
     let diff = Diff::compute(Algorithm::Histogram, &InternedInput::new(&*before, &*after));
     let lines = diff.hunks().flat_map(|hunk| hunk.after.start..hunk.after.end.max(hunk.after.start + 1));
     let lines = lines.filter_map(|line| (line as usize..is_code.len()).find(|at| is_code[*at]));
     lines.map(|line| first + line as u32).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+/// The lines of `before` that `after` lacks. Its first line has the number `first`.
+fn removed_lines(before: &str, after: &str, first: u32) -> Vec<u32> {
+    let [before, after] = [before, after].map(code_lines);
+    let diff = Diff::compute(Algorithm::Histogram, &InternedInput::new(&*before, &*after));
+    diff.hunks().flat_map(|hunk| hunk.before).map(|line| first + line).collect()
+}
+
+fn code_lines(text: &str) -> String {
+    crate::syntax::LineIndex::split(text).map(without_comments).collect::<Vec<_>>().join("\n")
 }

@@ -1,11 +1,12 @@
 //! [`Lockstep`] runs a sequence on both builds, call by call.
 
 use super::{
-    builds::{BuildPair, EditId},
+    builds::{BuildPair, Condition, EditId},
     change::ChangeKind,
     effects::{Comparison, Effects},
 };
 use crate::{
+    budget::catch,
     evm::{Branch, Call, CallTarget, Executor, Snapshot, Status},
     harness::{Action, Harness},
     input::{Sequence, Setup, Transaction},
@@ -62,6 +63,10 @@ pub(super) struct Tally {
     /// The edits in which a call succeeded.
     pub(super) succeeded: BTreeSet<EditId>,
     pub(super) reached: BTreeSet<(EditId, u32)>,
+    /// The outcomes of the conditions that were changed, added or removed.
+    pub(super) outcomes: BTreeSet<(Condition, bool)>,
+    /// The edits with a difference that went away once `gasleft()` was constant.
+    pub(super) depend_on_gas: BTreeSet<EditId>,
     pub(super) notes: BTreeSet<String>,
 }
 
@@ -174,7 +179,7 @@ impl<'a> Lockstep<'a> {
         let observations = self.executors.each_ref().map(Executor::observation);
         let mut edits = self.builds.touched(observations[1], &mut self.tally.reached);
         let runs_baseline = observations[0].blocks.iter().any(|it| self.builds.baseline.is_old_code(it.program));
-        let branches =
+        let branches: [Vec<Branch>; 2] =
             observations.map(|it| it.branches.iter().filter(|it| it.in_source && !edits.is_empty()).copied().collect());
         let path = observations[0].edges.rotate_left(1) ^ observations[1].edges;
         let mut kinds = self.comparison(&call, sides.each_ref()).kinds();
@@ -191,6 +196,8 @@ impl<'a> Lockstep<'a> {
             self.drop_noise(&mut kinds, &call, &sides, &edits);
         }
         edits.iter().for_each(|edit| *self.tally.calls.entry(*edit).or_default() += 1);
+        let conditions = self.builds.changed_conditions(&branches).filter(|_| !edits.is_empty());
+        self.tally.outcomes.extend(conditions.map(|(condition, branch)| (condition, branch.taken)));
         self.tally.succeeded.extend(edits.iter().filter(|_| sides[1].succeeded()));
         let [old, new] = sides.each_ref().map(|side| side.after.clone());
         let next = match realigns && has_diverged {
@@ -209,10 +216,9 @@ impl<'a> Lockstep<'a> {
         if self.measures_gas() {
             let is_test =
                 matches!(call.target, CallTarget::Account(callee, _) if callee == self.harness.test_address());
-            kinds.retain(|kind| *kind <= ChangeKind::NowReverts && !is_test);
-            let note =
-                |id: &EditId| format!("the values in calls of {} that read gasleft()", self.builds.edits[*id].name());
-            self.tally.notes.extend(edits.iter().map(note));
+            let (steady, all) = (self.kinds_with_steady_gas(call, [old, new]), kinds.len());
+            kinds.retain(|kind| *kind <= ChangeKind::NowReverts && !is_test || steady.contains(kind));
+            self.tally.depend_on_gas.extend(edits.iter().filter(|_| kinds.len() < all));
         }
         // The control: the current build, with an unused byte behind its code.
         let pad = |state: Snapshot, at| state.with_code(at, [&state.code(at)[..], &[0]].concat().into());
@@ -225,6 +231,15 @@ impl<'a> Lockstep<'a> {
 
             _ => same(|a, b| a.succeeded() == b.succeeded()),
         });
+    }
+
+    /// What differs if `gasleft()` is the same on both sides.
+    fn kinds_with_steady_gas(&mut self, call: &Call, real: [&Effects; 2]) -> Vec<ChangeKind> {
+        self.executors.iter_mut().for_each(|executor| executor.set_steady_gas(true));
+        let sides = catch(|| [0, 1].map(|side| self.effects(side, &real[side].before, call)));
+        self.executors.iter_mut().for_each(|executor| executor.set_steady_gas(false));
+        let sides = sides.unwrap_or_else(|interrupted| interrupted.resume());
+        self.comparison(call, sides.each_ref()).kinds()
     }
 
     /// Whether the last call on the current build read the remaining gas, other than to forward it.

@@ -1,7 +1,7 @@
 //! A [`Diff`] collects what the searches in all worlds find. A [`DiffReport`] is its state at one moment.
 
 use super::{
-    builds::{BuildPair, EditId},
+    builds::{BuildPair, Condition, EditId},
     change::{Change, ChangeKind},
     confirm::Group,
     edits::{Edit, has_code_of},
@@ -11,7 +11,7 @@ use crate::{
     code::Programs,
     compile::Build,
     harness::{Harness, HarnessKind},
-    input::print::grouped,
+    input::print::counted,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -47,6 +47,8 @@ pub struct EditReport {
     pub unreached: Vec<u32>,
     /// The result in one line, with code in backticks.
     pub summary: String,
+    /// Whether it has a change, or the calls were enough to show one.
+    pub is_conclusive: bool,
 }
 
 /// The comparison of one build with a baseline.
@@ -119,6 +121,8 @@ impl Diff {
         more.calls.into_iter().for_each(|(edit, calls)| *tally.calls.entry(edit).or_default() += calls);
         tally.succeeded.extend(more.succeeded);
         tally.reached.extend(more.reached);
+        tally.outcomes.extend(more.outcomes);
+        tally.depend_on_gas.extend(more.depend_on_gas);
         tally.notes.extend(more.notes);
     }
 
@@ -149,23 +153,20 @@ impl Diff {
         let is_open =
             |line: &u32| with_code(*line).map_or(sequences == 0 || !has_code, |it| !tally.reached.contains(it));
         let unreached: Vec<u32> = edit.lines.iter().copied().filter(is_open).collect();
-        let reach = match &unreached[..] {
-            [] if !tally.succeeded.contains(&id) => "; every call reverted".to_owned(),
-            [] if edit.lines.is_empty() => String::new(),
-            [] => "; all changed lines reached".to_owned(),
-            [line] => format!("; changed line {line} not reached"),
-            lines => {
-                format!("; changed lines {} not reached", Vec::from_iter(lines.iter().map(u32::to_string)).join(", "))
-            }
-        };
+        let doubt = doubt(id, &unreached, tally);
+        let (count, reach) =
+            (counted(sequences, "sequence"), if edit.lines.is_empty() { "" } else { "; all changed lines reached" });
         let summary = match (&changes[..], sequences) {
             ([change], _) => format!("behaviour changed: {}", change.message),
             ([change, more @ ..], _) => format!("behaviour changed: {} (and {} more)", change.message, more.len()),
             ([], 0) => format!("not compared: {}", self.why_not_compared(&edit, has_code)),
-            ([], 1) => format!("no difference in 1 sequence{reach}"),
-            ([], _) => format!("no difference in {} sequences{reach}", grouped(&sequences.to_string(), ',')),
+            ([], _) => match &doubt {
+                Some(doubt) => format!("inconclusive after {count}: {doubt}"),
+                None => format!("no difference in {count}{reach}"),
+            },
         };
-        EditReport { edit, changes, sequences, unreached, summary }
+        let is_conclusive = !changes.is_empty() || sequences > 0 && doubt.is_none();
+        EditReport { edit, changes, sequences, unreached, summary, is_conclusive }
     }
 
     fn why_not_compared(&self, edit: &Edit, has_code: bool) -> &str {
@@ -177,4 +178,22 @@ impl Diff {
             _ => "no call that both builds accept has reached it; a test that calls it would be used as a seed",
         }
     }
+}
+
+/// Why a difference in an edit could have gone unseen.
+fn doubt(id: EditId, unreached: &[u32], tally: &Tally) -> Option<String> {
+    let one_sided = tally.outcomes.iter().find(|(it, taken)| it.edit == id && !tally.outcomes.contains(&(*it, !taken)));
+    Some(match (unreached, one_sided) {
+        ([line], _) => format!("changed line {line} not reached"),
+        ([_, _, ..], _) => {
+            format!("changed lines {} not reached", Vec::from_iter(unreached.iter().map(u32::to_string)).join(", "))
+        }
+        _ if !tally.succeeded.contains(&id) => "every call reverted".to_owned(),
+        (_, Some((Condition { line, in_baseline, .. }, _))) => {
+            let side = if *in_baseline { " of the baseline" } else { "" };
+            format!("the condition on line {line}{side} always had the same outcome")
+        }
+        _ if tally.depend_on_gas.contains(&id) => "values that depend on `gasleft()` differ".to_owned(),
+        _ => return None,
+    })
 }

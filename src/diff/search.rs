@@ -3,6 +3,7 @@
 
 use super::{
     boundary,
+    builds::Condition,
     change::ChangeKind,
     confirm::{Group, confirm},
     lockstep::{Lockstep, Prefixes, Step},
@@ -40,6 +41,14 @@ const TURN: (u64, u64) = (256, 40_000_000);
 /// Turns are this many times longer while an edit has no change yet and the search makes progress.
 const EAGER: u64 = 4;
 
+/// How near a sequence came to the other outcome of a condition.
+struct Approach {
+    taken: bool,
+    /// The bits of the distance between the operands, so that only real progress counts.
+    distance: usize,
+    sequence: Sequence,
+}
+
 /// The search of one world.
 pub(crate) struct DiffSearch {
     diff: Arc<Diff>,
@@ -52,6 +61,8 @@ pub(crate) struct DiffSearch {
     /// Sequences whose last call runs an edit, each on another path.
     pool: Vec<Sequence>,
     paths: HashSet<u64>,
+    /// For each changed condition, the sequence that came closest to its other outcome; `None` once it has had both.
+    closest: BTreeMap<Condition, Option<Approach>>,
     /// Sequences that lead to states of the corpus.
     starts: Vec<Sequence>,
     realigned: Prefixes,
@@ -83,6 +94,7 @@ impl DiffSearch {
             entries: VecDeque::new(),
             pool: Vec::new(),
             paths: HashSet::new(),
+            closest: BTreeMap::new(),
             starts: vec![start],
             realigned: Prefixes::realigning(),
             separate: Prefixes::default(),
@@ -151,13 +163,36 @@ impl DiffSearch {
             {
                 self.compare_or_keep(lockstep, entry.state.sequence_with(&entry.transaction));
             }
-        } else if let Some(sequence) = self.pool.choose(&mut self.rng).cloned() {
+        } else if let Some(sequence) = self.next_to_mutate() {
             for _ in 0..BURST {
                 if let Some(mutant) = self.mutate(sequence.clone()).filter(|_| !stop()) {
                     self.compare(lockstep, &mutant);
                 }
             }
             self.approach_boundary(lockstep, sequence, stop);
+        }
+    }
+
+    /// A sequence of the pool, or every other time one that is closest to an outcome that no call had yet.
+    fn next_to_mutate(&mut self) -> Option<Sequence> {
+        let open = Vec::from_iter(self.closest.values().flatten().map(|it| &it.sequence));
+        let closest = open.choose(&mut self.rng).copied().filter(|_| self.rng.random());
+        closest.or_else(|| self.pool.choose(&mut self.rng)).cloned()
+    }
+
+    /// Keeps a sequence whose last call comes at least as close as any to the other outcome of a changed condition.
+    fn note_conditions(&mut self, step: &Step, sequence: impl Fn() -> Sequence) {
+        for (condition, branch) in self.diff.builds.changed_conditions(&step.branches) {
+            let (taken, distance) = (branch.taken, branch.left.abs_diff(branch.right).bit_len());
+            let approach = || Some(Approach { taken, distance, sequence: sequence() });
+            let known = self.closest.entry(condition).or_insert_with(approach);
+            match known {
+                Some(best) if best.taken != taken => *known = None,
+                Some(best) if distance < best.distance => (*known, self.stale_turns) = (approach(), 0),
+                // Equal distances say nothing, as for a flag. Other states may be closer.
+                Some(best) if distance == best.distance && self.rng.random_ratio(1, 8) => *known = approach(),
+                _ => {}
+            }
         }
     }
 
@@ -180,6 +215,9 @@ impl DiffSearch {
                     self.stale_turns = 0;
                 }
                 keep(&mut self.pool, prefix(), &mut self.rng);
+            }
+            if at >= setup {
+                self.note_conditions(step, prefix);
             }
             let Some(group) = Group::of(&self.harness, sequence, at, step) else { continue };
             let may_open = group.kind == ChangeKind::NowSucceeds && group.function.is_some();

@@ -5,7 +5,7 @@ use super::{
     storage::LayoutPair,
 };
 use crate::{
-    code::{ProgramId, Programs, Stage},
+    code::{ProgramId, Programs, Stage, predecessor},
     compile::{Build, Bytecode, Contract, ContractId, SourceId},
     evm::{Creation, Executor, Snapshot},
     harness::Harness,
@@ -58,7 +58,8 @@ impl Substitution {
                 continue;
             }
             let file = edits.files.get(&new.source).map(|file| &before.source(*file).name);
-            let old_id = file.and_then(|file| before.find_contract(file, &new.name));
+            let old_id =
+                file.and_then(|file| before.find_contract(file, &new.name).or_else(|| predecessor(&before, after, id)));
             let Some(old_id) = old_id.filter(|id| !before.contract(*id).creation.code.is_empty()) else {
                 refused.insert(id, format!("the baseline has no deployable {}", new.name));
                 continue;

@@ -190,6 +190,11 @@ impl Executor {
         self.evm.inner.ctx.chain.recorder.saturates = instruction;
     }
 
+    /// Makes `gasleft()` a constant, so that nothing depends on the gas that was used.
+    pub(crate) fn set_steady_gas(&mut self, is_steady: bool) {
+        instrument::steady_gas(self.evm.inner.instruction.instruction_table_mut(), is_steady);
+    }
+
     /// Creates other code in place of the init code that runs ask for.
     pub(crate) fn substitute(&mut self, substitute: Substitute) {
         self.evm.substitute = Some(substitute);

@@ -40,6 +40,9 @@ pub(super) const TRANSFER_EVENT: U256 =
 /// Gas that comes with ether by itself (EVM: `Gcallstipend`): too little to call anybody.
 const STIPEND: u64 = 2300;
 
+/// What `gasleft()` gives while it is steady. Calls forward it, so it must be ample.
+const STEADY_GAS: u64 = 1 << 23;
+
 /// Blocks that are drawn from the budget at once. Every loop passes a JUMPDEST, so none runs for long unchecked.
 const CREDIT: u16 = 256;
 
@@ -96,6 +99,15 @@ pub(super) fn look_at_results(table: &mut InstructionTable<EthInterpreter, Machi
 /// the compiler meant.
 pub(super) fn look_at_jumps(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
     table[opcode::JUMP as usize] = if looks { Instruction::new(jump) } else { Instruction::new(control::jump) };
+}
+
+/// Has GAS give the same amount everywhere, or the real one again.
+pub(super) fn steady_gas(table: &mut InstructionTable<EthInterpreter, Machine>, is_steady: bool) {
+    let steady: fn(At<'_>) -> InstructionExecResult = |at| match at.interpreter.stack.push(U256::from(STEADY_GAS)) {
+        true => Ok(()),
+        false => Err(InstructionResult::StackOverflow),
+    };
+    table[opcode::GAS as usize] = Instruction::new(if is_steady { steady } else { system::gas });
 }
 
 /// Has the TSTOREs look at where they write, or not any more: few contracts have two things in one transient slot.

@@ -19,6 +19,7 @@ mod impossible;
 mod line_values;
 mod mock_helpers;
 mod model;
+mod on_base;
 mod overwritten;
 mod pattern;
 mod regression;
@@ -70,6 +71,7 @@ pub use story::{Change, Step, Story, tell, told_setup_calls};
 pub(crate) use story::{ending, told_call};
 pub use trace::trace;
 pub use turning_point::TurningPoint;
+pub(crate) use upgrade::not_compared;
 pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};
 #[doc(hidden)]
 pub mod scaffold;

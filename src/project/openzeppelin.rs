@@ -14,7 +14,7 @@ use std::{
 const LOCAL_CHAINS: [&str; 5] = ["unknown-1337.", "unknown-31337.", "hardhat-", "anvil-", "dev-"];
 const SCRIPT_FOLDERS: [&str; 7] = ["script", "scripts", "deploy", "migrations", "tasks", "test", "tests"];
 const SCRIPT_TYPES: [&str; 5] = ["sol", "js", "ts", "cjs", "mjs"];
-/// Levels of folders that are searched for scripts. A heuristic.
+/// Levels of folders that are searched for scripts and manifests. A heuristic.
 const MAX_DEPTH: usize = 4;
 
 /// The storage layout of a deployed implementation. A manifest does not record the contract's name.
@@ -65,7 +65,7 @@ pub(crate) enum Members {
 
 /// The manifests of all networks but local ones.
 pub(crate) fn manifests(root: &Path) -> Vec<PathBuf> {
-    let mut found = files(&root.join(".openzeppelin"), &["json"], 1);
+    let mut found = files(&root.join(".openzeppelin"), &["json"], MAX_DEPTH);
     found.retain(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         !name.starts_with('.') && !LOCAL_CHAINS.iter().any(|local| name.starts_with(local))

@@ -25,6 +25,11 @@ impl<'a> DiffOutput<'a> {
         match self.report.changes.len() {
             0 if self.report.edits.is_empty() => format!("No existing function was edited since {base}."),
             0 if !self.has_run() => format!("No edit could be compared with {base}."),
+            0 if self.report.edits.iter().any(|edit| !edit.is_conclusive) => {
+                format!(
+                    "Inconclusive: some edits were not fully compared with {base} (seed {seed}). Run longer, or add a test that reaches them."
+                )
+            }
             0 => format!("No difference from {base} found (seed {seed}). This is not a proof of equivalence."),
             1 => format!("1 change in behaviour since {base} (seed {seed})."),
             count => format!("{count} changes in behaviour since {base} (seed {seed})."),
@@ -87,7 +92,7 @@ impl<'a> DiffOutput<'a> {
                 "after": change.after.join("; "),
             })
         };
-        let edit = |EditReport { edit, sequences, summary, .. }: &EditReport| json!({ "name": edit.name(), "file": edit.source.name, "line": edit.line(), "sequences": sequences, "summary": summary });
+        let edit = |EditReport { edit, sequences, summary, is_conclusive, .. }: &EditReport| json!({ "name": edit.name(), "file": edit.source.name, "line": edit.line(), "sequences": sequences, "summary": summary, "conclusive": is_conclusive });
         let edits = self.report.edits.iter();
         let unreached =
             edits.flat_map(|it| it.unreached.iter().map(|line| json!({ "file": it.edit.source.name, "line": line })));

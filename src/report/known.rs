@@ -5,7 +5,7 @@
 pub enum Known {
     /// An earlier run found it.
     Baseline,
-    /// Its code did not change since a revision.
+    /// It fails on the base revision too.
     Unchanged,
 }
 
@@ -22,7 +22,7 @@ impl Known {
     pub(super) fn words(self) -> &'static str {
         match self {
             Self::Baseline => "in the baseline",
-            Self::Unchanged => "in code that did not change",
+            Self::Unchanged => "also on the base revision",
         }
     }
 }

@@ -130,7 +130,7 @@ fn gas_code_hashes_and_created_addresses_are_no_difference() {
     let (_, report) = diff_in("", source, &[("n += 1", "n = n + 2 - 1"), ("ONE", "UNIT")]);
     assert_eq!(kinds(&report), [""; 0]);
     assert!(report.edits.iter().all(|edit| edit.sequences > 0));
-    assert!(report.not_compared.iter().any(|note| note.contains("gasleft()")));
+    assert!(report.edits.iter().any(|edit| !edit.is_conclusive && edit.summary.contains("gasleft()")));
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn what_is_not_compared_is_named() {
     assert_eq!(report.edits[0].summary, "not compared: the constructor of A has other parameters in the baseline");
 
     let report = diff(&[("cap = to;", "cap = to; if (keccak256(abi.encode(to)) == 0) {\nfee = 1; }")]);
-    assert!(report.edits[0].summary.ends_with("; changed line 14 not reached"), "{}", report.edits[0].summary);
+    assert!(report.edits[0].summary.ends_with(": changed line 14 not reached"), "{}", report.edits[0].summary);
 }
 
 #[test]

@@ -197,12 +197,6 @@ const PAIRS: &[(&str, &str, &str, &[&str])] = &[
         &[],
     ),
     (
-        "struct within a struct",
-        "struct I { uint256 a; } struct P { I i; } mapping(address => P) ps;",
-        "struct I { uint256 a; uint256 b; } struct P { I i; } mapping(address => P) ps;",
-        &["ps retyped"],
-    ),
-    (
         "mapping within a mapping",
         "struct P { uint256 a; } mapping(address => mapping(address => P)) ps;",
         "struct P { uint256 a; uint256 b; } mapping(address => mapping(address => P)) ps;",
@@ -380,6 +374,21 @@ fn verdicts_are_those_of_upgrades_core() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn a_struct_may_grow_where_no_stored_byte_moves() {
+    // upgrades-core rejects each of these.
+    for (rest, is_safe) in [
+        ("struct P { I i; } mapping(address => P) ps;", true),
+        ("I last;", true),
+        ("I first; uint256 next;", false),
+        ("I[] list;", false),
+    ] {
+        let sources = ["", "uint256 b;"].map(|more| source(&format!("struct I {{ uint256 a; {more} }} {rest}")));
+        let layouts = layouts(sources.iter());
+        assert_eq!(told(&layouts[0], &layouts[1]).is_empty(), is_safe, "{rest}");
+    }
 }
 
 #[test]

@@ -138,7 +138,7 @@ fn a_shorter_number_loses_what_was_written() {
         "    uint128 public total;",
         expect![[r#"
             error 6: `total` does not return what it stored before the upgrade: total()
-              Run on what the first build of this session stored, `total()` returns 0xffffffffffffffffffffffffffffffff where it returned 0xffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff before the upgrade. Keep the type of what is stored. Members can be appended to enums, and to structs in mappings.
+              Run on what the first build of this session stored, `total()` returns 0xffffffffffffffffffffffffffffffff where it returned 0xffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff before the upgrade. Keep the type of what is stored. Members can be appended to enums, and to structs that have room behind them.
         "#]],
     );
 }
@@ -162,7 +162,7 @@ fn members_of_a_struct_in_a_mapping() {
         "    struct Position { uint256 amount; address owner; }\n    mapping(address => Position) public positions;",
         expect![[r#"
             error 7: `positions[…].amount` now reads what `positions[…].owner` wrote: positions(alice)
-              Run on what the first build of this session stored, `positions(alice)` returns 659918 while `positions[…].owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `positions[…].owner` now reads what `positions[…].amount` wrote. Keep the type of what is stored. Members can be appended to enums, and to structs in mappings.
+              Run on what the first build of this session stored, `positions(alice)` returns 659918 while `positions[…].owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `positions[…].owner` now reads what `positions[…].amount` wrote. Keep the type of what is stored. Members can be appended to enums, and to structs that have room behind them.
         "#]],
     );
 }
@@ -174,7 +174,7 @@ fn items_of_a_list() {
         "    struct Item { address seller; uint256 price; }\n    Item[] public items;",
         expect![[r#"
             error 7: `items[0].seller` now reads what `items[0].price` wrote: items(0)
-              Run on what the first build of this session stored, `items(0)` returns 1 while `items[0].price` holds 1, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `items[0].price` now reads what `items[0].seller` wrote. Keep the type of what is stored. Members can be appended to enums, and to structs in mappings.
+              Run on what the first build of this session stored, `items(0)` returns 1 while `items[0].price` holds 1, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `items[0].price` now reads what `items[0].seller` wrote. Keep the type of what is stored. Members can be appended to enums, and to structs that have room behind them.
         "#]],
     );
 }

@@ -2,7 +2,7 @@
 // and what it says then, in applicable.ts.
 
 /** Those that the server carries out. */
-export const SERVER_COMMANDS = ["bellwether.pause", "bellwether.resume", "bellwether.clear", "bellwether.showTargets"] as const;
+export const SERVER_COMMANDS = ["bellwether.pause", "bellwether.resume", "bellwether.clear", "bellwether.showTargets", "bellwether.undoAcceptance"] as const;
 
 /** All that the palette offers, in the order of the menu: the likeliest first. The extension registers each once and for good, so that one
  * without a server says so. */
@@ -14,6 +14,7 @@ export const COMMANDS = [
   "bellwether.toggleCoverage",
   "bellwether.showCoverage",
   "bellwether.showTargets",
+  "bellwether.undoAcceptance",
   "bellwether.showOutput",
   "bellwether.toggleTrace",
   "bellwether.restart",

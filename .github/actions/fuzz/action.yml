@@ -8,14 +8,14 @@ inputs:
     default: "."
   mode:
     description: >-
-      `code-change`: with a base, fails only on findings in changed code, and writes the behaviour diff to the job summary.
+      `code-change`: with a base, fails only on findings that the base does not have, and writes the behaviour diff to the job summary.
       `batch`: fails on any finding. `prune`: minimises the corpus. `coverage`: reports coverage, and findings do not fail the job.
     default: code-change
   seconds:
     description: The time limit for fuzzing, and again for the behaviour diff. Except in `batch`, a run ends at a coverage plateau.
     default: "600"
   base:
-    description: The revision that a change is compared with, in `code-change`. By default the branch that a pull request goes to.
+    description: The revision that a change is compared with, in `code-change`. By default the branch that a pull request goes to, or the commit before a push.
     default: ""
   trust:
     description: Whether programs that the project itself names may be run. Never set this for pull requests from forks.
@@ -77,6 +77,7 @@ runs:
         BELLWETHER_MODE: ${{ inputs.mode }}
         BELLWETHER_SECONDS: ${{ inputs.seconds }}
         BELLWETHER_BASE: ${{ inputs.base || (github.base_ref && format('origin/{0}', github.base_ref)) }}
+        BELLWETHER_BEFORE_PUSH: ${{ github.event.before }}
         BELLWETHER_TRUST: ${{ inputs.trust }}
       run: '"$GITHUB_ACTION_PATH/fuzz.sh"'
     - name: Keep the corpus

@@ -11,6 +11,11 @@ if [ "$BELLWETHER_MODE" = prune ]; then
   exit "$code"
 fi
 
+# The first push of a branch has no commit before it, and a forced push may have dropped it.
+if [ -z "${BELLWETHER_BASE:-}" ] && git cat-file -e "${BELLWETHER_BEFORE_PUSH:-none}^{commit}" 2> /dev/null; then
+  BELLWETHER_BASE=$BELLWETHER_BEFORE_PUSH
+fi
+
 options=(--corpus "$out/corpus" --findings "$out/findings" --lcov "$out/lcov.info" --html "$out/report.html")
 options+=(--format sarif --out "$out/bellwether.sarif")
 case "$BELLWETHER_MODE" in

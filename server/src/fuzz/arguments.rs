@@ -165,7 +165,7 @@ pub(crate) struct Arguments {
     /// Do not fail on the findings of an earlier run: a JSON report, or a folder of FINDING.json
     #[arg(long, value_name = "FILE|DIR", help_heading = RESULTS)]
     pub(crate) baseline: Option<PathBuf>,
-    /// Do not fail on findings whose location and contract code are unchanged since this git revision
+    /// Do not fail on findings that also fail where the work branched off this git revision
     #[arg(long, value_name = "REV", help_heading = RESULTS)]
     pub(crate) new_since: Option<String>,
 

@@ -2,7 +2,7 @@
 
 use super::{arguments::Arguments, budget::Budget, builds::Builds, news::News, progress::Progress};
 use crate::{
-    committed::Committed,
+    baseline::Committed,
     corpus::open_store,
     deadline::Deadline,
     exchange::Joined,
@@ -16,7 +16,7 @@ use bellwether::{
     corpus::store::CorpusStore,
     finding::Finding,
     fuzz::{Campaign, Event, Lines, Options},
-    project::Project,
+    project::{CONFIG_FILE, DiffSettings, Project},
     report::{Known, Report},
     world::{unknown_contracts, unknown_harness_names},
 };
@@ -183,7 +183,7 @@ impl Prepared {
         options.exchange = run.joined.map(Joined::begin_project);
         let campaign = Campaign::start(options.clone(), listener).context("cannot start the fuzzing threads")?;
         let mut progress = Progress::new(arguments, &self.name, self.alone);
-        campaign.set_committed(self.committed(arguments.trust));
+        self.set_base(&campaign, arguments);
         let started = Instant::now();
         let (mut generation, mut is_quiet, mut has_failed) = (1, false, false);
         // The time counts from the first complete build.
@@ -280,12 +280,17 @@ impl Prepared {
         Ok(())
     }
 
-    /// What its upgradeable contracts were in the last commit.
-    fn committed(&self, trusted: bool) -> Option<Arc<Build>> {
-        let (root, cache) = (self.project.root.clone(), cache_folder(&self.project));
+    /// Tells a campaign what its upgradeable contracts were in the base revision.
+    fn set_base(&self, campaign: &Campaign, arguments: &Arguments) {
+        let (root, cache, trusted) = (self.project.root.clone(), cache_folder(&self.project), arguments.trust);
+        let configured = || DiffSettings::default().over_file(&root.join(CONFIG_FILE)).base;
+        let mut base = Committed::at(arguments.new_since.clone().or_else(configured));
         let compiler =
             move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &root, trusted);
-        Committed::default().of(&self.project, &self.build, trusted, compiler, |compile| compile())
+        campaign.set_base(base.of(&self.project, &self.build, trusted, compiler, |compile| compile()), base.name());
+        for missing in base.missing().iter().filter(|_| arguments.new_since.is_none()) {
+            output::note(&format!("warning: in {}, {missing}", base.name()));
+        }
     }
 
     /// Where its corpus and findings are kept, if that was asked for.

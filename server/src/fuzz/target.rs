@@ -1,11 +1,6 @@
 //! `--target`: which lines are to be reached, and which contracts compile them in.
 
-use super::{
-    arguments::Arguments,
-    changed::{Comparison, changed},
-    prepared::Prepared,
-    wanted::Wanted,
-};
+use super::{arguments::Arguments, changed::changed, prepared::Prepared, wanted::Wanted};
 use anyhow::{Result, bail};
 use bellwether::{
     code::Programs,
@@ -29,15 +24,8 @@ pub(super) fn choose(arguments: &Arguments, mut projects: Vec<Prepared>) -> Resu
     for target in wanted {
         match target {
             Wanted::Changed => {
-                let comparison = Comparison {
-                    revision: "HEAD",
-                    option: "--target changed",
-                    otherwise: "name lines",
-                    trusted: arguments.trust,
-                    skips_comments: false,
-                };
                 for project in &mut projects {
-                    let changed = changed(&project.project.root, &comparison)?;
+                    let changed = changed(&project.project.root, arguments.trust)?;
                     let inside = changed.into_iter().filter_map(|(file, lines)| {
                         Some(Lines { file: source_at(&project.build, &file)?.path.clone(), lines })
                     });

@@ -68,7 +68,7 @@ pub(super) struct FuzzedProject {
     /// Whether the next build starts without corpus and findings.
     forgets: bool,
     /// Whether the next build becomes the baseline.
-    accepts: bool,
+    accepts: Option<bool>,
     budget: FuzzingTime,
     /// Whether the campaign was last told to halt.
     halted: Option<bool>,
@@ -156,7 +156,7 @@ impl FuzzedProject {
             quiet: true,
             asked: false,
             forgets: false,
-            accepts: false,
+            accepts: None,
             budget: FuzzingTime::Unlimited,
             halted: None,
             focus: None,
@@ -223,7 +223,7 @@ impl FuzzedProject {
             self.asked &= reason == SETTINGS_CHANGED || reason == BACKGROUND;
             self.to_confirm = self.results.awaiting_via_ir();
             let to_confirm = self.to_confirm.clone();
-            let [forget, accept] = [&mut self.forgets, &mut self.accepts].map(std::mem::take);
+            let (forget, accept) = (std::mem::take(&mut self.forgets), self.accepts.take());
             let (settings, trusted) = (settings.clone(), self.trusted);
             let (open, unsaved) = (self.open.clone(), self.unsaved.clone());
             self.ordered_open.clone_from(&open);
@@ -484,9 +484,9 @@ impl FuzzedProject {
         self.forgets = true;
     }
 
-    /// Makes the next build the baseline.
-    pub(super) fn accept_behaviour(&mut self) {
-        self.accepts = true;
+    /// Makes the next build the baseline, or the git revision again.
+    pub(super) fn accept_behaviour(&mut self, accepts: bool) {
+        self.accepts = Some(accepts);
     }
 
     /// Takes the current state of the behaviour diff, if one runs for this build.

@@ -236,9 +236,9 @@ impl Projects {
     }
 
     /// Makes the current build of each project its baseline.
-    pub(super) fn accept_behaviour(&mut self) {
-        self.open.values_mut().for_each(FuzzedProject::accept_behaviour);
-        self.rebuild_all("the behaviour is accepted");
+    pub(super) fn accept_behaviour(&mut self, accepts: bool) {
+        self.open.values_mut().for_each(|project| project.accept_behaviour(accepts));
+        self.rebuild_all("the accepted behaviour changed");
     }
 
     /// Shows or hides the targets of all projects. Returns whether that changed.

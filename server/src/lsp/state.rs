@@ -351,7 +351,8 @@ impl GlobalState {
             Control::Resume => self.projects.resume(),
             Control::Clear => self.projects.clear(),
             Control::ShowTargets => self.toggle_targets(),
-            Control::AcceptBehaviour => self.projects.accept_behaviour(),
+            Control::AcceptBehaviour => self.projects.accept_behaviour(true),
+            Control::UndoAcceptance => self.projects.accept_behaviour(false),
         }
     }
 

@@ -98,7 +98,7 @@ fn what_the_baseline_has_fails_nothing() {
 }
 
 #[test]
-fn what_did_not_change_since_a_revision_fails_nothing() {
+fn a_finding_is_old_only_if_it_fails_on_the_base_too() {
     let folder = project();
     git(&folder, &["init", "--quiet"]);
     git(&folder, &["add", "."]);
@@ -109,8 +109,9 @@ fn what_did_not_change_since_a_revision_fails_nothing() {
     // A comment is no code.
     edit(&folder, "Base.sol", "// What is added.", "// What is added, or so.");
     assert_eq!(found(&folder, &["--new-since", "before"]), (Some(0), told("unchanged", "unchanged")));
-    // The base of a contract is its code.
     edit(&folder, "Base.sol", "sum = by", "sum = by / 2");
+    assert_eq!(found(&folder, &["--new-since", "before"]), (Some(0), told("unchanged", "unchanged")));
+    edit(&folder, "Counter.sol", "by != 5", "by != 6");
     assert_eq!(found(&folder, &["--new-since", "before"]), (Some(1), told("new", "unchanged")));
     git(&folder, &["commit", "--quiet", "--all", "--message", "half"]);
     assert_eq!(found(&folder, &["--new-since", "HEAD"]), (Some(0), told("unchanged", "unchanged")));
@@ -133,14 +134,8 @@ fn what_cannot_be_compared_is_an_error_that_says_what_to_do() {
             ["--baseline", "other.json"],
             "--baseline other.json: is neither a report of `bellwether fuzz --format json` nor a finding",
         ),
-        (
-            ["--new-since", "HEAD"],
-            "--new-since HEAD compares with the last commit; run it in a git repository with one, or leave the option out",
-        ),
-        (
-            ["--new-since", "absent"],
-            "--new-since absent: there is no such commit here; name another one, fetch this one with git, or leave the option out",
-        ),
+        (["--new-since", "HEAD"], "--new-since HEAD: cannot read revision `HEAD`"),
+        (["--new-since", "absent"], "in a shallow clone run `git fetch --unshallow`"),
     ] {
         let output = fuzz(folder.path(), &arguments);
         let error = String::from_utf8_lossy(&output.stderr);

@@ -8,6 +8,7 @@ mod client;
 mod support;
 
 mod bad_input;
+mod base;
 mod budget;
 mod changed;
 mod ci;

@@ -88,7 +88,7 @@ fn uncommitted_edits_are_compared_with_head_until_they_are_committed() {
 }
 
 #[test]
-fn accepted_behaviour_is_the_baseline_after_a_restart() {
+fn accepted_behaviour_is_the_baseline_after_a_restart_until_it_is_undone() {
     let project = with_uncommitted_edit();
     let (mut client, file) = (open(&project), project.path("Fees.sol"));
     client.diagnostics_with(&file, "a warning", is_warning);
@@ -100,5 +100,7 @@ fn accepted_behaviour_is_the_baseline_after_a_restart() {
     let mut client = open(&project);
     let reverts_again = |shown: &[Value]| shown.iter().any(|it| it["message"].to_string().contains("now reverts"));
     client.diagnostics_with(&file, "a difference from the accepted version", reverts_again);
+    client.request("workspace/executeCommand", json!({ "command": "bellwether.undoAcceptance", "arguments": [] }));
+    client.diagnostics_with(&file, "no difference from the commit", <[Value]>::is_empty);
     client.shut_down_while_fuzzing();
 }

@@ -4,11 +4,13 @@
 
 mod contest;
 mod owner;
+mod placed;
 mod reader;
 mod scope;
 mod watch;
 
 pub use contest::Contests;
 pub use owner::{Namespace, OwnerKind, ProgramClaims, RawSlot, SlotOwner};
+pub(super) use placed::{PlacedStruct, placed_structs};
 pub use scope::StatedSlot;
 pub use watch::{HashedSlot, SlotWatch, derivation_of};

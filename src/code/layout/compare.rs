@@ -1,11 +1,13 @@
 //! Compares two layouts as one that is upgraded to the other, by the rules of OpenZeppelin's upgrades-core: the variables of both are
 //! aligned so that the least was changed, and each change counts that words which are stored already do not survive. Variables may be
-//! appended, gaps may shrink by what is put in front of their end, and a new name or type may be annotated.
+//! appended, gaps may shrink by what is put in front of their end, and a new name or type may be annotated. Unlike there, a struct may
+//! grow wherever no stored byte moves, and no annotation excuses members that change places.
 
 use super::{
     model::{Field, Layout},
     types::Type,
 };
+use alloy_primitives::U512;
 use std::{cell::RefCell, collections::BTreeSet};
 
 /// A change that stored words do not survive.
@@ -57,6 +59,8 @@ const INSERTION: u32 = 2;
 const DELETION: u32 = 2;
 /// What a change costs that leaves the variable what it is.
 const SMALL_CHANGE: u32 = 1;
+/// Types within each other that are followed: a struct may contain itself.
+const MAX_DEPTH: usize = 6;
 
 impl Layout {
     /// The changes to `after` that stored words do not survive, in order. None is a safe upgrade.
@@ -118,7 +122,8 @@ impl Comparison<'_> {
         after: &[Field],
         may_grow: bool,
     ) -> Vec<(ChangeKind, Option<usize>, Option<usize>)> {
-        let steps = align(before.len(), after.len(), |i, j| self.field(&before[i], &after[j]));
+        let has_room = |i: usize| before.get(i + 1).map_or(may_grow, Field::is_gap) && !before[i].is_gap();
+        let steps = align(before.len(), after.len(), |i, j| self.field(&before[i], &after[j], has_room(i)));
         let unsafe_step = |step: Step| match step {
             Step::Keep => None,
             Step::Append => (!may_grow).then_some((ChangeKind::Inserted, None, None)),
@@ -133,15 +138,17 @@ impl Comparison<'_> {
     }
 
     /// How a variable became another one, and what that costs; `None` if it is the same. A gap may become shorter, or another
-    /// variable, if that ends where the gap ended: no change, but not for nothing.
-    fn field(&self, before: &Field, after: &Field) -> Option<(Option<ChangeKind>, u32)> {
+    /// variable, if that ends where the gap ended: no change, but not for nothing. One that `has_room` behind it may grow.
+    fn field(&self, before: &Field, after: &Field, has_room: bool) -> Option<(Option<ChangeKind>, u32)> {
         let is_annotated = after.renamed_from.as_ref() == Some(&before.name);
         let is_renamed = !is_annotated
             && (after.name != before.name
                 || (after.renamed_from.is_some() && after.renamed_from != before.renamed_from));
-        let type_change = if is_retyped_from(before, after) { None } else { self.ty(&before.ty, &after.ty, false) };
-        let is_moved = before.begin != after.begin || before.end != after.end;
-        if after.retyped_from.is_some() && is_moved {
+        let is_retyped = is_retyped_from(before, after) && !self.moves_members(&before.ty, &after.ty, MAX_DEPTH);
+        let type_change = if is_retyped { None } else { self.ty(&before.ty, &after.ty, has_room) };
+        let is_resized = before.end - before.begin != after.end - after.begin;
+        let is_moved = before.begin != after.begin || is_resized && !has_room;
+        if after.retyped_from.is_some() && (is_moved || is_resized) {
             Some((Some(ChangeKind::Moved), SMALL_CHANGE))
         } else if is_renamed && ends_like_gap(before, after) {
             Some((None, SMALL_CHANGE))
@@ -187,7 +194,27 @@ impl Comparison<'_> {
         }
     }
 
+    /// Whether a member of a struct within these types keeps its name and changes its place.
+    fn moves_members(&self, before: &Type, after: &Type, depth: usize) -> bool {
+        let inside = |before, after| depth > 0 && self.moves_members(before, after, depth - 1);
+        match (before, after) {
+            (Type::Struct(old), Type::Struct(new)) => {
+                self.before.members(old).iter().filter(|it| !it.is_gap()).any(|old| {
+                    let same = self.after.members(new).iter().find(|new| new.name == old.name);
+                    same.is_some_and(|new| new.begin != old.begin || inside(&old.ty, &new.ty))
+                })
+            }
+            (Type::Mapping(_, old), Type::Mapping(_, new)) | (Type::Array(old, _), Type::Array(new, _)) => {
+                inside(old, new)
+            }
+            _ => false,
+        }
+    }
+
     fn is_same_struct(&self, before: &str, after: &str, may_grow: bool) -> bool {
+        let slots = |members: &[Field]| members.last().map(|last| last.end.div_ceil(U512::from(32)));
+        // The spare bytes of its last slot are free.
+        let may_grow = may_grow || slots(self.before.members(before)) == slots(self.after.members(after));
         let pair = (before.to_owned(), after.to_owned());
         if !self.open.borrow_mut().insert(pair.clone()) {
             return true;

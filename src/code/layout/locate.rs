@@ -231,6 +231,7 @@ mod tests {
             renamed_from: None,
             retyped_from: None,
             declaration: None,
+            is_unused: false,
         }
     }
 

@@ -35,12 +35,14 @@ pub struct Field {
     pub retyped_from: Option<String>,
     /// Its declaration, if it was found.
     pub declaration: Option<SourceRange>,
+    /// Whether it is an array of fixed length that no code names, and so a gap by any name.
+    pub(super) is_unused: bool,
 }
 
 impl Field {
     /// Whether it reserves storage for later versions.
     pub fn is_gap(&self) -> bool {
-        matches!(self.ty, Type::Array(..)) && is_gap(&self.name, &self.type_name)
+        matches!(self.ty, Type::Array(..)) && (self.is_unused || is_gap(&self.name, &self.type_name))
     }
 
     /// Whether it is a single word or less, and no struct, list, mapping or text.

@@ -8,11 +8,11 @@ use super::{
 use crate::compile::{
     Build, ContractDeclaration, ContractId, Declarations, SourceId, StructDeclaration, VariableDeclaration,
 };
+use crate::syntax::{Definition, tokens::tokens};
 use alloy_primitives::{U256, U512, keccak256};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// The formula of ERC-7201, before the name of a namespace.
-const FORMULA: &str = "erc7201:";
+const RENAMED_FROM: &str = "@custom:oz-renamed-from";
 /// Structs within structs that are followed; chosen by hand.
 const MAX_DEPTH: usize = 16;
 
@@ -39,7 +39,11 @@ impl Layout {
             let annotated = |read: fn(&VariableDeclaration) -> &Option<String>| {
                 found.and_then(|(_, variable)| read(variable).clone())
             };
+            let is_private = || compiled.abi.function(&storage.label).is_none();
             layout.fields.push(Field {
+                is_unused: matches!(ty, Type::Array(_, Some(_)))
+                    && is_private()
+                    && lineage.never_uses(build, &storage.label),
                 name: storage.label.clone(),
                 ty,
                 type_name: of_type.label.clone(),
@@ -53,7 +57,20 @@ impl Layout {
         for (source, definition) in lineage.structs(build) {
             reader.add_namespace(&mut layout, source, definition)?;
         }
-        reader.finish(layout)
+        reader.finish(layout).map(|layout| layout.with_renamed_members(build))
+    }
+
+    /// The same with the `@custom:oz-renamed-from` of struct members, which solc leaves out of its syntax tree.
+    fn with_renamed_members(mut self, build: &Build) -> Self {
+        let members = self.namespaces.values_mut().chain(self.structs.values_mut()).flatten();
+        for field in self.fields.iter_mut().chain(members).filter(|field| field.renamed_from.is_none()) {
+            let Some((source, span)) = field.declaration else { continue };
+            let text = &build.source(source).text;
+            if text.contains(RENAMED_FROM) {
+                field.renamed_from = Definition::at(text, span).tag(RENAMED_FROM).map(str::to_owned);
+            }
+        }
+        self
     }
 
     /// The layout of a struct, by its name as a source knows it, that begins at a slot: its members are the variables. `None` if something in
@@ -66,7 +83,7 @@ impl Layout {
         if fields.last().is_some_and(|last| last.end > U512::from(32) << 256_usize) {
             return None;
         }
-        reader.finish(Self { fields, ..Self::default() })
+        reader.finish(Self { fields, ..Self::default() }).map(|layout| layout.with_renamed_members(build))
     }
 
     /// The transient storage of a contract: its variables follow each other in the order of their declarations. `None` if something in it is
@@ -126,11 +143,17 @@ impl Layout {
     }
 }
 
-/// The first slot of a namespace; `None` for a formula that is not ERC-7201's.
+/// The first slot of a namespace by ERC-7201 or ERC-8042; `None` for another formula.
 fn namespace_slot(annotation: &str) -> Option<U256> {
-    let name = annotation.strip_prefix(FORMULA)?;
-    let inner = U256::from_be_bytes(keccak256(name).0).wrapping_sub(U256::from(1));
-    Some(U256::from_be_bytes(keccak256(inner.to_be_bytes::<32>()).0) & !U256::from(0xff))
+    let (formula, name) = annotation.split_once(':')?;
+    let hash = U256::from_be_bytes(keccak256(name).0);
+    match formula {
+        "erc7201" => {
+            Some(U256::from_be_bytes(keccak256(hash.wrapping_sub(U256::ONE).to_be_bytes::<32>()).0) & !U256::from(0xff))
+        }
+        "erc8042" => Some(hash),
+        _ => None,
+    }
 }
 
 /// A contract with its bases, bases first, and the sources that they know, the nearest first.
@@ -165,6 +188,16 @@ impl<'a> Lineage<'a> {
         self.contracts
             .iter()
             .flat_map(|(source, contract)| contract.variables.iter().map(|variable| (*source, variable)))
+    }
+
+    /// Whether the files of its contracts have a name only where they declare a variable.
+    fn never_uses(&self, build: &Build, name: &str) -> bool {
+        let files = BTreeSet::from_iter(self.contracts.iter().map(|(source, _)| *source));
+        files.into_iter().map(|id| build.source(id)).filter(|source| source.text.contains(name)).all(|source| {
+            let variables = source.ast.declarations.contracts.iter().flat_map(|contract| &contract.variables);
+            let mentions = tokens(&source.text).iter().filter(|token| token.text == name).count();
+            mentions == variables.filter(|variable| variable.name == name).count()
+        })
     }
 
     /// The structs that its contracts define.
@@ -233,10 +266,10 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Adds a struct to a layout, if it is annotated as a namespace.
+    /// Adds a struct to a layout, if it is annotated as a namespace with a known formula.
     fn add_namespace(&mut self, layout: &mut Layout, source: SourceId, definition: &StructDeclaration) -> Option<()> {
-        if let Some(name) = &definition.namespace {
-            let fields = self.members(source, definition, U512::from(namespace_slot(name)?) << 5, 0)?;
+        if let Some((name, slot)) = definition.namespace.as_ref().and_then(|name| Some((name, namespace_slot(name)?))) {
+            let fields = self.members(source, definition, U512::from(slot) << 5, 0)?;
             layout.namespaces.insert(name.clone(), fields);
         }
         Some(())
@@ -290,6 +323,7 @@ impl<'a> Reader<'a> {
                 renamed_from: member.renamed_from.clone(),
                 retyped_from: member.retyped_from.clone(),
                 declaration: Some((source, member.span)),
+                is_unused: false,
             });
         }
         Some(fields)

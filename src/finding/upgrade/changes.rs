@@ -6,7 +6,7 @@ use super::{
     report,
 };
 use crate::{
-    code::{ChangeKind, Clash, Layout, LayoutChange},
+    code::{ChangeKind, Clash, Layout, LayoutChange, upgrade_layouts},
     compile::SourceRange,
     finding::model::{Discovery, Finding},
     harness::Harness,
@@ -30,19 +30,30 @@ pub fn upgrade_findings(
     level: Level,
     discovery: Discovery,
 ) -> Vec<Finding> {
-    let found = findings(Layout::of(&before.build, before.contract), || Some(before), after, since, discovery);
+    let found = findings(layouts(before, after), || Some(before), after, since, discovery);
     found.into_iter().map(|finding| Finding { level: level.max(finding.most), ..finding }).collect()
 }
 
-/// The findings of an upgrade from a layout. `before` gives its code, if there is any, and is called only if the layouts conflict.
+fn layouts(before: &Harness, after: &Harness) -> Option<[Layout; 2]> {
+    upgrade_layouts([before, after].map(|it| (&*it.build, &*it.programs, it.contract)))
+}
+
+/// A note on a contract whose layout cannot be compared with `since`, for this reason and with this remedy.
+pub(crate) fn not_compared(harness: &Arc<Harness>, since: &str, why: &str, discovery: Discovery) -> Finding {
+    let name = (harness.compiled().source, harness.build.name_span(harness.contract));
+    let what = format!("the storage layout is not compared with {since}");
+    report::finding(harness, layout_change(name), Level::Information, what, why.to_owned(), None, discovery)
+}
+
+/// The findings of an upgrade from one layout to another. `before` gives the old code, if there is any, and is called only if the layouts conflict.
 pub(super) fn findings<H: Borrow<Harness>>(
-    old: Option<Layout>,
+    layouts: Option<[Layout; 2]>,
     before: impl FnOnce() -> Option<H>,
     after: &Arc<Harness>,
     since: &str,
     discovery: Discovery,
 ) -> Vec<Finding> {
-    let (Some(old), Some(new)) = (old, Layout::of(&after.build, after.contract)) else { return Vec::new() };
+    let Some([old, new]) = layouts else { return Vec::new() };
     let told = Teller { old, new, after, since, discovery };
     let changes = told.old.changes_to(&told.new);
     if changes.is_empty() {
@@ -207,8 +218,11 @@ impl Teller<'_> {
                 )
             }
             (ChangeKind::Retyped, _) => {
-                "Keep the type of what is stored. Members can be appended to enums, and to structs in mappings."
+                "Keep the type of what is stored. Members can be appended to enums, and to structs that have room behind them."
                     .to_owned()
+            }
+            (ChangeKind::Moved, _) if change.namespace.is_some() && change.after == Some(0) => {
+                "Keep the slot at which the struct begins.".to_owned()
             }
             (ChangeKind::Deleted | ChangeKind::NamespaceDeleted, _) => {
                 "Keep the declarations of what is stored, in their places and with their types.".to_owned()

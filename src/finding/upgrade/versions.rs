@@ -3,14 +3,18 @@
 use crate::{
     code::{Declarers, Layout, forwards_calls},
     compile::{Build, ContractId},
-    project::{Config, openzeppelin},
+    project::{
+        Config,
+        openzeppelin::{self, DeployedLayout},
+    },
     syntax::{Definition, upgrade_calls},
 };
 use std::{cmp::Reverse, collections::BTreeMap, path::Path};
 
 const ANNOTATION: &str = "@custom:oz-upgrades-from";
-const TESTNETS: [&str; 11] =
-    ["test", "sepolia", "holesky", "hoodi", "goerli", "rinkeby", "ropsten", "kovan", "mumbai", "amoy", "fuji"];
+/// Parts of the names of testnets' manifests. The plugins name a chain that they do not know by its id.
+const TESTNETS: &str = "test sepolia holesky hoodi goerli rinkeby ropsten kovan mumbai amoy fuji alfajores \
+    unknown-97. unknown-17000. unknown-80002. unknown-84532. unknown-421614. unknown-560048. unknown-11155420.";
 
 /// A contract and a version that it replaces.
 #[derive(Debug)]
@@ -145,7 +149,10 @@ fn deployed(build: &Build, contracts: &[ContractId]) -> Vec<Version> {
             let rank = |(distance, is_named)| (Reverse(is_named), distance);
             let ranks: Vec<_> =
                 declarers.iter().filter_map(|(id, it)| Some((rank(it.distance(layout)?), *id))).collect();
-            let Some(&(best @ (Reverse(is_named), distance), _)) = ranks.iter().min() else { continue };
+            let Some(&(best @ (Reverse(is_named), distance), _)) = ranks.iter().min() else {
+                latest.extend(renamed(build, contracts, layout).map(|id| (id, (layout, false))));
+                continue;
+            };
             let ids: Vec<_> = ranks.iter().filter(|(rank, _)| *rank == best).map(|(_, id)| *id).collect();
             let is_certain = ids.len() == 1 && (is_named || distance == 0);
             latest.extend(ids.into_iter().map(|id| (id, (layout, is_certain))));
@@ -153,13 +160,25 @@ fn deployed(build: &Build, contracts: &[ContractId]) -> Vec<Version> {
         for (contract, (layout, is_certain)) in latest {
             let Some(earlier) = Layout::of_deployed(layout).map(Earlier::Deployed) else { continue };
             let doubt = match is_certain {
-                true => TESTNETS.iter().any(|name| file.contains(name)).then_some("the deployment is on a testnet"),
-                false => Some("the deployment may be of another contract with the same bases"),
+                true => TESTNETS.split(' ').any(|name| file.contains(name)).then_some("the deployment is on a testnet"),
+                false => Some("the deployment may be of another contract with the same bases or variables"),
             };
             found.push(Version { contract, earlier, name: format!("the deployment in {file}"), doubt });
         }
     }
     found
+}
+
+/// The one contract that has most variables of a deployment whose own contract no longer exists.
+fn renamed(build: &Build, contracts: &[ContractId], deployed: &DeployedLayout) -> Option<ContractId> {
+    let name = &deployed.storage.last()?.contract;
+    let labels = Vec::from_iter(deployed.storage.iter().filter(|item| item.contract == *name).map(|item| &item.label));
+    let has_most = |id: &ContractId| {
+        let own = build.contract(*id).storage.iter().flat_map(|layout| &layout.storage);
+        3 * own.filter(|variable| labels.contains(&&variable.label)).count() > 2 * labels.len()
+    };
+    let mut declared = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
+    only(contracts.iter().copied().filter(has_most)).filter(|_| declared.all(|contract| contract.name != *name))
 }
 
 fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {

@@ -2,13 +2,16 @@
 //! is known, or else the first build in which a contract was seen.
 
 use crate::{
-    code::Programs,
+    code::{Programs, predecessor},
     compile::Build,
-    finding::{LAST_COMMIT, LayoutChecks},
+    finding::LayoutChecks,
     harness::{Harness, Key},
     project::Config,
 };
 use std::{collections::BTreeMap, sync::Arc};
+
+/// A contract in an older build, or the reason why it is missing with the remedy.
+type Earlier = Result<Arc<Harness>, &'static str>;
 
 /// Older builds of upgradeable contracts.
 #[derive(Debug, Default)]
@@ -24,6 +27,8 @@ pub(super) struct Baseline {
 /// The build of the last commit.
 #[derive(Debug)]
 struct Committed {
+    /// What it is, in words.
+    name: &'static str,
     build: Arc<Build>,
     programs: Arc<Programs>,
     /// The contracts whose world was planned.
@@ -38,22 +43,30 @@ impl Baseline {
         self.checks.get_or_insert_with(read).2.clone()
     }
 
-    /// The older build of a contract, and what it is in words. `None` if it is new.
-    pub(super) fn of(&mut self, harness: &Arc<Harness>, config: &Config) -> Option<(Arc<Harness>, &'static str)> {
+    /// The older build of a contract, or why there is none, and what it is in words. `None` if the contract is new.
+    pub(super) fn of(&mut self, harness: &Arc<Harness>, config: &Config) -> Option<(Earlier, &'static str)> {
         let key = harness.key();
-        let Some(Committed { build, programs, planned }) = &mut self.committed else {
+        let Some(Committed { name, build, programs, planned }) = &mut self.committed else {
             let first = self.first.entry(key).or_insert_with(|| harness.clone()).clone();
-            return Some((first, "the first build of this session"));
+            return Some((Ok(first), "the first build of this session"));
         };
-        let contract = build.find_contract(&key.file, &key.name)?;
-        let same = build.id == harness.build.id;
+        if build.id == harness.build.id {
+            return None;
+        }
+        if build.failed.contains(&key.file) {
+            return Some((
+                Err("Its file does not compile there. Fetch that revision's submodules, or choose another base."),
+                name,
+            ));
+        }
+        let contract = predecessor(build, &harness.build, harness.contract)?;
         let plan = || Harness::with_config(build.clone(), programs.clone(), contract, config).ok().map(Arc::new);
-        let before = if same { None } else { planned.entry(key).or_insert_with(plan).clone() };
-        before.map(|before| (before, LAST_COMMIT))
+        let before = planned.entry(key).or_insert_with(plan).clone();
+        Some((before.ok_or("It cannot be deployed there. Describe its deployment in `[world]`."), name))
     }
 
     /// Sets the build of the last commit, or none.
-    pub(super) fn set_committed(&mut self, committed: Option<Arc<Build>>) {
+    pub(super) fn set_committed(&mut self, committed: Option<Arc<Build>>, name: &'static str) {
         let is_known = match (&self.committed, &committed) {
             (Some(known), Some(build)) => Arc::ptr_eq(&known.build, build),
             (None, None) => true,
@@ -62,7 +75,7 @@ impl Baseline {
         if !is_known {
             self.committed = committed.map(|build| {
                 let programs = Arc::new(Programs::of(&build));
-                Committed { build, programs, planned: BTreeMap::new() }
+                Committed { name, build, programs, planned: BTreeMap::new() }
             });
         }
     }

@@ -2,10 +2,10 @@
 
 use super::{baseline::Baseline, model::Campaign};
 use crate::{
-    code::Layout,
     compile::Build,
-    finding::{Discovery, upgrade_findings},
+    finding::{Discovery, LAST_COMMIT, not_compared, upgrade_findings},
     fuzz::session::Session,
+    harness::Harness,
     oracle::{LAYOUT_CHANGE, is_layout_change},
     project::{Config, Level},
 };
@@ -14,11 +14,19 @@ use std::{
     sync::{Arc, MutexGuard, PoisonError},
 };
 
+const NO_LAYOUT: &str = "A type in its storage is not understood. Compare the variables by hand.";
+
 impl Campaign {
     /// Sets the build of the last commit, with which the next builds' storage layouts are compared; without one, it is the first build
     /// in which a contract was seen.
     pub fn set_committed(&self, committed: Option<Arc<Build>>) {
-        self.lock_baseline().set_committed(committed);
+        self.set_base(committed, LAST_COMMIT);
+    }
+
+    /// The same for any revision, which messages call `name`.
+    #[doc(hidden)]
+    pub fn set_base(&self, base: Option<Arc<Build>>, name: &'static str) {
+        self.lock_baseline().set_committed(base, name);
     }
 
     /// Compares the layout of a session's contract with that of its older build, and reports what stored words do not survive.
@@ -29,10 +37,20 @@ impl Campaign {
         let checks = self.lock_baseline().checks(&harness.build, config);
         let mut findings = if session.is_support() { Vec::new() } else { checks.findings(harness, config, discovery) };
         let level = config.level(LAYOUT_CHANGE);
-        let is_compared = level != Level::Off && Layout::is_upgradeable(&harness.build, harness.contract);
+        let is_compared = level != Level::Off && checks.is_upgradeable(harness, config);
         let before = is_compared.then(|| self.lock_baseline().of(harness, config)).flatten();
-        if let Some((before, since)) = before.filter(|(before, _)| !Arc::ptr_eq(before, harness)) {
-            for finding in upgrade_findings(&before, harness, since, level, discovery) {
+        if let Some((before, since)) = before {
+            let has_layout = |it: &Harness| it.programs.layout(&it.build, it.contract).is_some();
+            let compared = match before {
+                Ok(before) if Arc::ptr_eq(&before, harness) => Vec::new(),
+                Ok(before) if has_layout(&before) && has_layout(harness) => {
+                    upgrade_findings(&before, harness, since, level, discovery)
+                }
+                Ok(before) if before.compiled().runtime.code == harness.compiled().runtime.code => Vec::new(),
+                Ok(_) => vec![not_compared(harness, since, NO_LAYOUT, discovery)],
+                Err(why) => vec![not_compared(harness, since, why, discovery)],
+            };
+            for finding in compared {
                 if !findings.iter().any(|known| known.id == finding.id && known.most <= finding.most) {
                     findings.retain(|known| known.id != finding.id);
                     findings.push(finding.under(config));

@@ -167,6 +167,9 @@ M.commands = {
   targets = function()
     execute('bellwether.showTargets')
   end,
+  unaccept = function()
+    execute('bellwether.undoAcceptance')
+  end,
   coverage = function()
     local running = clients()
     if #running == 0 then

@@ -42,12 +42,14 @@ pub(crate) enum Control {
     ShowTargets,
     /// Makes the current build the baseline of the behaviour diff.
     AcceptBehaviour,
+    /// Makes the git revision the baseline again.
+    UndoAcceptance,
 }
 
 impl Control {
     /// All of them, in the order in which they are offered.
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Pause, Self::Resume, Self::Clear, Self::ShowTargets, Self::AcceptBehaviour];
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Pause, Self::Resume, Self::Clear, Self::ShowTargets, Self::AcceptBehaviour, Self::UndoAcceptance];
 
     /// Its name in the protocol.
     pub(crate) fn name(self) -> &'static str {
@@ -57,6 +59,7 @@ impl Control {
             Self::Clear => "bellwether.clear",
             Self::ShowTargets => "bellwether.showTargets",
             Self::AcceptBehaviour => "bellwether.acceptBehaviour",
+            Self::UndoAcceptance => "bellwether.undoAcceptance",
         }
     }
 

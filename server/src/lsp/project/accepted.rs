@@ -33,6 +33,11 @@ pub(super) fn store(project: &Project, commit: &str, build: &Build) {
     }
 }
 
+/// Deletes what was accepted, if anything was.
+pub(super) fn forget(project: &Project) {
+    let _ = fs::remove_file(file(project));
+}
+
 /// The sources that were accepted in place of this commit. Those of another commit are deleted.
 pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
     let file = file(project);
@@ -40,7 +45,7 @@ pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
         .inspect_err(|error| tracing::warn!("cannot read {}: {error}; accept the behaviour again", file.display()))
         .ok()?;
     if accepted.commit != commit {
-        let _ = fs::remove_file(file);
+        forget(project);
         return None;
     }
     Some(accepted.texts.into_iter().map(|(path, text)| (path, text.into())).collect())

@@ -56,7 +56,7 @@ pub(crate) struct BuildOrder {
     /// Whether findings and corpus are to be forgotten, in memory and on disk.
     pub(crate) forget: bool,
     /// Whether the build becomes the baseline of the behaviour diff.
-    pub(crate) accept: bool,
+    pub(crate) accept: Option<bool>,
     /// The open file, which is compiled first.
     pub(crate) open: Option<PathBuf>,
     /// The files whose fast build has findings.

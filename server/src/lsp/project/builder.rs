@@ -9,7 +9,7 @@ use super::{
     test_verifier::TestVerifier,
 };
 use crate::{
-    committed::Committed,
+    baseline::Committed,
     lsp::{defects::panic_words, trust::REMEDY},
     seed::any_seed,
 };
@@ -296,7 +296,8 @@ impl BuildLoop {
             .as_ref()
             .is_some_and(|campaign| self.turns(campaign, &build, &project.config) || self.committed.has_arrived());
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
-            campaign.set_committed(self.committed(&project, &build, order.trusted));
+            self.committed.revision = order.settings.diff.clone().over_file(&project.root.join(CONFIG_FILE)).base;
+            campaign.set_base(self.committed(&project, &build, order.trusted), self.committed.name());
         }
         let verifier = TestVerifier::new(self.enclosing.trusted_as.clone(), order.trusted);
         let project = self.project.insert(Arc::new(project)).clone();

@@ -36,8 +36,8 @@ pub(super) struct Job {
     pub(super) trusted: bool,
     /// Whether the campaign was rebased, which ends its comparison.
     pub(super) rebased: bool,
-    /// Whether this build becomes the baseline.
-    pub(super) accept: bool,
+    /// Whether this build becomes the baseline, or an accepted one no longer is.
+    pub(super) accept: Option<bool>,
 }
 
 /// The state of the thread.
@@ -67,10 +67,10 @@ impl Comparer {
             let may_move = self.current != Ok(None) && matches!(self.baseline, Some((Some(_), _)));
             job = match jobs.recv_timeout(if may_move { POLL } else { Duration::MAX }) {
                 Ok(next) => next,
-                Err(RecvTimeoutError::Timeout) => Job { rebased: false, accept: false, ..job },
+                Err(RecvTimeoutError::Timeout) => Job { rebased: false, accept: None, ..job },
                 Err(RecvTimeoutError::Disconnected) => return,
             };
-            while let Some(next) = (!job.accept).then(|| jobs.try_recv().ok()).flatten() {
+            while let Some(next) = job.accept.is_none().then(|| jobs.try_recv().ok()).flatten() {
                 job = Job { rebased: job.rebased || next.rebased, ..next };
             }
         }
@@ -122,8 +122,12 @@ impl Comparer {
             Some(texts) => Ok(Baseline::of_texts(ACCEPTED, texts)),
             None => Baseline::of_commit(project, revision, &commit, *trusted),
         };
+        if *accept == Some(false) {
+            accepted::forget(project);
+            self.baseline.take_if(|(_, baseline)| baseline.name == ACCEPTED);
+        }
         let chosen = match self.baseline.take() {
-            _ if *accept => {
+            _ if *accept == Some(true) => {
                 key.iter().for_each(|commit| accepted::store(project, commit, build));
                 Baseline::of_build(ACCEPTED, build)
             }

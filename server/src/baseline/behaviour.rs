@@ -1,0 +1,88 @@
+//! The build of a [`Baseline`] that the behaviour diff needs.
+
+use super::revision::{Baseline, first_error, is_written, without_via_ir};
+use anyhow::{Result, bail};
+use bellwether::{
+    compile::{Build, Compiler, Source, SourceId},
+    diff::files_with_edited_code,
+    harness::HarnessKind,
+    project::Project,
+};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+impl Baseline {
+    /// What is not compared, in words: what cannot be reconstructed, and the files that only one version has. With `only`, no other file.
+    pub(crate) fn other_files(&self, project: &Project, build: &Build, only: Option<&Path>) -> Vec<String> {
+        let is_asked = |path: &Path| only.is_none_or(|only| only == path);
+        let sources = build.sources.iter().filter(|source| is_asked(&source.path));
+        let added = sources.filter(|it| !it.foreign && is_written(it) && !self.texts.contains_key(&it.path));
+        let added = added.map(|source| format!("{} is new, except for contracts that moved there", source.name));
+        let removed = self.removed(project).filter(|path| is_asked(path));
+        let removed = removed.map(|path| format!("{} was removed or renamed", project.relative(path)));
+        added.chain(removed).chain(self.missing.iter().cloned()).collect()
+    }
+
+    /// The build to compare `build` with; `None` if no production file differs. Compiles only what it does not have.
+    pub(crate) fn build_for(
+        &mut self,
+        project: &Project,
+        build: &Arc<Build>,
+        compiler: impl FnOnce() -> Compiler,
+    ) -> Result<Option<Arc<Build>>> {
+        let (earlier, mut files) = (self.project(project), BTreeSet::from_iter(self.removed(project).cloned()));
+        let is_moved = |it: &Source| !it.foreign && !files.is_empty() && !self.texts.contains_key(&it.path);
+        let is_edited = |it: &Source| self.differs(it) || is_moved(it) || Self::is_remapped(it, [&earlier, project]);
+        let is_production = |it: &Source| is_written(it) && !(it.foreign && it.is_test);
+        let sources = (0..).map(SourceId).zip(&build.sources);
+        let edited =
+            BTreeSet::from_iter(sources.filter(|(_, it)| is_production(it) && is_edited(it)).map(|(id, _)| id));
+        if edited.is_empty() {
+            if !build.has_errors() {
+                self.built = Some((build.clone(), build.sources.iter().map(|source| source.path.clone()).collect()));
+            }
+            return Ok(None);
+        }
+        // Tests and wrappers are today's on both sides.
+        let mut texts = self.overlay(build);
+        let current = build.sources.iter().filter(|it| it.is_test || !is_written(it));
+        texts.extend(current.map(|source| (source.path.clone(), source.text.clone())));
+        let existed = |it: &&Arc<Source>| {
+            (self.texts.contains_key(&it.path) || texts.contains_key(&it.path))
+                && !Self::is_remapped(it, [&earlier, project])
+        };
+        files.extend(
+            needed(build, &edited)
+                .into_iter()
+                .map(|id| &build.sources[id.0 as usize])
+                .filter(existed)
+                .map(|it| it.path.clone()),
+        );
+        self.built.take_if(|(_, known)| !files.is_subset(known));
+        let compile = || {
+            let roots: Vec<PathBuf> = files.iter().cloned().collect();
+            (Arc::new(compiler().build_overlaid(&without_via_ir(&earlier), roots, &texts)), files)
+        };
+        let (before, _) = self.built.get_or_insert_with(compile);
+        if edited.iter().all(|id| before.failed.contains(&build.source(*id).name)) {
+            bail!(
+                "the baseline ({}) does not compile: {}; choose another revision",
+                self.name,
+                first_error(project, before)
+            );
+        }
+        Ok(Some(before.clone()))
+    }
+}
+
+/// The files to compile. Tests are slow, so they are left out unless nothing else can be deployed.
+fn needed(build: &Build, edited: &BTreeSet<SourceId>) -> BTreeSet<SourceId> {
+    let files = &files_with_edited_code(build, edited) | edited;
+    let tests = build.contract_ids().filter(|id| HarnessKind::of(build, *id) == HarnessKind::Test);
+    let production = &files - &tests.map(|id| build.contract(id).source).filter(|id| !edited.contains(id)).collect();
+    let is_enough = production.iter().any(|id| build.contracts_in(*id).any(|contract| contract.is_deployable()));
+    if is_enough { production } else { files }
+}

@@ -1,0 +1,74 @@
+//! [`OldFindings`] tells the findings that the base revision has too, by replaying them there.
+
+use super::revision::{Baseline, commit, first_error};
+use crate::output;
+use anyhow::Result;
+use bellwether::{
+    code::Programs,
+    compile::{Build, Compiler, SourceId, Toolchain, cache_folder},
+    finding::Finding,
+    harness::Harness,
+    project::Project,
+};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+};
+
+type Compiled = (Arc<Build>, Arc<Programs>);
+
+/// The base revision of one project, compiled as far as findings need it.
+pub(crate) struct OldFindings {
+    baseline: Baseline,
+    project: Project,
+    toolchain: Toolchain,
+    trusted: bool,
+    /// By the files that were asked for.
+    builds: RefCell<BTreeMap<Vec<PathBuf>, Compiled>>,
+}
+
+impl OldFindings {
+    pub(crate) fn since(revision: &str, project: &Project, toolchain: &Toolchain, trusted: bool) -> Result<Self> {
+        let baseline = Baseline::read(project, revision, &commit(project, revision, trusted)?, trusted)?;
+        baseline.missing.iter().for_each(|missing| output::note(&format!("warning: in {revision}, {missing}")));
+        Ok(Self {
+            baseline,
+            project: project.clone(),
+            toolchain: toolchain.clone(),
+            trusted,
+            builds: RefCell::default(),
+        })
+    }
+
+    /// Whether a finding fails on the base revision too. One that cannot be replayed there is new.
+    pub(crate) fn has(&self, finding: &Finding) -> bool {
+        let Self { baseline, project, toolchain, trusted, builds } = self;
+        let Some(job) = baseline.job(project, &finding.harness.build, &files_of(&finding.harness)) else { return true };
+        let mut builds = builds.borrow_mut();
+        let (before, programs) = builds.entry(job.files.clone()).or_insert_with(|| {
+            let before =
+                job.run(Compiler::sharing(toolchain, &cache_folder(project), &project.root, &project.root, *trusted));
+            if !before.failed.is_empty() {
+                let (name, error) = (&baseline.name, first_error(project, &before));
+                output::note(&format!(
+                    "warning: {name} does not compile ({error}), so findings in that code count as new"
+                ));
+            }
+            let programs = Arc::new(Programs::of(&before));
+            (before, programs)
+        });
+        finding.fails_on(before, programs, &project.config)
+    }
+}
+
+/// The files of the contracts of a world.
+fn files_of(harness: &Harness) -> BTreeSet<SourceId> {
+    let contracts =
+        harness.code().iter().map(|program| harness.build.contract(harness.programs.get(*program).contract));
+    let all = contracts.chain([harness.compiled()]).map(|contract| contract.source);
+    all.chain(harness.suite().map(|suite| suite.source))
+        .filter(|id| !harness.build.source(*id).foreign || *id == harness.compiled().source)
+        .collect()
+}

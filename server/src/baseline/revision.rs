@@ -1,0 +1,185 @@
+//! A [`Baseline`] is the earlier version of a project that behaviour, storage layouts and findings are compared with. Its sources and
+//! settings are read from git's object store and compiled in memory, so the work tree and the index are never touched.
+
+use super::settings::{self, Configuration};
+use crate::repository::Repository;
+use anyhow::{Result, anyhow, bail};
+use bellwether::{
+    compile::{Build, Compiler, Severity, Source, SourceId},
+    project::{FileRole, Project},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+};
+
+/// Source texts by absolute path.
+pub(crate) type Texts = BTreeMap<PathBuf, Arc<str>>;
+
+/// The sources of an earlier version, and as much of its build as was needed.
+#[derive(Debug, Default)]
+pub(crate) struct Baseline {
+    /// What it is, in words.
+    pub(crate) name: String,
+    /// What could not be reconstructed, and is taken as it is today.
+    pub(crate) missing: Vec<String>,
+    pub(super) texts: Texts,
+    configuration: Configuration,
+    /// The last build for the behaviour diff, and the files that it was asked to hold.
+    pub(super) built: Option<(Arc<Build>, BTreeSet<PathBuf>)>,
+}
+
+/// The commit to compare with for a revision: the one at which the work tree branched off it.
+pub(crate) fn commit(project: &Project, revision: &str, trusted: bool) -> Result<String> {
+    if revision.is_empty() || revision.starts_with('-') {
+        bail!("`{revision}` is not a revision; name a branch, a tag or a commit");
+    }
+    Repository::at(&project.root, trusted).merge_base(revision).map_err(|error| {
+        anyhow!("cannot read revision `{revision}` ({error:#}); commit the project, or in a shallow clone run `git fetch --unshallow`")
+    })
+}
+
+impl Baseline {
+    pub(crate) fn of_commit(project: &Project, revision: &str, commit: &str, trusted: bool) -> Result<Self> {
+        let baseline = Self::read(project, revision, commit, trusted)?;
+        if baseline.texts.is_empty() {
+            bail!("revision `{revision}` has no Solidity file in {}; commit the project first", project.root.display());
+        }
+        Ok(baseline)
+    }
+
+    /// The same for a commit that may have no sources.
+    pub(super) fn read(project: &Project, revision: &str, commit: &str, trusted: bool) -> Result<Self> {
+        let mut baseline = Self { name: revision.to_owned(), ..Self::default() };
+        baseline.add(project, Repository::at(&project.root, trusted), commit)?;
+        baseline.missing.extend(settings::other_packages(&project.root, &baseline.configuration));
+        Ok(baseline)
+    }
+
+    /// Adds the files of a commit, and those of its submodules that are now at another commit.
+    fn add(&mut self, project: &Project, repository: Repository<'_>, commit: &str) -> Result<()> {
+        let is_root = repository.folder() == project.root;
+        let tree =
+            repository.tree(commit, |file| file.ends_with(".sol") || is_root && settings::FILES.contains(&file))?;
+        for (file, text) in
+            tree.files.into_iter().filter_map(|(file, bytes)| Some((file, String::from_utf8(bytes).ok()?)))
+        {
+            if file.ends_with(".sol") {
+                self.texts.insert(repository.folder().join(file), text.into());
+            } else {
+                self.configuration.insert(file, text);
+            }
+        }
+        for (name, pinned) in tree.submodules {
+            let folder = repository.folder().join(name);
+            let Some(submodule) = repository.submodule(&folder) else { continue };
+            if submodule.commit("HEAD").ok().as_ref() != Some(&pinned) && self.add(project, submodule, &pinned).is_err()
+            {
+                let name = project.relative(&folder);
+                self.missing.push(format!(
+                    "{name} lacks commit {pinned:.8}, so its current files stand in; run `git fetch` there"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn of_build(name: &str, build: &Build) -> Self {
+        let texts = build
+            .sources
+            .iter()
+            .filter(|it| is_written(it))
+            .map(|source| (source.path.clone(), source.text.clone()))
+            .collect();
+        Self::of_texts(name, texts)
+    }
+
+    pub(crate) fn of_texts(name: &str, texts: Texts) -> Self {
+        Self { name: name.to_owned(), texts, ..Self::default() }
+    }
+
+    /// Whether a file has other lines in the baseline. git may change line endings on checkout.
+    pub(super) fn differs(&self, source: &Source) -> bool {
+        self.texts.get(&source.path).is_some_and(|text| !text.lines().eq(source.text.lines()))
+    }
+
+    /// Its production files that no longer exist.
+    pub(super) fn removed(&self, project: &Project) -> impl Iterator<Item = &PathBuf> {
+        self.texts.keys().filter(|path| project.role(path) == FileRole::Contract && !path.exists())
+    }
+
+    /// The project with the baseline's remappings and compiler settings.
+    pub(super) fn project(&self, project: &Project) -> Project {
+        settings::with_configuration(project, &self.configuration)
+    }
+
+    /// Whether a file is found through a remapping that the `earlier` project lacks.
+    pub(super) fn is_remapped(source: &Source, [earlier, project]: [&Project; 2]) -> bool {
+        source.foreign
+            && project.remappings.iter().any(|it| source.path.starts_with(&it.path) && !earlier.remappings.contains(it))
+    }
+
+    /// Its texts, but for those that `build` has with the same lines: they are compiled already.
+    pub(super) fn overlay(&self, build: &Build) -> Texts {
+        let mut texts = self.texts.clone();
+        build.sources.iter().filter(|source| !self.differs(source)).for_each(|source| drop(texts.remove(&source.path)));
+        texts
+    }
+
+    /// What to compile for the earlier versions of these files of a build; `None` if they and all that they import are as they were.
+    pub(super) fn job(&self, project: &Project, build: &Build, files: &BTreeSet<SourceId>) -> Option<Job> {
+        let (earlier, mut imported, mut open) =
+            (self.project(project), BTreeSet::new(), Vec::from_iter(files.iter().copied()));
+        while let Some(id) = open.pop() {
+            if imported.insert(id) {
+                open.extend(&build.source(id).imports);
+            }
+        }
+        let is_new = |it: &Source| !it.foreign && is_written(it) && !self.texts.contains_key(&it.path);
+        let is_changed = |it: &Source| self.differs(it) || is_new(it) || Self::is_remapped(it, [&earlier, project]);
+        if earlier.compiler == project.compiler && !imported.iter().any(|id| is_changed(build.source(*id))) {
+            return None;
+        }
+        let (mut texts, asked) = (self.overlay(build), files.iter().map(|id| build.source(*id)));
+        texts.extend(asked.clone().filter(|it| !is_written(it)).map(|it| (it.path.clone(), it.text.clone())));
+        let existed = asked.clone().filter(|it| !is_new(it)).map(|it| it.path.clone());
+        // A new file may be a moved one.
+        let removed = self.removed(project).filter(|_| asked.clone().any(|it| is_new(it))).cloned();
+        Some(Job { files: existed.chain(removed).collect(), project: earlier, texts })
+    }
+}
+
+/// Some files of a baseline, ready to be compiled.
+pub(super) struct Job {
+    project: Project,
+    pub(super) files: Vec<PathBuf>,
+    texts: Texts,
+}
+
+impl Job {
+    pub(super) fn run(self, mut compiler: Compiler) -> Arc<Build> {
+        Arc::new(compiler.build_overlaid(&self.project, self.files, &self.texts))
+    }
+}
+
+/// Whether a source is a file, and not a generated wrapper.
+pub(super) fn is_written(source: &Source) -> bool {
+    source.name.ends_with(".sol")
+}
+
+/// The project with the fast pipeline. The compiler falls back to via-IR where the stack is too deep.
+pub(crate) fn without_via_ir(project: &Project) -> Project {
+    let mut project = project.clone();
+    project.compiler.via_ir = false;
+    project
+}
+
+/// Why a file of a build was not compiled.
+pub(crate) fn first_error(project: &Project, build: &Build) -> String {
+    let errors = build.diagnostics.iter().filter(|it| it.severity == Severity::Error).map(|it| (&it.file, &it.message));
+    let mut errors = errors.chain(build.left_out.iter().map(|it| (&it.file, &it.message)));
+    errors
+        .next()
+        .map_or("solc gave no answer".to_owned(), |(file, message)| format!("{}: {message}", project.relative(file)))
+}

@@ -1,0 +1,70 @@
+//! The remappings and compiler settings of a project as an earlier configuration had them.
+
+use bellwether::project::{Project, SolcChoice, read_any_encoding};
+use std::{collections::BTreeMap, fs, path::Path};
+
+/// The files that decide how sources are compiled.
+pub(super) const FILES: [&str; 7] = [
+    "foundry.toml",
+    "remappings.txt",
+    "hardhat.config.ts",
+    "hardhat.config.js",
+    "hardhat.config.cjs",
+    "hardhat.config.mjs",
+    "package.json",
+];
+
+/// The texts of those files, by name.
+pub(super) type Configuration = BTreeMap<String, String>;
+
+/// The project with what differs in an `earlier` configuration. A compiler that it names by its path is never used.
+pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> Project {
+    let (mut project, current) = (project.clone(), current(&project.root));
+    let is_same = |name: &&str| {
+        earlier.get(*name).map(|it| it.replace('\r', "")) == current.get(*name).map(|it| it.replace('\r', ""))
+    };
+    if earlier.is_empty() || FILES.iter().all(is_same) {
+        return project;
+    }
+    // Both are read without the project's files, so that only the configuration makes a difference.
+    let (Some(then), Some(now)) = (load(earlier, &project.root), load(&current, &project.root)) else { return project };
+    project.remappings.retain(|it| {
+        !now.remappings.contains(it)
+            && then.remappings.iter().all(|old| (&old.context, &old.name) != (&it.context, &it.name))
+    });
+    project.remappings.splice(..0, then.remappings);
+    if then.compiler != now.compiler {
+        let chosen = project.compiler.solc.take().filter(|_| project.config.solc.is_some());
+        project.compiler = then.compiler;
+        project.compiler.solc = chosen.or(project.compiler.solc.filter(|it| !matches!(it, SolcChoice::Path(_))));
+    }
+    project
+}
+
+fn current(root: &Path) -> Configuration {
+    FILES.iter().filter_map(|name| Some(((*name).to_owned(), read_any_encoding(&root.join(name)).ok()?))).collect()
+}
+
+/// The project that a configuration describes, with its remappings below `root`.
+fn load(configuration: &Configuration, root: &Path) -> Option<Project> {
+    let folder = tempfile::tempdir().ok()?;
+    configuration.iter().try_for_each(|(name, text)| fs::write(folder.path().join(name), text)).ok()?;
+    let mut project = Project::load(folder.path()).ok()?;
+    let (from, to) = (project.root.to_string_lossy().into_owned(), root.to_string_lossy());
+    project.remappings.iter_mut().for_each(|it| it.path = it.path.replacen(&from, &to, 1));
+    Some(project)
+}
+
+/// A note if the npm dependencies were others: the installed ones stand in for them.
+pub(super) fn other_packages(root: &Path, earlier: &Configuration) -> Option<String> {
+    let dependencies = |configuration: &Configuration| {
+        let package: serde_json::Value = serde_json::from_str(configuration.get("package.json")?).ok()?;
+        let lists = ["dependencies", "devDependencies"].into_iter().filter_map(|key| package[key].as_object().cloned());
+        Some(BTreeMap::from_iter(lists.flatten()))
+    };
+    let (then, now) = (dependencies(earlier)?, dependencies(&current(root))?);
+    let changed = then.iter().filter(|(name, version)| now.get(*name) != Some(version));
+    let changed =
+        Vec::from_iter(changed.map(|(name, version)| format!("{name} {}", version.as_str().unwrap_or_default())));
+    (!changed.is_empty()).then(|| format!("the installed npm packages stand in for {}", changed.join(", ")))
+}

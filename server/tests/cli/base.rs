@@ -1,0 +1,207 @@
+//! The base revision is reconstructed as it was: for findings, storage layouts and behaviour.
+
+use crate::client::project::Project;
+use serde_json::Value;
+use std::{fs, process::Command};
+
+/// A project in a repository, whose first commit has these files.
+struct Repository(Project);
+
+impl Repository {
+    fn of(files: &[(&str, &str)]) -> Self {
+        let this = Self(Project::files(&[("foundry.toml", "")]));
+        files.iter().for_each(|(name, text)| this.write(name, text));
+        this.git("init --quiet --initial-branch main");
+        this.commit("");
+        this
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        self.0
+            .write(name, &format!("{}{text}", if name.ends_with(".sol") { "pragma solidity ^0.8.20;\n" } else { "" }));
+    }
+
+    fn edit(&self, name: &str, old: &str, new: &str) {
+        let text = fs::read_to_string(self.0.path(name)).unwrap();
+        assert!(text.contains(old), "{old}");
+        self.0.write(name, &text.replace(old, new));
+    }
+
+    fn git(&self, arguments: &str) {
+        let identity = "-c user.name=somebody -c user.email=somebody@example.org -c commit.gpgsign=false";
+        let mut git = Command::new("git");
+        let done =
+            git.args(identity.split(' ')).args(arguments.split(' ')).current_dir(self.0.root()).output().unwrap();
+        assert!(done.status.success(), "{arguments}: {done:?}");
+    }
+
+    fn commit(&self, folder: &str) {
+        self.git(&format!("-C ./{folder} add --all"));
+        self.git(&format!("-C ./{folder} commit --quiet --message change"));
+    }
+
+    fn run(&self, arguments: &str) -> Value {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        command.args(arguments.split(' ')).args(["--workers=1", "--seed=1", "--executions=3000", "--format=json"]);
+        // As in the hook of another work tree.
+        let output = command.env("GIT_DIR", "elsewhere").current_dir(self.0.root()).output().unwrap();
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"))
+    }
+
+    /// The oracle of each error and warning, with why it is known.
+    fn findings(&self, options: &str) -> Vec<String> {
+        let report = self.run(format!("fuzz {options}").trim());
+        let serious = report["findings"].as_array().unwrap().iter().filter(|it| it["severity"] != "information");
+        serious
+            .map(|it| format!("{} {}", it["oracle"].as_str().unwrap(), it["known"].as_str().unwrap_or("new")))
+            .collect()
+    }
+
+    fn summaries(&self, options: &str) -> Vec<String> {
+        let report = self.run(format!("diff {options}").trim());
+        report["edits"].as_array().unwrap().iter().map(|edit| edit["summary"].as_str().unwrap().to_owned()).collect()
+    }
+}
+
+const RATE: &str = "library Rate { function of_(uint8 a) internal pure returns (uint) { return a; } }";
+const APP: &str = "import 'rate/Rate.sol';
+    contract App { uint public last; function set(uint8 a) external { last = Rate.of_(a); assert(last <= 255); } }";
+const DOUBLED: [&str; 2] = ["return a;", "return uint(a) * 2;"];
+
+#[test]
+fn a_failure_that_a_callee_causes_is_new() {
+    let callee = RATE.replace("library", "contract").replace("internal", "external");
+    let app = "import './Rate.sol'; contract App { Rate rate; constructor(Rate given) { rate = given; }
+        function set(uint8 a) external view { assert(rate.of_(a) <= 255); } }";
+    let repository = Repository::of(&[("src/Rate.sol", &callee), ("src/App.sol", app)]);
+    repository.edit("src/Rate.sol", DOUBLED[0], DOUBLED[1]);
+    assert_eq!(repository.findings("--new-since=HEAD"), ["assertion new"]);
+}
+
+#[test]
+fn submodules_and_remappings_are_as_they_were() {
+    let repository = Repository::of(&[("remappings.txt", "rate/=lib/rate/"), ("src/App.sol", APP)]);
+    repository.write("lib/rate/Rate.sol", RATE);
+    repository.git("-C lib/rate init --quiet");
+    repository.commit("lib/rate");
+    repository.commit("");
+    let is_new = || {
+        assert_eq!(repository.findings("--new-since=HEAD"), ["assertion new"]);
+        assert!(repository.summaries("")[0].starts_with("behaviour changed"));
+    };
+    repository.write("lib/other/Rate.sol", &RATE.replace(DOUBLED[0], DOUBLED[1]));
+    repository.write("remappings.txt", "rate/=lib/other/");
+    is_new();
+    repository.write("remappings.txt", "rate/=lib/rate/");
+    repository.edit("lib/rate/Rate.sol", DOUBLED[0], DOUBLED[1]);
+    repository.commit("lib/rate");
+    is_new();
+}
+
+#[test]
+fn a_move_and_the_commits_of_another_branch_make_nothing_new() {
+    let source = "contract Fee { function add(uint8 a) external pure returns (uint) { assert(a != 200); return 3; } }";
+    let repository = Repository::of(&[("src/Fee.sol", source)]);
+    repository.git("branch topic");
+    repository.edit("src/Fee.sol", "assert", "require");
+    repository.commit("");
+    repository.git("checkout --quiet topic");
+    assert_eq!(repository.summaries("--base=main"), [""; 0]);
+    repository.git("mv src/Fee.sol src/Toll.sol");
+    assert_eq!(repository.findings("--new-since=main"), ["assertion unchanged"]);
+}
+
+const KILN: &str = "
+    library Store {
+        struct Data { address keeper; uint heat; }
+        function data() internal pure returns (Data storage $) { bytes32 at = keccak256('kiln'); assembly { $.slot := at } }
+    }
+    contract Kiln {
+        struct Shelf { uint64 width; uint64 depth; }
+        bool ready;
+        uint[9] private reserved;
+        Shelf[] public shelves;
+        Shelf public top;
+        modifier initializer() { require(!ready); ready = true; _; }
+        function initialize() external initializer { Store.data().keeper = msg.sender; top = Shelf(1, 2); }
+        function keeper() external view returns (address) { return Store.data().keeper; }
+    }";
+
+#[test]
+fn a_layout_is_reported_exactly_if_stored_bytes_move() {
+    for (edits, is_reported) in [
+        (&[["{ address keeper;", "{ uint glaze; address keeper;"]][..], true),
+        (&[["'kiln'", "'oven'"]], true),
+        (&[["bool ready;", "uint fee; bool ready;"], ["contract Kiln", "contract Oven"]], true),
+        (
+            &[
+                ["uint64 width; uint64 depth;", "uint64 depth; uint64 width;"],
+                ["Shelf public top", "/// @custom:oz-retyped-from Kiln.Shelf\nShelf public top"],
+                ["Shelf[] public", "/// @custom:oz-retyped-from Kiln.Shelf[]\nShelf[] public"],
+            ],
+            true,
+        ),
+        (&[["uint heat;", "uint heat; uint glaze;"]], false),
+        (&[["uint[9] private", "uint fee; uint[8] private"]], false),
+        (&[["uint64 depth;", "uint64 depth; uint64 height;"], ["(1, 2)", "(1, 2, 3)"]], false),
+        (&[["uint heat;", "\n/// @custom:oz-renamed-from heat\nuint degrees;"]], false),
+    ] {
+        let repository = Repository::of(&[("src/Kiln.sol", KILN)]);
+        edits.iter().for_each(|[old, new]| repository.edit("src/Kiln.sol", old, new));
+        repository.git("mv src/Kiln.sol src/Moved.sol");
+        assert_eq!(repository.findings("").contains(&"layout-change new".to_owned()), is_reported, "{edits:?}");
+    }
+}
+
+#[test]
+fn facets_are_compared_with_their_base_and_with_each_other() {
+    let diamond = "
+        contract Hub {
+            address immutable stock = address(new Stock());
+            address immutable rent = address(new Rent());
+            fallback() external {
+                (bool ok,) = (msg.sig == Stock.add.selector ? stock : rent).delegatecall(msg.data);
+                require(ok);
+            }
+        }
+        contract Stock { uint public pots; uint public lids; function add(uint8 n) external { pots += n; lids += n; } }
+        contract Rent { function set(uint8 n) external {} }";
+    let repository = Repository::of(&[("src/Hub.sol", diamond)]);
+    let layouts = || Vec::from_iter(repository.findings("").into_iter().filter(|it| it.starts_with("layout")));
+    assert_eq!(layouts(), [""; 0]);
+    repository.edit("src/Hub.sol", "uint public pots; uint public lids;", "uint public lids; uint public pots;");
+    assert!(layouts().contains(&"layout-change new".to_owned()));
+    repository.edit(
+        "src/Hub.sol",
+        "function set(uint8 n) external {}",
+        "uint price; function set(uint8 n) external { price = n; }",
+    );
+    repository.commit("");
+    assert_eq!(layouts(), ["layout-collision new"; 2]);
+}
+
+#[test]
+fn a_diff_says_what_it_could_not_see() {
+    let source = "contract Relay { uint public credit;
+        function pay(uint8 n) external { require(gasleft() > 5000); credit += n; }
+        function open(uint code) external {
+            require(sha256(abi.encode(code)) != bytes32(uint(7)));
+            credit = code;
+        } }";
+    let repository = Repository::of(&[("src/Relay.sol", source)]);
+    repository.edit("src/Relay.sol", "+= n", "+= uint(n) * 2");
+    repository.edit("src/Relay.sol", "require(sha256(abi.encode(code)) != bytes32(uint(7)));", "");
+    let summaries = repository.summaries("");
+    assert!(summaries[0].starts_with("behaviour changed: `pay` now leaves"), "{summaries:?}");
+    assert!(
+        summaries[1].ends_with("the condition on line 5 of the baseline always had the same outcome"),
+        "{summaries:?}"
+    );
+}
+
+#[test]
+fn a_library_is_compared_through_its_wrapper() {
+    let repository = Repository::of(&[("src/Rate.sol", RATE)]);
+    repository.edit("src/Rate.sol", DOUBLED[0], DOUBLED[1]);
+    assert!(repository.summaries("")[0].starts_with("behaviour changed"));
+}

@@ -1,0 +1,91 @@
+//! [`Delegates`] are the contracts that run on a proxy's storage without saying so: facets, modules and the implementations of beacons.
+
+use super::{
+    claims::placed_structs,
+    forwarding::{forwards_calls, routes_calls},
+    layout::{Layout, Type},
+    program::Stage,
+    programs::Programs,
+};
+use crate::compile::{Build, ContractId};
+use revm::bytecode::opcode;
+use std::collections::BTreeSet;
+
+/// The targets of `delegatecall` in a build.
+#[derive(Debug, Default)]
+pub(crate) struct Delegates {
+    pub(crate) targets: BTreeSet<ContractId>,
+    pub(crate) diamonds: Vec<Diamond>,
+}
+
+/// A proxy that routes by selector, and the contracts that are deployed with it.
+#[derive(Debug)]
+pub(crate) struct Diamond {
+    pub(crate) router: ContractId,
+    pub(crate) facets: BTreeSet<ContractId>,
+    /// Whether the router creates them itself.
+    pub(crate) is_certain: bool,
+}
+
+impl Delegates {
+    /// The targets among the `implementations`. A contract whose constructor writes storage is none: a proxy would not see that.
+    pub(crate) fn of(build: &Build, programs: &Programs, implementations: &[ContractId]) -> Self {
+        let proxies = BTreeSet::from_iter(build.contract_ids().filter(|id| forwards_calls(build, *id)));
+        if proxies.is_empty() {
+            return Self::default();
+        }
+        let program = |id, stage| &**programs.get(programs.id(id, stage));
+        let stores = |id| {
+            let creation = program(id, Stage::Creation);
+            creation.instructions[..creation.mapped_instructions()].iter().any(|it| it.opcode == opcode::SSTORE)
+        };
+        let candidates = BTreeSet::from_iter(implementations.iter().copied().filter(|id| !stores(*id)));
+        let routers = BTreeSet::from_iter(proxies.iter().copied().filter(|id| routes_calls(build, *id)));
+        let mut found = Self::default();
+        for creator in build.contract_ids() {
+            let held = [Stage::Creation, Stage::Runtime].map(|stage| programs.embedded(programs.id(creator, stage)));
+            let created = BTreeSet::from_iter(held.into_iter().flatten().map(|id| programs.get(*id).contract));
+            let facets = BTreeSet::from_iter(created.intersection(&candidates).copied().filter(|id| *id != creator));
+            let involved = &created | &BTreeSet::from([creator]);
+            if is_production(build, creator) && !involved.is_disjoint(&proxies) {
+                found.targets.extend(&facets);
+            }
+            if let [router] = Vec::from_iter(involved.intersection(&routers).copied())[..] {
+                found.diamonds.push(Diamond { router, facets, is_certain: router == creator });
+            }
+        }
+        if routers.iter().any(|id| is_production(build, *id)) {
+            // Scripts in other languages deploy most diamonds. Their facets keep their state in structs.
+            let placed = placed_structs(build, candidates.iter().map(|id| program(*id, Stage::Runtime)));
+            let is_one_struct =
+                |layout: &Layout| matches!(&layout.fields[..], [only] if matches!(only.ty, Type::Struct(_)));
+            let facets = candidates.iter().zip(placed).filter(|(id, placed)| {
+                !placed.is_empty() || programs.layout(build, **id).is_some_and(|it| is_one_struct(&it))
+            });
+            found.targets.extend(facets.map(|(id, _)| *id));
+        }
+        found.diamonds.sort_by_key(|diamond| !diamond.is_certain);
+        found
+    }
+}
+
+fn is_production(build: &Build, contract: ContractId) -> bool {
+    let source = build.source(build.contract(contract).source);
+    !source.foreign && !source.is_test
+}
+
+/// The contracts whose layout may have to be compared with an earlier one, as far as that is known without reading bytecode.
+pub fn may_be_upgraded(build: &Build) -> Vec<ContractId> {
+    let is_used = |proxy: ContractId| {
+        let importers = build.sources.iter().zip(build.dependents_of(build.contract(proxy).source));
+        importers.into_iter().any(|(source, imports)| imports && !source.foreign && !source.is_test)
+    };
+    let has_proxy = build.contract_ids().any(|id| forwards_calls(build, id) && is_used(id));
+    let is_candidate = |id: &ContractId| {
+        let contract = build.contract(*id);
+        contract.is_deployable()
+            && !build.source(contract.source).foreign
+            && (has_proxy && is_production(build, *id) || Layout::is_upgradeable(build, *id))
+    };
+    build.contract_ids().filter(is_candidate).collect()
+}

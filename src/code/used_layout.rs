@@ -1,0 +1,61 @@
+//! The layouts of two versions of a contract, with each struct that their code places with `.slot :=` as a namespace at the slot that
+//! is really computed.
+
+use super::{
+    claims::{PlacedStruct, placed_structs},
+    layout::Layout,
+    program::Stage,
+    programs::Programs,
+};
+use crate::compile::{Build, ContractId};
+use std::collections::BTreeSet;
+
+/// A contract with its build and the programs of that.
+pub(crate) type Compiled<'a> = (&'a Build, &'a Programs, ContractId);
+
+/// The old layout and the new one; `None` if one is not known. A struct that only one version uses keeps the slot of its annotation,
+/// or is left out: a facet need not use all storage of its diamond.
+pub(crate) fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]> {
+    let [old, new] = versions.map(|(build, _, contract)| Layout::of(build, contract));
+    let mut layouts = [old?, new?];
+    let [old, new] = versions.map(|(build, programs, contract)| {
+        let runtime = programs.get(programs.id(contract, Stage::Runtime));
+        placed_structs(build, std::iter::once(&**runtime)).concat()
+    });
+    let mut keys = BTreeSet::new();
+    for placed in &old {
+        let Some(successor) = successor(placed, [&old, &new]) else { continue };
+        let read = |side: usize, it: &PlacedStruct| Layout::of_struct(versions[side].0, it.source, &it.name, it.slot);
+        let Some(members) = read(0, placed).zip(read(1, successor)) else { continue };
+        let name = annotation(versions[0].0, placed).unwrap_or(&placed.name);
+        let key = if keys.insert(name) { name.to_owned() } else { format!("{name} at {:#x}", placed.slot) };
+        for (layout, members) in layouts.iter_mut().zip(<[Layout; 2]>::from(members)) {
+            layout.namespaces.insert(key.clone(), members.fields);
+            for (name, fields) in members.structs {
+                layout.structs.entry(name).or_insert(fields);
+            }
+        }
+    }
+    Some(layouts)
+}
+
+/// The struct that takes the place of an old one: one at the same slot, or else the same struct if each version has it once.
+fn successor<'a>(placed: &PlacedStruct, [old, new]: [&'a [PlacedStruct]; 2]) -> Option<&'a PlacedStruct> {
+    let is_new = |it: &&PlacedStruct| old.iter().all(|known| known.name != it.name || known.slot != it.slot);
+    let mut at_slot = new.iter().filter(|it| it.slot == placed.slot);
+    let only = |all: &'a [PlacedStruct]| {
+        let mut same = all.iter().filter(|it| it.name == placed.name);
+        same.next().filter(|_| same.next().is_none())
+    };
+    at_slot
+        .clone()
+        .find(|it| it.name == placed.name)
+        .or_else(|| at_slot.find(is_new))
+        .or_else(|| only(old).and(only(new)))
+}
+
+fn annotation<'a>(build: &'a Build, placed: &PlacedStruct) -> Option<&'a str> {
+    let near = std::iter::once(placed.source).chain(build.source(placed.source).imports.iter().copied());
+    let mut structs = near.flat_map(|source| &build.source(source).ast.declarations.structs);
+    structs.find(|it| it.name == placed.name)?.namespace.as_deref()
+}
