@@ -30,10 +30,16 @@ impl Program {
                     decisions.extend((!condition.text(&source.text).ends_with([')', ']'])).then_some((id, *condition)));
                 }
             }
+            let is_through_ir = build.contract(self.contract).is_through_ir();
             let is_written = |(_, (id, span)): &(u32, SourceRange)| {
                 let source = build.source(*id);
                 let keyword = span.text(&source.text).split([' ', '\t', '\r', '\n', '{']).next().unwrap_or_default();
-                decisions.contains(&(*id, *span)) || YUL_BRANCHES.contains(&keyword) || source.ast.nodes.is_empty()
+                // Via-IR may also give it the range of an operand, such as the constant that is a `require`'s message.
+                let is_operand = is_through_ir && source.ast.smallest(*span, |node| node.span == *span).is_none();
+                decisions.contains(&(*id, *span))
+                    || is_operand
+                    || YUL_BRANCHES.contains(&keyword)
+                    || source.ast.nodes.is_empty()
             };
             self.written_branches().filter(is_written).map(|(pc, _)| pc).collect()
         })

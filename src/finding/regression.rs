@@ -14,6 +14,7 @@ mod layout;
 mod pin;
 mod plan;
 mod replay;
+mod reserved;
 mod source_types;
 mod style;
 mod support;
@@ -64,7 +65,7 @@ impl RegressionTest {
     ) -> Result<Verified, VerifyError> {
         if !self.path.starts_with(&project.root) {
             // Its imports do not resolve as part of this project, so the same test is run in a file of its own at the root.
-            let path = project.root.join("Outside.bellwether.t.sol");
+            let path = project.root.join(generate::OUTSIDE);
             let inside = regression_test_at(&path, finding, project, None)
                 .map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
             return inside.verify(finding, project, None, compiler);

@@ -131,7 +131,9 @@ fn folded(run: &[Step]) -> Vec<Step> {
 fn reason(harness: &Harness, step: &harness::Step<'_>, names: Names<'_>) -> Option<String> {
     if step.outcome.status == Status::Success {
         let logged = step.outcome.logs.iter().find_map(logged_error).map(|error| format!(": {error:?}"));
-        return step.after.has_failed().then(|| format!("assertion failed{}", logged.unwrap_or_default()));
+        // ds-test's flag stays set for all later calls.
+        let fails = step.after.has_failed() && !step.before.has_failed();
+        return fails.then(|| format!("assertion failed{}", logged.unwrap_or_default()));
     }
     let is_own = |call: &&CallNode| call.depth == 1 && call.kind != CallKind::Create;
     let call = step.executor.observation().calls.nodes().iter().rfind(is_own)?;

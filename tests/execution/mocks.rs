@@ -176,18 +176,17 @@ fn a_function_that_never_succeeds_costs_the_check_mark() {
     let (running, mut report) = (Running::at_rest(1, &mut sandbox), Report::new(1, 1));
     report.add_campaign(".", &running.campaign, &Config::default().products(), Duration::ZERO, "");
     let text = report.to_text(false);
-    assert!(text.starts_with("! ") && text.contains("`f` never succeeded (revert \"closed\"): set up"), "{text}");
+    assert!(text.starts_with("! ") && text.contains("`f` never succeeded (revert \"closed\"), `permit`"), "{text}");
     assert_eq!(
         report.to_json()["contracts"][0]["never_succeeded"],
-        json!([{ "function": "f", "revert": "revert \"closed\"" }])
+        json!([{ "function": "f", "revert": "revert \"closed\"" }, { "function": "permit", "revert": "revert" }])
     );
 }
 
 #[test]
-fn a_function_that_only_a_test_gets_through_is_covered_like_its_lines() {
-    // A test that calls as address zero is no world. In the world after the other one, `f` is known to revert for the fuzzer.
-    for (prank, never_succeeded) in [("Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).prank(address(0));", 0), ("", 1)]
-    {
+fn a_function_that_only_a_test_gets_through_is_covered_but_never_succeeded() {
+    // A test that calls as address zero is no world, and the other one is.
+    for prank in ["Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).prank(address(0));", ""] {
         let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n//- src/C.sol\npragma solidity ^0.8.20;
          contract C {{ uint256 n; function f(bytes32 key) external {{ require(keccak256(abi.encode(key)) == HASH); n++; }}
            bytes32 immutable HASH = keccak256(abi.encode(sha256(abi.encode(address(this))))); }}\n\
@@ -198,8 +197,8 @@ fn a_function_that_only_a_test_gets_through_is_covered_like_its_lines() {
         let survey = Running::at_rest(1, &mut sandbox).campaign.survey();
         let contract = survey.contracts.iter().find(|it| it.harness.compiled().name == "C").unwrap();
         let function = &contract.functions[0];
-        assert_eq!((function.branches.covered, function.branches.known, &function.always_reverted), (2, 2, &None));
-        assert_eq!(contract.never_succeeded.len(), never_succeeded, "{prank}");
+        assert_eq!((function.branches.covered, function.branches.known), (2, 2));
+        assert_eq!(contract.never_succeeded.len(), 1, "{prank}");
     }
 }
 

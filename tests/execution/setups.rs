@@ -162,7 +162,7 @@ fn what_a_setup_makes_is_fuzzed_there_as_well() {
         &ended.findings,
         expect![[r#"
             Vault in VaultTest, line 42: assertion: assertion can fail: VaultTest.setUp(), deposit(777)
-              An assertion states what always holds, and this sequence breaks it.
+              These calls make the assertion fail.
             Vault in VaultTest, line 49: ether-theft: anyone can take ether: VaultTest.setUp(), collect{value: 1 wei}(), empty(alice)
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],

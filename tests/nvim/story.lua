@@ -126,7 +126,7 @@ vim.api.nvim_win_set_cursor(0, { finding.lnum + 1, finding.col })
 local answers = vim.lsp.buf_request_sync(vault, 'textDocument/hover', vim.lsp.util.make_position_params(0, client().offset_encoding), PATIENCE)
 local hover = answers[client().id].result
 equal('kind', 'markdown', hover.contents.kind)
-assert(hover.contents.value:find('`skim()` → panic 0x01', 1, true), hover.contents.value)
+assert(hover.contents.value:find('%[`skim%(%)`%]%(<file:.->%) → panic 0x01'), hover.contents.value)
 vim.lsp.buf.hover()
 local window = await('a floating window', function()
   for _, window in ipairs(vim.api.nvim_list_wins()) do
@@ -201,6 +201,17 @@ assert(vim.api.nvim_get_current_line():find('function test_regression_assertion_
 vim.cmd.wall()
 local written = table.concat(vim.fn.readfile(test), '\n')
 assert(written:find('function test_regression_assertion_skim', 1, true), written)
+
+step('listed with its verdict')
+await('a failing test in the status', function()
+  return vim.g.bellwether_status:find('1 failed', 1, true)
+end)
+await('the list', function()
+  vim.cmd.Bellwether('tests')
+  local first = vim.fn.getqflist()[1]
+  return first and first.text:find('✗ failed VaultBellwetherTest.test_regression_assertion_skim', 1, true)
+end)
+vim.cmd.cclose()
 vim.api.nvim_set_current_buf(vault)
 
 step('moved by an edit that is not saved')

@@ -119,7 +119,7 @@ fn an_unrealistic_answer_of_a_mock_is_information() {
         contract A { IRate source; constructor(IRate source_) { source = source_; }
         function sync() external view { uint256 rate = source.rate(); assert(rate != 7 && rate < 1e60); } }";
     check(source, "rate.rate() returns 1e70; sync()", "information[assertion]", "from a mock to `rate`.");
-    check(source, "rate.rate() returns 7; sync()", "error[assertion]", "breaks it.");
+    check(source, "rate.rate() returns 7; sync()", "error[assertion]", "the assertion fail.");
 }
 
 #[test]

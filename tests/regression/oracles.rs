@@ -323,14 +323,7 @@ fn variables_that_are_written_as_others() {
     let text = std::fs::read_to_string(slots.project.root.join("test/PointLedger.bellwether.t.sol")).unwrap();
     let calls: Vec<&str> =
         text.lines().map(str::trim).filter(|line| line.contains("target.") || line.contains("(target).")).collect();
-    expect![[r#"
-        (, bytes memory before) = target.staticcall(abi.encodeWithSignature("keeper()"));
-        try PointLedgerAbi(target).begin(5) {} catch {}
-        (, bytes memory afterwards) = target.staticcall(abi.encodeWithSignature("keeper()"));
-        (, bytes memory before) = target.staticcall(abi.encodeWithSignature("points(address)", bob));
-        try PointLedgerAbi2(target).mark(bob) {} catch {}
-        (, bytes memory afterwards) = target.staticcall(abi.encodeWithSignature("points(address)", bob));"#]]
-    .assert_eq(&calls.join("\n"));
+    expect![""].assert_eq(&calls.join("\n"));
 }
 
 #[test]

@@ -24,79 +24,27 @@ fn ether_in_a_foundry_project() {
         pragma solidity ^0.8.20;
 
         import {Vault} from "../src/Vault.sol";
+        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        interface Vm {
-            function chainId(uint256 id) external;
-            function coinbase(address account) external;
-            function deal(address account, uint256 balance) external;
-            function etch(address account, bytes calldata code) external;
-            function fee(uint256 amount) external;
-            function getCode(string calldata artifact) external view returns (bytes memory code);
-            function prank(address sender) external;
-            function prank(address sender, address origin) external;
-            function prevrandao(uint256 word) external;
-            function roll(uint256 number) external;
-            function setNonceUnsafe(address account, uint64 nonce) external;
-            function stopBroadcast() external;
-            function stopPrank() external;
-            function store(address account, bytes32 slot, bytes32 value) external;
-            function warp(uint256 timestamp) external;
-        }
-
-        // Bellwether's regression tests for Vault. Each fails until its bug is fixed.
-        // If the fix makes a preparing call revert, change the test to expect that revert.
-        contract VaultBellwetherTest {
-            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-
-            address constant owner = 0x000000000000000000000000000000000000F00D;
-            address constant alice = 0x00000000000000000000000000000000000A11cE;
-            address constant bob = 0x0000000000000000000000000000000000000B0b;
-            address constant carol = 0x00000000000000000000000000000000000ca401;
-
-            address target;
-
-            function setUp() public {
-                vm.chainId(1);
-                vm.warp(1_700_000_000);
-                vm.roll(18_500_000);
-                vm.deal(owner, 1_000_000 ether);
-                vm.deal(alice, 1_000_000 ether);
-                vm.deal(bob, 1_000_000 ether);
-                vm.deal(carol, 1_000_000 ether);
-            }
-
+        contract VaultBellwetherTest is BellwetherTest {
             // Finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
-            //   1. owner: new Vault(carol) → ok
-            //   2. alice: deposit{value: 1 wei}() → ok
-            //        totalShares: 0 → 1
-            //        balance: 0 → 1 wei
-            //   3. alice: requestWithdrawal(1) → ok
-            //        totalShares: 1 → 0
-            //        totalQueued: 0 → 1
-            //   4. bob: skim() → panic 0x01: assertion failed
             function test_regression_assertion_skim() public {
                 vm.prank(owner);
-                target = address(new Vault(carol));
+                Vault vault = new Vault(carol);
 
                 vm.prank(alice);
-                VaultAbi(target).deposit{value: 1 wei}();
+                vault.deposit{value: 1 wei}();
 
                 vm.prank(alice);
-                VaultAbi(target).requestWithdrawal(1);
+                vault.requestWithdrawal(1);
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(bob);
-                try VaultAbi(target).skim() {}
+                try vault.skim() {}
                 catch (bytes memory reason) {
                     require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Vault.sol:78");
                 }
             }
-        }
-
-        interface VaultAbi {
-            function deposit() external payable;
-            function requestWithdrawal(uint256) external;
-            function skim() external;
         }
     "#]]
     .assert_eq(&text);
@@ -121,82 +69,30 @@ fn time_constructor_arguments_and_forge_std() {
         pragma solidity ^0.8.20;
 
         import {Auction} from "../src/Auction.sol";
+        import {BellwetherTest} from "./Support.bellwether.sol";
 
-        interface Vm {
-            function chainId(uint256 id) external;
-            function coinbase(address account) external;
-            function deal(address account, uint256 balance) external;
-            function etch(address account, bytes calldata code) external;
-            function fee(uint256 amount) external;
-            function getCode(string calldata artifact) external view returns (bytes memory code);
-            function prank(address sender) external;
-            function prank(address sender, address origin) external;
-            function prevrandao(uint256 word) external;
-            function roll(uint256 number) external;
-            function setNonceUnsafe(address account, uint64 nonce) external;
-            function stopBroadcast() external;
-            function stopPrank() external;
-            function store(address account, bytes32 slot, bytes32 value) external;
-            function warp(uint256 timestamp) external;
-        }
-
-        // Bellwether's regression tests for Auction. Each fails until its bug is fixed.
-        // If the fix makes a preparing call revert, change the test to expect that revert.
-        contract AuctionBellwetherTest {
-            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-
-            address constant owner = 0x000000000000000000000000000000000000F00D;
-            address constant alice = 0x00000000000000000000000000000000000A11cE;
-            address constant bob = 0x0000000000000000000000000000000000000B0b;
-            address constant carol = 0x00000000000000000000000000000000000ca401;
-
-            address target;
-
-            function setUp() public {
-                vm.chainId(1);
-                vm.warp(1_700_000_000);
-                vm.roll(18_500_000);
-                vm.deal(owner, 1_000_000 ether);
-                vm.deal(alice, 1_000_000 ether);
-                vm.deal(bob, 1_000_000 ether);
-                vm.deal(carol, 1_000_000 ether);
-            }
-
+        contract AuctionBellwetherTest is BellwetherTest {
             // Finding 5af45d8303ad0078: assertion can fail, src/Auction.sol:87.
-            //   1. owner: new Auction(bob, 3600) → ok
-            //   2. alice: bid{value: 1 wei}() → ok
-            //        highestBid: 0 → 1
-            //        balance: 0 → 1 wei
-            //   3. after 25 hours, alice: reclaim() → ok
-            //        totalPending: 0 → 1
-            //   4. bob: settle() → panic 0x01: assertion failed
-            //        before the revert, settled: false → true
             function test_regression_assertion_settle() public {
                 vm.prank(owner);
-                target = address(new Auction(payable(bob), uint256(3600)));
+                Auction auction = new Auction(payable(bob), 3600);
 
                 vm.prank(alice);
-                AuctionAbi(target).bid{value: 1 wei}();
+                auction.bid{value: 1 wei}();
 
                 // 25 hours later
                 vm.warp(1_700_090_000);
                 vm.roll(18_507_500);
                 vm.prank(alice);
-                AuctionAbi(target).reclaim();
+                auction.reclaim();
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(bob);
-                try AuctionAbi(target).settle() {}
+                try auction.settle() {}
                 catch (bytes memory reason) {
                     require(keccak256(reason) != keccak256(panic), "assertion can fail: src/Auction.sol:87");
                 }
             }
-        }
-
-        interface AuctionAbi {
-            function bid() external payable;
-            function reclaim() external;
-            function settle() external;
         }
     "#]]
     .assert_eq(&text);

@@ -4,7 +4,10 @@ use crate::{
     support::{campaign::fuzz_contracts, forge::forge_test},
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
-use bellwether::finding::{Finding, Saved, tell};
+use bellwether::{
+    finding::{Finding, Saved, tell},
+    input::{Setup, SetupStep},
+};
 
 /// No search guesses the key. `settle` fails between `open` and `close`, where no test ends.
 const DESK: &str = r#"pragma solidity ^0.8.20;
@@ -87,6 +90,17 @@ fn a_state_in_the_middle_of_a_test_is_a_starting_point() {
         assert_eq!(tell(&harness, &saved.sequence(&harness.calls).unwrap()), finding.story);
         red_then_green(&place, finding, ("src/Desk.sol", DESK));
     }
+}
+
+#[test]
+fn a_failure_in_the_test_that_makes_a_world_gets_a_red_test() {
+    let source = DESK.replace("phase = 2;", "phase = 2; assert(phase == 0);");
+    let place =
+        Workplace::of_files([FOUNDRY, ("src/Desk.sol", &source), ("test/Desk.t.sol", &tests("deploy();", "trade();"))]);
+    let mut found = assertions(&place, "DeskTest").remove(0);
+    let last = std::mem::take(&mut found.sequence.transactions).into_iter().map(SetupStep::Call);
+    found.sequence.setup = Setup::new(found.sequence.setup.steps().iter().cloned().chain(last).collect()).unwrap();
+    red_then_green(&place, &found, ("src/Desk.sol", &source));
 }
 
 #[test]

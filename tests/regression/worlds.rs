@@ -76,19 +76,15 @@ fn a_contract_at_an_address_that_stands_in_the_source() {
                 vm.etch(registry, code);
 
                 vm.prank(owner);
-                target = address(new C());
+                C c = new C();
 
                 bytes memory panic = abi.encodeWithSignature("Panic(uint256)", 0x01);
                 vm.prank(alice);
-                try CAbi(target).check() {}
+                try c.check() {}
                 catch (bytes memory reason) {
                     require(keccak256(reason) != keccak256(panic), "assertion can fail: src/C.sol:8");
                 }
             }
-        }
-
-        interface CAbi {
-            function check() external;
         }
     "#]]
     .assert_eq(function);

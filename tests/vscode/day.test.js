@@ -183,11 +183,20 @@ step("the light bulb writes a regression test and opens it", async () => {
   const text = await written(file, (text) => text.includes("test_regression_assertion_skim"));
   assert.match(
     text,
-    /contract VaultBellwetherTest \{[^]*function test_regression_assertion_skim\(\) public \{[^]*\.deposit\{value: [^]*\.requestWithdrawal\([^]*\.skim\(\)/,
+    /contract VaultBellwetherTest is BellwetherTest \{[^]*function test_regression_assertion_skim\(\) public \{[^]*\.deposit\{value: [^]*\.requestWithdrawal\([^]*\.skim\(\)/,
   );
   await editor.tab("Vault.bellwether.t.sol", ".active").waitFor();
   await editor.lens("Run with forge").waitFor();
   await editor.picture("5-test");
+});
+
+step("the new test is live in the Testing view and in the status bar", async () => {
+  await editor.statusSays("tests: 1 failed");
+  await editor.lens("✗ failed").waitFor();
+  await editor.command("View: Show Testing");
+  await editor.page.locator(".test-explorer .monaco-list-row", { hasText: "VaultBellwetherTest" }).locator(".codicon-testing-failed-icon").first().waitFor();
+  await editor.picture("5-live-test");
+  await editor.page.keyboard.press("Control+B");
 });
 
 step("forge runs the test in a terminal, and it fails", async () => {
@@ -203,6 +212,7 @@ step("mended and saved, the squiggle is gone", async () => {
   await editor.replaceEnd(vault, BROKEN, MENDED);
   await editor.squiggle.first().waitFor({ state: "detached" });
   await editor.statusTells(/0 findings/);
+  await editor.statusSays("tests: 1 passed");
   await editor.statusSays("bellwether: quiet");
   await editor.picture("6-mended");
   await editor.command("Bellwether: Generate Regression Tests for All Findings");
@@ -225,7 +235,7 @@ step("a server that is killed comes back at once, and shows the finding again", 
   const { pid } = await server();
   process.kill(pid, "SIGKILL");
   await server(pid);
-  await editor.statusTells(/1 finding/);
+  await editor.statusTells(/2 findings/);
   await editor.squiggle.first().waitFor();
   assert.equal(await editor.toast.count(), 0, "no message pops up");
   await editor.picture("7-back-again");
@@ -255,7 +265,7 @@ step("the menu restarts it without the wait", async () => {
 step("the menu has all that can be done now, and writes the tests of all findings", async () => {
   const test = path.join(project, "test/Vault.bellwether.t.sol");
   const said = editor.toast.filter({ hasText: "written" });
-  await editor.statusTells(/1 finding/);
+  await editor.statusTells(/2 findings/);
   await editor.menu("Generate Regression Tests for All Findings", "9-menu");
   await said.filter({ hasText: "No regression tests were written. None for a finding: test_regression_assertion_skim of test/Vault.bellwether.t.sol tests the same already." }).waitFor();
   await editor.command("Notifications: Clear All Notifications");
@@ -277,7 +287,7 @@ step("clearing asks first", async () => {
   await editor.picture("9-clear");
   await editor.page.keyboard.press("Escape");
   await dialog.waitFor({ state: "detached" });
-  await editor.statusTells(/1 finding/);
+  await editor.statusTells(/2 findings/);
 });
 
 step("it can be paused and resumed", async () => {

@@ -187,7 +187,8 @@ export class Session {
     this.#client.diagnostics?.forEach((uri, diagnostics) => {
       for (const diagnostic of diagnostics) {
         const id = findingOf(diagnostic);
-        if (id !== undefined) {
+        // A generated test that fails needs no other.
+        if (id !== undefined && !uri.path.endsWith(".bellwether.t.sol")) {
           shown.push([uri, diagnostic, id]);
         }
       }

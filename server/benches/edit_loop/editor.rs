@@ -21,6 +21,8 @@ pub(crate) const LIMIT: Duration = Duration::from_secs(30);
 const DIFF_LIMIT: Duration = Duration::from_secs(10);
 /// Fuzzing before the first edit.
 const WARM_UP: Duration = Duration::from_secs(20);
+/// The time for a new compiler process to start.
+const COLD_START: Duration = Duration::from_secs(6);
 /// The time after which the server takes typing for paused.
 const TYPING_PAUSE: Duration = Duration::from_millis(400);
 /// Between two edits. The status is sent once a second.
@@ -101,19 +103,22 @@ impl<'a> Editor<'a> {
             let is_it = |it: &&Value| it["code"] == "assertion" && it["range"]["start"]["line"] == plant.site.line;
             all.iter().filter(is_it).find(|it| it["severity"].as_u64() <= Some(2)).cloned()
         };
-        let (client, limit, mut shown) = (&mut self.client, LIMIT + 2 * solc, Shown::default());
         let text = unseen(&plant.insert_into(&original));
         if self.pauses {
-            // A comment in place of the plant changes the same function.
+            // A comment in place of the plant changes the same function. An earlier pause has started the compiler, as in a session of edits.
             let mut lines = Vec::from_iter(original.split_inclusive('\n').map(str::to_owned));
-            lines[plant.site.line as usize].insert_str(0, &unseen(""));
-            let saved = save(client, &lines.concat());
-            let compile = client.next_build().saturating_duration_since(saved);
-            std::thread::sleep(PAUSE);
-            client.change(&path, json!([{ "text": text }]));
+            lines[plant.site.line].insert_str(0, &unseen(""));
+            self.client.change(&path, json!([{ "text": unseen(&original) }]));
+            std::thread::sleep(TYPING_PAUSE + solc + if self.shown.is_empty() { COLD_START } else { PAUSE });
+            self.client.skip_builds();
+            let saved = save(&mut self.client, &lines.concat());
+            let compile = self.client.next_build().saturating_duration_since(saved);
+            self.wait_for_compilers();
+            self.client.change(&path, json!([{ "text": text }]));
             std::thread::sleep(TYPING_PAUSE + compile);
-            client.discard_unread();
+            self.client.discard_unread();
         }
+        let (client, limit, mut shown) = (&mut self.client, LIMIT + 2 * solc, Shown::default());
         let saved = save(client, &text);
         if let Some(first) = client.diagnostics_within(&path, limit, planted) {
             shown.squiggle = Some(saved.elapsed());

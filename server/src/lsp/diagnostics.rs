@@ -187,8 +187,9 @@ impl DiagnosticsContext<'_> {
             let steps = check.into_iter().chain(self.related_dependency(finding)).chain(steps).chain(causes);
             steps.chain(copies.iter().filter_map(|copy| self.related_copy(results, copy))).collect()
         };
-        let compared = self.is_beside_hover.then(|| finding.comparison.told()).flatten();
-        let compared = compared.map(|compared| format!("\n{}", compared.replace('`', ""))).unwrap_or_default();
+        // Such a client shows the diagnostic first, so it has the cause and the fix.
+        let details = finding.comparison.told().into_iter().chain(finding.fix().map(|fix| format!("Fix: {fix}")));
+        let details = details.filter(|_| self.is_beside_hover).map(|line| format!("\n{}", line.replace('`', "")));
         Some(Diagnostic {
             severity: Some(match finding.level {
                 Level::Error => DiagnosticSeverity::ERROR,
@@ -196,7 +197,7 @@ impl DiagnosticsContext<'_> {
                 Level::Information => DiagnosticSeverity::INFORMATION,
                 Level::Hint | Level::Off => DiagnosticSeverity::HINT,
             }),
-            message: message + &compared,
+            message: message + &String::from_iter(details),
             related_information: self.capabilities.related_information.then(related),
             ..shared
         })

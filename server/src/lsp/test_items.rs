@@ -61,7 +61,7 @@ fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
     items
 }
 
-/// Why a test does not pass: how it ends, the functions that are the likely `cause`, and for an invariant the calls before.
+/// Why a test does not pass: how it ends, what it compared, the functions that are the likely `cause`, and for an invariant the calls before.
 fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Option<String> {
     match &test.verdict.status {
         TestStatus::Passed => None,
@@ -69,7 +69,10 @@ fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Op
         TestStatus::Failed { message, .. } => {
             let ending = finding.and_then(|finding| finding.summary().steps.last()).map(|last| last.ending.clone());
             let cause = cause.map(|functions| format!("Likely cause: {functions}"));
-            Some(Vec::from_iter(ending.into_iter().chain(cause).chain([message.clone()])).join("\n"))
+            let compared = finding.and_then(|finding| finding.comparison.told()).map(|told| told.replace('`', ""));
+            let is_plain = ending.is_some() && message.ends_with(&format!(": {}()", test.verdict.name()));
+            let lines = ending.into_iter().chain(compared).chain(cause).chain((!is_plain).then(|| message.clone()));
+            Some(Vec::from_iter(lines).join("\n"))
         }
     }
 }

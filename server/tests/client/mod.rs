@@ -388,6 +388,11 @@ impl Client {
         self.builds.recv_timeout(PATIENCE).unwrap()
     }
 
+    /// Forgets the builds that were not waited for.
+    pub(crate) fn skip_builds(&self) {
+        self.builds.try_iter().for_each(drop);
+    }
+
     /// `shutdown` and `exit`. The pipe to the server stays open: it has to end all the same.
     pub(crate) fn shut_down(mut self) -> String {
         self.request("shutdown", Value::Null);

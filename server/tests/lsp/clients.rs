@@ -150,7 +150,9 @@ fn story(name: &str, encoding: Encoding, way: &Way) {
     assert_eq!(client.diagnostics(&vault), [] as [Value; 0]);
     let log = client.shut_down_while_fuzzing();
     // Without file watchers, the server may have noticed the test on disk.
-    let asked = log.matches(" build reason=").count() - log.matches("a file changed on disk").count();
+    let asked = log.matches(" build reason=").count()
+        - log.matches("a file changed on disk").count()
+        - log.matches("reason=\"background\"").count();
     assert_eq!(asked, 2, "once when opened, with all settings, and once when saved: {log}");
 }
 

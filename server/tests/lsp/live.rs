@@ -65,7 +65,8 @@ fn an_edit_that_breaks_tests_loses_its_check_mark() {
     expect![[r#"
         2: ✗ breaks 2 tests · 100 % of branches · … transactions
         4: ✗ breaks 2 tests · 100 % of branches
-        5: ✓ 100 % of branches"#]].assert_eq(&lenses(&mut client, &till).join("\n"));
+        5: ✓ 100 % of branches"#]]
+    .assert_eq(&lenses(&mut client, &till).join("\n"));
     let two = tests(&mut client).into_iter().find(|test| test["name"] == "test_two").unwrap();
     assert_eq!((&two["state"], &two["failure"]["range"]["start"]["line"]), (&json!("failed"), &json!(9)), "{two}");
     assert!(two["message"].as_str().unwrap().contains("Likely cause: Till.add"), "{two}");

@@ -264,7 +264,8 @@ fn beside_its_diagnostic_a_hover_tells_only_what_that_does_not() {
     let mut client = Client::open_folder(&project.root(), options);
     let found = client.diagnostics(&vault);
     let message = "assertion can fail: deposit{value: 1 wei}() → requestWithdrawal(1) → skim()\n\
-                   0 >= 1: address(this).balance is 0, totalShares + totalQueued is 1";
+                   0 >= 1: address(this).balance is 0, totalShares + totalQueued is 1\n\
+                   Fix: Correct the code that leads here. If the condition validates input, use require.";
     assert_eq!(found[0]["message"], message);
     let calls = found[0]["relatedInformation"].as_array().unwrap().iter();
     let calls: Vec<&str> = calls.map(|related| related["message"].as_str().unwrap()).collect();
@@ -281,8 +282,6 @@ fn beside_its_diagnostic_a_hover_tells_only_what_that_does_not() {
     let hover = client.request("textDocument/hover", place(&vault, &found[0]["range"]["start"]));
     expect![[r#"
         These calls make the assertion fail.
-
-        **Fix:** Correct the code that leads here. If the condition validates input, use `require`.
 
         *Found after … with seed 1.*
     "#]]

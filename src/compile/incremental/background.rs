@@ -25,7 +25,7 @@ use std::{
 };
 
 /// How long an idle background compiler is kept. Heuristic: someone who edits a test saves it again soon.
-const IDLE: Duration = Duration::from_secs(60);
+pub(super) const IDLE: Duration = Duration::from_secs(60);
 
 /// Files that are compiled in one run of solc.
 pub(super) struct Job {

@@ -1,8 +1,13 @@
 //! A [`Draft`] compiles unsaved text ahead of time. Its results are cache entries, so a save of the same text needs no solc.
 
-use super::background::{Background, Finished, Job, Running};
+use super::background::{Background, Finished, IDLE, Job, Running};
 use crate::compile::{deep_json, graph::Graph, header::Header};
-use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+    time::Instant,
+};
 
 /// The texts of files that differ from what is on disk, by path.
 pub type Unsaved = BTreeMap<PathBuf, Arc<str>>;
@@ -12,24 +17,36 @@ pub type Unsaved = BTreeMap<PathBuf, Arc<str>>;
 pub(super) struct Draft {
     thread: Background,
     running: Option<(Running, Arc<Graph>)>,
+    /// When the last job ended. A process that starts anew is slower than that of the saves.
+    last_answer: Arc<Mutex<Option<Instant>>>,
+    /// Whether waiting for the running job is no slower than compiling its files again.
+    is_worth_waiting: bool,
 }
 
 impl Draft {
     pub(super) fn start() -> std::io::Result<Self> {
-        Ok(Self { thread: Background::start(|| {})?, running: None })
+        let last_answer = Arc::new(Mutex::new(None));
+        let answer = last_answer.clone();
+        let thread =
+            Background::start(move || *answer.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now()))?;
+        Ok(Self { thread, running: None, last_answer, is_worth_waiting: false })
     }
 
-    /// Runs a job in place of the last one.
-    pub(super) fn run(&mut self, job: Job) {
+    /// Runs a job in place of the last one. A save compiles only production files itself.
+    pub(super) fn run(&mut self, job: Job, has_production_files: bool) {
+        let last_answer = *self.last_answer.lock().unwrap_or_else(PoisonError::into_inner);
+        // Cancelling a job ends its process.
+        let is_warm = self.running.is_none() && last_answer.is_some_and(|at| at.elapsed() < IDLE);
+        self.is_worth_waiting = is_warm || !has_production_files;
         let graph = job.graph.clone();
         self.running = Some((self.thread.run(job), graph));
     }
 
-    /// The results of the last job, for a build of these sources. It waits for a job on the same texts, and cancels any other.
+    /// The results of the last job, for a build of these sources. It may wait for a job on the same texts, and cancels any other.
     pub(super) fn take(&mut self, graph: &Graph, gives_up: &dyn Fn() -> bool) -> Option<Finished> {
         let (running, drafted) = self.running.take()?;
         let is_same = drafted.files.values().map(|it| &it.digest).eq(graph.files.values().map(|it| &it.digest));
-        if is_same { running.wait(gives_up) } else { running.finished() }
+        if is_same && self.is_worth_waiting { running.wait(gives_up) } else { running.finished() }
     }
 
     /// The results of the last job, if it has finished.

@@ -159,7 +159,8 @@ impl IncrementalCompiler {
         let fits =
             |it: &&Uncached| Arc::ptr_eq(&it.solc, &first.solc) && (it.profile, it.how) == (first.profile, first.how);
         let job = self.job(project, &graph, inlining, &Vec::from_iter(compilation.uncached.iter().filter(fits)));
-        self.draft.run(job);
+        let has_production_files = job.files.keys().any(|id| !tests.contains(id));
+        self.draft.run(job, has_production_files);
     }
 
     /// Compiles the production contracts, and adds the tests that are up to date. The others are in [`Build::later`], and so

@@ -1,8 +1,7 @@
 //! Generates the most readable test that works. Each [`Style`] is compiled and run in turn, down to one that imports no types.
 
 use super::{
-    TestChange,
-    append::add_test,
+    append::{TestChange, add_test},
     error::RegressionError,
     existing::Existing,
     inheriting,
@@ -14,6 +13,9 @@ use super::{
 };
 use crate::{compile::Compiler, finding::model::Finding, project::Project, syntax::tokens::tokens};
 use std::path::{Path, PathBuf};
+
+/// The file in which a test is run that is written outside the project.
+pub(super) const OUTSIDE: &str = "Outside.bellwether.t.sol";
 
 /// The files that a test goes in, as they are now.
 #[derive(Debug)]
@@ -144,11 +146,7 @@ impl TestFiles {
             files.extend(self.support.as_deref().filter(|_| files.len() == 1).map(|text| (&*self.support_path, text)));
             let verified = match &draft.changes[..] {
                 [] => Ok(Verified::Red),
-                [test] if !self.path.starts_with(&project.root) => {
-                    let change = TestChange::Create(test.after.clone());
-                    super::RegressionTest { path: self.path.clone(), name: draft.name.clone(), change }
-                        .verify(finding, project, None, compiler)
-                }
+                [_] if !self.path.starts_with(&project.root) => self.verify_at_root(finding, project, compiler),
                 _ => verify(finding, project, compiler, &files, &draft.name),
             };
             match verified {
@@ -162,6 +160,21 @@ impl TestFiles {
             }
         }
         Err(error)
+    }
+
+    /// The imports of a file outside the project do not resolve as part of it, so the same test is run at the root.
+    fn verify_at_root(
+        &self,
+        finding: &Finding,
+        project: &Project,
+        compiler: &mut Compiler,
+    ) -> Result<Verified, VerifyError> {
+        let (path, support_path) = (project.root.join(OUTSIDE), self.support_path.clone());
+        let inside = Self { path, text: None, support_path, support: None };
+        let draft = inside
+            .draft(finding, project, Style::default())
+            .map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
+        verify(finding, project, compiler, &[(&inside.path, &draft.changes[0].after)], &draft.name)
     }
 }
 

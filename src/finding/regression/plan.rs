@@ -3,13 +3,14 @@
 
 use super::{
     artifacts,
-    calls::{RESERVED, Writer, instance_name},
+    calls::{Writer, instance_name},
     deployments,
     error::RegressionError,
     inheriting,
     layout::Data,
     pin::{Assertion, Pin},
     replay::Replayed,
+    reserved::RESERVED,
     source_types::Provider,
     style::Style,
     support_file,
@@ -160,7 +161,9 @@ impl Plan {
         let is_created = harness.calls.main().origin == Origin::Created;
         let mut setup = sequence.setup.steps();
         let mut transactions = &sequence.transactions[..];
-        if let ([earlier @ .., SetupStep::Call(failing)], [], None) = (setup, transactions, &suite.parent) {
+        if let ([earlier @ .., SetupStep::Call(failing)], []) = (setup, transactions)
+            && (suite.parent.is_none() || harness.calls.function(failing.call).signature != "setUp()")
+        {
             (setup, transactions) = (earlier, std::slice::from_ref(failing));
         }
         let steps = &replay.steps[setup.len()..];

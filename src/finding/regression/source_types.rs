@@ -4,7 +4,7 @@
 use super::{
     abi::{integer, is_identifier},
     artifacts::compiles_with,
-    calls::RESERVED,
+    reserved::RESERVED,
     support_file::STAND_IN,
 };
 use crate::{

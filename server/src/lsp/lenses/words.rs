@@ -41,11 +41,11 @@ pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: T
     let passed =
         (tests.all() > 0).then(|| format!("{} of {} passed", tests.passed, counted(tests.all() as u64, "test")));
     if contract.harness.kind() == HarnessKind::Test {
-        return joined(verdict, [notes(minor), passed]);
+        return joined(verdict, [passed, notes(minor)]);
     }
     joined(
         verdict,
-        [notes(minor), passed, covered(contract.branches), Some(counted(rounded(contract.executions), "transaction"))],
+        [passed, covered(contract.branches), notes(minor), Some(counted(rounded(contract.executions), "transaction"))],
     )
 }
 
@@ -60,7 +60,7 @@ pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
 pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize) -> Option<String> {
     let covered = covered(function.branches).filter(|_| function.branches.covered > 0);
     let is_silent = *verdict == Verdict::Holds && covered.is_none() && minor == 0;
-    (!is_silent).then(|| joined(verdict, [notes(minor), covered]))
+    (!is_silent).then(|| joined(verdict, [covered, notes(minor)]))
 }
 
 /// The title above a test, and what a click explains.

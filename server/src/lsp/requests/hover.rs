@@ -127,7 +127,8 @@ fn tell(finding: &Finding, told: Told, markdown: bool, view: &View) -> String {
     let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because + &cause;
     let prose = |text: &str| if markdown { escape_markdown(text) } else { text.replace('`', "") };
     parts.push(prose(&why));
-    parts.extend(finding.fix().map(|fix| format!("{} {}", if markdown { "**Fix:**" } else { "Fix:" }, prose(fix))));
+    let fix = finding.fix().filter(|_| told != Told::Beside);
+    parts.extend(fix.map(|fix| format!("{} {}", if markdown { "**Fix:**" } else { "Fix:" }, prose(fix))));
     if told != Told::Beside {
         parts.push(
             if markdown {

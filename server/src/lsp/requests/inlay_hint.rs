@@ -34,13 +34,16 @@ pub(crate) fn inlay_hints(view: &View, path: &Path, range: Range) -> Vec<InlayHi
 
 /// The lines of a file with the values that a finding had there.
 fn values_in(finding: &Finding, path: &Path, shows_all: bool) -> Vec<(u32, Vec<String>)> {
-    let own = (finding.path == path).then_some(finding.lines.end_line);
+    let build = &finding.harness.build;
+    // The values of a failing test belong to its assertion.
+    let check = finding.failing_check().map(|(source, span)| (build.source(source), span));
+    let check = check.filter(|(source, _)| source.path == path).map(|(source, span)| source.lines.line(span.end));
+    let own = (finding.path == path).then(|| check.unwrap_or(finding.lines.end_line));
     let of_own = finding.comparison.told().filter(|_| own.is_some()).map(|told| vec![told.replace('`', "")]);
     if let (false, Some(line), Some(told)) = (shows_all, own, &of_own) {
         // Nobody asks for the values of a run.
         return vec![(line, told.clone())];
     }
-    let build = &finding.harness.build;
     let here = finding.line_values().iter().filter(|it| build.source(it.source).path == path);
     let mut found: BTreeMap<u32, Vec<String>> =
         here.filter(|it| shows_all || Some(it.line) == own).map(|it| (it.line, it.values.clone())).collect();
