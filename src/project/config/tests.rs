@@ -283,7 +283,10 @@ fn mistakes_are_warnings_that_name_key_and_line() {
             "[oracles]\n\nassertions = 'off'",
             "3: there is no oracle `assertions` (`oracles.assertions`); did you mean `assertion`?",
         ),
-        ("world = 'Pool'", "1: `world` must be a table with a table for each contract, not \"Pool\"; it is ignored"),
+        (
+            "world = 'Pool'",
+            "1: `world` must be a table of contracts, as in `[world.Vault]`, not \"Pool\"; it is ignored",
+        ),
         ("[world.Pool]\ncall = ['f()']", "2: unknown setting `world.Pool.call`; did you mean `calls`?"),
         ("[world.Pool]\ncalls = 'f()'", "2: `world.Pool.calls` must be a list of calls, not \"f()\"; it is ignored"),
         (
