@@ -185,8 +185,9 @@ fn a_function_that_never_succeeds_costs_the_check_mark() {
 
 #[test]
 fn a_function_that_only_a_test_gets_through_is_covered_but_never_succeeded() {
-    // A test that calls as address zero is no world, and the other one is.
-    for prank in ["Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).prank(address(0));", ""] {
+    // A test that calls as address zero is no world. The other one is, so its call counts like one in `setUp()`.
+    let as_zero = "Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).prank(address(0));";
+    for (prank, never_succeeded) in [(as_zero, 1), ("", 0)] {
         let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n//- src/C.sol\npragma solidity ^0.8.20;
          contract C {{ uint256 n; function f(bytes32 key) external {{ require(keccak256(abi.encode(key)) == HASH); n++; }}
            bytes32 immutable HASH = keccak256(abi.encode(sha256(abi.encode(address(this))))); }}\n\
@@ -198,7 +199,8 @@ fn a_function_that_only_a_test_gets_through_is_covered_but_never_succeeded() {
         let contract = survey.contracts.iter().find(|it| it.harness.compiled().name == "C").unwrap();
         let function = &contract.functions[0];
         assert_eq!((function.branches.covered, function.branches.known), (2, 2));
-        assert_eq!(contract.never_succeeded.len(), 1, "{prank}");
+        assert_eq!(contract.never_succeeded.len(), never_succeeded, "{prank}");
+        assert!(!contract.has_passed(function), "{prank}");
     }
 }
 

@@ -70,8 +70,10 @@ fn differences(settings: &str, source: &str) -> String {
 /// `a is 1, b is 2`, or `1 with 2` if their order is not known.
 fn shown_operands(finding: &Finding) -> Option<String> {
     let named = Vec::from_iter(finding.comparison.values.iter().map(|it| format!("{} is {}", it.expression, it.value)));
-    let unordered =
-        finding.because.split_once("it compares ").map(|(_, values)| values.trim_end_matches('.').to_owned());
+    let unordered = finding
+        .because
+        .split_once("assertion compares ")
+        .map(|(_, values)| values.trim_end_matches(", and fails.").to_owned());
     unordered.or((!named.is_empty()).then(|| named.join(", ")))
 }
 

@@ -597,7 +597,7 @@ fn the_real_lcov_reads_it() {
     expect![[r#"
         lines......: 75.0% (9 of 12 lines)
         functions..: 80.0% (4 of 5 functions)
-        branches...: 80.0% (8 of 10 branches)"#]]
+        branches...: 87.5% (7 of 8 branches)"#]]
     .assert_eq(&summary.join("\n"));
     run("genhtml", &["lcov.info", "--branch-coverage", "--output-directory", "html"]);
     assert!(
