@@ -103,11 +103,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let compiler =
         || Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
     let file = given_file(&arguments.path, &project)?;
-    let mut build = Arc::new(compiler().only(file.clone()).build(&project));
-    if file.as_ref().is_some_and(|file| build.failed.is_empty() && !has_deployable(&build, file)) {
-        // A library or an abstract contract runs only in the contracts that import it.
-        build = Arc::new(compiler().build(&project));
-    }
+    let edited = baseline.edited(&project).chain(file.clone()).collect();
+    let build = Arc::new(compiler().only(file.clone()).comparing(edited).build(&project));
     let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.seed.unwrap_or_else(any_seed));
     let mut report = match &before {
         Some(before) => compare(arguments, &project, [before, &build], file.as_deref(), seed, &interrupted)?,

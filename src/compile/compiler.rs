@@ -8,6 +8,7 @@ use super::{
     closures::FileId,
     compilation::{Compilation, Incremental, PendingFile, Unavailable, Uncached, and_others, plain, units},
     graph::Graph,
+    imports::source_name,
     known_files::KnownFiles,
     left_out::Reasons,
     message::Message,
@@ -15,7 +16,8 @@ use super::{
     solc::{Solc, Timeouts},
     standard_json::CodeGeneration,
     toolchain::{CompilerLookup, ProjectToolchain, Toolchain},
-    wrappers::is_wrapper,
+    wrapped_files::Wrapped,
+    wrappers::{is_wrapper, wrapped_file},
 };
 use crate::project::{ProfileId, Project, SolcChoice};
 use semver::VersionReq;
@@ -49,6 +51,8 @@ pub struct Compiler {
     last: KnownFiles,
     /// The one file that is compiled with its imports, in place of the whole project.
     only: Option<PathBuf>,
+    /// The files that are compared with a baseline.
+    edited: BTreeSet<PathBuf>,
 }
 
 impl Compiler {
@@ -71,6 +75,7 @@ impl Compiler {
             stages: StageReporter::default(),
             last: KnownFiles::default(),
             only: None,
+            edited: BTreeSet::new(),
         }
     }
 
@@ -87,6 +92,13 @@ impl Compiler {
     #[must_use]
     pub fn only(self, file: Option<PathBuf>) -> Self {
         Self { only: file, ..self }
+    }
+
+    /// Prepares a comparison of these files with a baseline: they get wrappers, and [`only`](Self::only) includes their callers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn comparing(self, edited: BTreeSet<PathBuf>) -> Self {
+        Self { edited, ..self }
     }
 
     /// Compiles what changed. An error becomes a diagnostic of the build, and the rest is still compiled.
@@ -110,7 +122,7 @@ impl Compiler {
         self.build_overlaid(project, texts.keys().cloned().collect(), texts)
     }
 
-    /// Compiles these files and their imports, with `texts` in place of what is on disk.
+    /// Compiles these files and their imports, with `texts` in place of what is on disk. A wrapper is generated from its file.
     #[doc(hidden)]
     pub fn build_overlaid(
         &mut self,
@@ -118,15 +130,23 @@ impl Compiler {
         files: Vec<PathBuf>,
         texts: &BTreeMap<PathBuf, Arc<str>>,
     ) -> Build {
-        let graph = Graph::follow(project, self.trusted, files, texts);
+        let names = Vec::from_iter(files.iter().map(|path| source_name(&project.root, path)));
+        let written = |(path, name): (PathBuf, &String)| {
+            if is_wrapper(name) { project.root.join(wrapped_file(name)) } else { path }
+        };
+        let files = files.into_iter().zip(&names).map(written).collect();
+        let wrapped =
+            names.iter().filter(|name| is_wrapper(name)).map(|it| (wrapped_file(it).to_owned(), Wrapped::All));
+        let graph = Graph::follow(project, self.trusted, files, texts).wrap(project, &wrapped.collect());
         self.build_graph(project, &graph, BTreeSet::new())
     }
 
     pub(super) fn graph(&self, project: &Project) -> Graph {
-        match &self.only {
-            Some(file) => Graph::read_file(project, self.trusted, file),
-            None => Graph::read(project, self.trusted),
-        }
+        let graph = match &self.only {
+            Some(file) => Graph::of_file(project, self.trusted, file, self.edited.contains(file)),
+            None => Graph::of_project(project, self.trusted, &BTreeMap::new()),
+        };
+        graph.with_wrappers(project, &self.edited)
     }
 
     fn build_graph(&mut self, project: &Project, graph: &Graph, later: BTreeSet<String>) -> Build {

@@ -8,7 +8,9 @@ use super::{
     file::File,
     header::Header,
     imports::{add_remappings, paths_config, relative_remappings, resolve, source_name},
-    optional, wrappers,
+    optional,
+    wrapped_files::{self, Wrapped},
+    wrappers,
 };
 use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
 use crate::syntax::Span;
@@ -58,6 +60,11 @@ impl Graph {
 
     /// The same with these texts in place of what is on disk.
     pub(super) fn read_with(project: &Project, trusted: bool, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
+        Self::of_project(project, trusted, texts).with_wrappers(project, &BTreeSet::new())
+    }
+
+    /// The whole project, without wrappers.
+    pub(super) fn of_project(project: &Project, trusted: bool, texts: &BTreeMap<PathBuf, Arc<str>>) -> Self {
         let files = project.files_and_tests();
         let follow = |optional: &dyn Fn(&Self) -> Vec<PathBuf>| {
             Self::follow_with(project, trusted, files.clone(), texts, optional)
@@ -70,32 +77,47 @@ impl Graph {
             let whole = Vec::from_iter(whole.into_iter().map(|name| graph.files[name].path.clone()));
             graph = Self { notes, ..follow(&|_| whole.clone()) };
         }
-        graph.with_wrappers(project)
+        graph
     }
 
     /// The same from one of the project's files. Production files are added where contracts may be named without an import.
-    pub(super) fn read_file(project: &Project, trusted: bool, file: &Path) -> Self {
+    /// `with_callers` adds the contracts that import a file which has none of its own.
+    pub(super) fn of_file(project: &Project, trusted: bool, file: &Path, with_callers: bool) -> Self {
         let own: BTreeSet<PathBuf> = project.files_and_tests().into_iter().collect();
         let names_others = project.role(file) == FileRole::Test || !project.config.world.is_empty();
         let mut files = if names_others { project.files() } else { Vec::new() };
         files.extend(own.get(file).cloned());
+        if with_callers {
+            files.extend(Self::follow(project, trusted, project.files(), &BTreeMap::new()).callers(project, file));
+        }
         let mut graph = Self::follow(project, trusted, files, &BTreeMap::new());
         graph.files.values_mut().for_each(|file| file.foreign = !own.contains(&file.path));
-        graph.with_wrappers(project)
+        graph
     }
 
-    /// Adds wrappers for the production files that nothing imports.
-    fn with_wrappers(mut self, project: &Project) -> Self {
-        let imported: BTreeSet<&String> = self.files.values().flat_map(|file| &file.imports).collect();
-        let (products, mut added) = (project.config.products(), Vec::new());
-        for (name, file) in self.files.iter().filter(|(name, _)| !imported.contains(name)) {
-            let is_product = products.support(name, "").is_none() && project.role(&file.path) == FileRole::Contract;
-            let Some(closure) = self.closures.of_file(name).filter(|_| is_product && self.is_whole(name)) else {
-                continue;
-            };
+    /// The production files with deployable contracts that import this one, unless it has such a contract itself.
+    fn callers(&self, project: &Project, file: &Path) -> Vec<PathBuf> {
+        let asked = self.closures.id(&source_name(&project.root, file));
+        let Some(asked) = asked.filter(|id| self.file(*id).header.contracts.is_empty()) else { return Vec::new() };
+        let deployable = wrapped_files::deployable(self, project).filter_map(|name| self.closures.id(name));
+        deployable.filter(|id| self.takes_in(*id, asked)).map(|id| self.file(id).path.clone()).collect()
+    }
+
+    /// Adds the wrappers that the project needs, and those of the `edited` files.
+    pub(super) fn with_wrappers(self, project: &Project, edited: &BTreeSet<PathBuf>) -> Self {
+        let chosen = wrapped_files::choose(&self, project, edited);
+        self.wrap(project, &chosen)
+    }
+
+    /// Adds wrappers for these files.
+    pub(super) fn wrap(mut self, project: &Project, files: &BTreeMap<String, Wrapped>) -> Self {
+        let mut added = Vec::new();
+        for (name, wrapped) in files {
+            let is_read = self.files.contains_key(name) && self.is_whole(name);
+            let Some(closure) = self.closures.of_file(name).filter(|_| is_read) else { continue };
             let names = std::iter::once(name.as_str()).chain(self.closures.names(closure).filter(|it| it != name));
             let texts: Vec<_> = names.filter_map(|name| Some((name, &*self.files.get(name)?.text))).collect();
-            for (wrapper, text) in wrappers::generate(&texts, &mut self.notes) {
+            for (wrapper, text) in wrappers::generate(&texts, *wrapped, &mut self.notes) {
                 let Ok(header) = Header::read(&text) else { continue };
                 let (path, digest) = (project.root.join(&wrapper), hash([&wrapper, &text].map(String::as_str)));
                 added.push((

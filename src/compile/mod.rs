@@ -42,6 +42,7 @@ mod toolchain;
 mod tools;
 mod unescape;
 mod versions;
+mod wrapped_files;
 mod wrappers;
 
 pub use crate::syntax::{

@@ -1,7 +1,10 @@
-//! Gives generated wrappers to production files that nothing imports and that have no deployable contract. A wrapper is a source
+//! Generates wrappers for production files that have no deployable contract. A wrapper is a source
 //! in memory, named after its file: `src/Math.sol#MathWrapper`. Its compile errors become notes.
 
-use super::build::{Build, ContractId, SourceRange};
+use super::{
+    build::{Build, ContractId, SourceRange},
+    wrapped_files::Wrapped,
+};
 use crate::syntax::{Definition, NodeKind, Wrapper, wrappers};
 use std::path::Path;
 
@@ -15,10 +18,12 @@ pub(super) fn is_wrapper(name: &str) -> bool {
 }
 
 /// The names and texts of the wrappers for the first of these files, which imports the others. Adds what is left out to `notes`.
-pub(super) fn generate(files: &[(&str, &str)], notes: &mut Vec<String>) -> Vec<(String, String)> {
+pub(super) fn generate(files: &[(&str, &str)], wrapped: Wrapped, notes: &mut Vec<String>) -> Vec<(String, String)> {
     let (names, texts): (Vec<&str>, Vec<&str>) = files.iter().copied().unzip();
     let file = names[0];
-    let Some(found) = wrappers(&Path::new(file).file_stem().unwrap_or_default().to_string_lossy(), &texts) else {
+    let Some(found) =
+        wrappers(&Path::new(file).file_stem().unwrap_or_default().to_string_lossy(), &texts, wrapped == Wrapped::All)
+    else {
         notes.push(not_fuzzed(file, "its declarations cannot be parsed to generate a wrapper"));
         return Vec::new();
     };

@@ -18,10 +18,23 @@ impl Finding {
         if !self.harness.build.is_wrapper(self.harness.contract) {
             return self;
         }
-        let most =
-            self.most.max(if self.violation.oracle == "assertion" { Level::Warning } else { Level::Information });
+        let most = self.most.max(match self.violation.oracle {
+            _ if self.has_real_caller() => Level::Hint,
+            "assertion" => Level::Warning,
+            _ => Level::Information,
+        });
         let because =
             format!("{} It was called through a generated wrapper; real callers may exclude this input.", self.because);
         Self { most, level: self.level.max(most), because, ..self }
+    }
+
+    /// Whether a production contract has the failing code. It is fuzzed there too, with that contract's preconditions.
+    fn has_real_caller(&self) -> bool {
+        let (build, place) = (&self.harness.build, &self.violation.place);
+        let Some(function) = build.source(place.source).ast.function_at(place.span) else { return false };
+        let callers = build.contract_ids().filter(|id| !build.is_wrapper(*id)).map(|id| build.contract(id));
+        let callers = callers.filter(|it| it.is_deployable() && !build.source(it.source).is_test);
+        let mut code = callers.flat_map(|it| it.runtime.map.iter().chain(&it.creation.map));
+        code.any(|it| it.source == Some(place.source) && function.span.contains(it.span))
     }
 }

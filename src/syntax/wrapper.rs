@@ -27,14 +27,15 @@ pub(crate) struct Wrapper {
 }
 
 /// The wrappers for the first of these files, which imports the others. `None` if it cannot be parsed.
-pub(crate) fn wrappers(file_stem: &str, files: &[&str]) -> Option<Vec<Wrapper>> {
+pub(crate) fn wrappers(file_stem: &str, files: &[&str], with_abstract: bool) -> Option<Vec<Wrapper>> {
     let own = tokens(files[0]);
     let top: Vec<&str> = own.iter().filter(|token| token.depth == 0).map(|token| token.text).collect();
     let count = |word| top.iter().filter(|it| **it == word).count();
-    if count("contract") > count("abstract") || count("abstract") + count("library") + count("function") == 0 {
+    let inherited = if with_abstract { count("abstract") } else { 0 };
+    if count("contract") > count("abstract") || inherited + count("library") + count("function") == 0 {
         return Some(Vec::new());
     }
-    let needed = if count("abstract") > 0 { files } else { &files[..1] };
+    let needed = if inherited > 0 { files } else { &files[..1] };
     let units: Vec<_> = needed.iter().map(|text| declarations(text, &tokens(text))).collect();
     let stem: String = file_stem.chars().filter(char::is_ascii_alphabetic).collect();
     let (mut found, mut free) = (Vec::new(), Wrapper::named(&format!("{stem}Functions")));
@@ -47,8 +48,8 @@ pub(crate) fn wrappers(file_stem: &str, files: &[&str]) -> Option<Vec<Wrapper>> 
                     functions(contract).for_each(|function| wrapper.expose(function, Some(contract)));
                     found.push(wrapper);
                 }
-                ContractTy::Abstract(_) => found.extend(Wrapper::inheriting(contract, &units)),
-                ContractTy::Contract(_) | ContractTy::Interface(_) => {}
+                ContractTy::Abstract(_) if with_abstract => found.extend(Wrapper::inheriting(contract, &units)),
+                ContractTy::Abstract(_) | ContractTy::Contract(_) | ContractTy::Interface(_) => {}
             },
             _ => {}
         }

@@ -88,3 +88,20 @@ fn a_wrapper_is_no_dependency_of_other_contracts() {
     let (programs, user) = (Arc::new(Programs::of(&build)), build.find_contract("", "User").unwrap());
     assert!(Harness::new(build, programs, user).unwrap().members().iter().all(|it| it.contract != "FeedWrapper"));
 }
+
+#[test]
+fn a_tested_library_is_wrapped_and_code_with_real_callers_gets_only_hints() {
+    let build = Sandbox::new(
+        "//- foundry.toml\n//- src/Range.sol\npragma solidity ^0.8.20; library Range {
+            function used(uint x) internal pure { assert(x != 300); }
+            function unused(uint x) internal pure { assert(x != 400); } }\n\
+        //- src/User.sol\npragma solidity ^0.8.20; import './Range.sol';
+            contract User { function f(uint8 x) external pure { Range.used(x); } }\n\
+        //- test/Range.t.sol\npragma solidity ^0.8.20; import '../src/Range.sol';
+            contract RangeTest { function test_one() public pure { Range.unused(1); } }",
+    )
+    .build();
+    let findings = fuzz_build(&build, &Config::default(), 1, 6_000).findings;
+    let found = Vec::from_iter(findings.iter().map(|it| (it.level.name(), it.lines.line)));
+    assert_eq!(found, [("hint", 2), ("warning", 3)]);
+}

@@ -46,13 +46,13 @@ impl Baseline {
             }
             return Ok(None);
         }
-        // Tests and wrappers are today's on both sides.
+        // Tests are today's on both sides.
         let mut texts = self.overlay(build);
-        let current = build.sources.iter().filter(|it| it.is_test || !is_written(it));
+        let current = build.sources.iter().filter(|it| it.is_test);
         texts.extend(current.map(|source| (source.path.clone(), source.text.clone())));
         let existed = |it: &&Arc<Source>| {
-            (self.texts.contains_key(&it.path) || texts.contains_key(&it.path))
-                && !Self::is_remapped(it, [&earlier, project])
+            let written = if is_written(it) { it } else { it.imports.first().map_or(&***it, |id| build.source(*id)) };
+            (self.texts.contains_key(&written.path) || it.is_test) && !Self::is_remapped(it, [&earlier, project])
         };
         files.extend(
             needed(build, &edited)

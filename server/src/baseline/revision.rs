@@ -6,7 +6,7 @@ use crate::repository::Repository;
 use anyhow::{Result, anyhow, bail};
 use bellwether::{
     compile::{Build, Compiler, Severity, Source, SourceId},
-    project::{FileRole, Project},
+    project::{FileRole, Project, read_text},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -57,7 +57,7 @@ impl Baseline {
         Ok(baseline)
     }
 
-    /// Adds the files of a commit, and those of its submodules that are now at another commit.
+    /// Adds the files of a commit, and those of its submodules.
     fn add(&mut self, project: &Project, repository: Repository<'_>, commit: &str) -> Result<()> {
         let is_root = repository.folder() == project.root;
         let tree =
@@ -74,8 +74,7 @@ impl Baseline {
         for (name, pinned) in tree.submodules {
             let folder = repository.folder().join(name);
             let Some(submodule) = repository.submodule(&folder) else { continue };
-            if submodule.commit("HEAD").ok().as_ref() != Some(&pinned) && self.add(project, submodule, &pinned).is_err()
-            {
+            if self.add(project, submodule, &pinned).is_err() {
                 let name = project.relative(&folder);
                 self.missing.push(format!(
                     "{name} lacks commit {pinned:.8}, so its current files stand in; run `git fetch` there"
@@ -102,6 +101,14 @@ impl Baseline {
     /// Whether a file has other lines in the baseline. git may change line endings on checkout.
     pub(super) fn differs(&self, source: &Source) -> bool {
         self.texts.get(&source.path).is_some_and(|text| !text.lines().eq(source.text.lines()))
+    }
+
+    /// Its production files that have other lines on disk.
+    pub(crate) fn edited(&self, project: &Project) -> impl Iterator<Item = PathBuf> {
+        project.files().into_iter().filter(|path| {
+            let differs = |text: &Arc<str>| read_text(path).is_ok_and(|now| !text.lines().eq(now.lines()));
+            self.texts.get(path).is_some_and(differs)
+        })
     }
 
     /// Its production files that no longer exist.
@@ -141,8 +148,7 @@ impl Baseline {
         if earlier.compiler == project.compiler && !imported.iter().any(|id| is_changed(build.source(*id))) {
             return None;
         }
-        let (mut texts, asked) = (self.overlay(build), files.iter().map(|id| build.source(*id)));
-        texts.extend(asked.clone().filter(|it| !is_written(it)).map(|it| (it.path.clone(), it.text.clone())));
+        let (texts, asked) = (self.overlay(build), files.iter().map(|id| build.source(*id)));
         let existed = asked.clone().filter(|it| !is_new(it)).map(|it| it.path.clone());
         // A new file may be a moved one.
         let removed = self.removed(project).filter(|_| asked.clone().any(|it| is_new(it))).cloned();

@@ -1,0 +1,47 @@
+//! Chooses the files that get generated wrappers.
+
+use super::{file::File, graph::Graph};
+use crate::project::{FileRole, Project};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
+
+/// Which code of a file is wrapped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wrapped {
+    /// Libraries and free functions.
+    Libraries,
+    /// Abstract contracts too.
+    All,
+}
+
+/// The production files to wrap, by name. `edited` files are wrapped even if contracts use them.
+pub(super) fn choose(graph: &Graph, project: &Project, edited: &BTreeSet<PathBuf>) -> BTreeMap<String, Wrapped> {
+    let (tests, others): (Vec<_>, Vec<_>) =
+        graph.files.iter().partition(|(_, file)| project.role(&file.path) == FileRole::Test);
+    let [tested, used] =
+        [tests, others].map(|files| BTreeSet::from_iter(files.into_iter().flat_map(|(_, file)| &file.imports)));
+    let products = || graph.files.iter().filter(|(name, file)| is_product(project, name, file));
+    let deployed = graph.closures.union(deployable(graph, project).filter_map(|name| graph.closures.id(name)));
+    let chosen = products().filter_map(|(name, file)| {
+        let is_edited = edited.contains(&file.path);
+        if !used.contains(name) || is_edited && !deployed.contains(graph.closures.id(name)?) {
+            Some((name.clone(), Wrapped::All))
+        } else {
+            (is_edited || tested.contains(name)).then(|| (name.clone(), Wrapped::Libraries))
+        }
+    });
+    chosen.collect()
+}
+
+/// The names of the production files that have a deployable contract.
+pub(super) fn deployable<'a>(graph: &'a Graph, project: &'a Project) -> impl Iterator<Item = &'a str> {
+    let files =
+        graph.files.iter().filter(|(name, file)| !file.header.contracts.is_empty() && is_product(project, name, file));
+    files.map(|(name, _)| name.as_str())
+}
+
+fn is_product(project: &Project, name: &str, file: &File) -> bool {
+    project.role(&file.path) == FileRole::Contract && project.config.products().support(name, "").is_none()
+}
