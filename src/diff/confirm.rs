@@ -2,6 +2,7 @@
 
 use super::{
     builds::EditId,
+    cause::differing_call,
     change::{Change, ChangeKind},
     effects::gains,
     lockstep::{Lockstep, Prefixes, Step},
@@ -91,6 +92,7 @@ pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Seq
     lockstep.name_slots(false);
     let at = group.shown_by(lockstep, sequence, &steps)?;
     let last = if sequence.transactions.is_empty() { &steps[at] } else { steps.last()? };
+    let cause = if group.function.is_none() { differing_call(lockstep, last) } else { None };
     let comparison = lockstep.comparison(&last.call, last.sides.each_ref());
     let mut described: Vec<[Vec<String>; 2]> = last.kinds.iter().map(|kind| comparison.describe(*kind)).collect();
     if group.kind == ChangeKind::AssetGain {
@@ -99,15 +101,19 @@ pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Seq
         described
             .insert(0, [(&old, &new), (&new, &old)].map(|(own, other)| gains(harness, own, other, last.call.sender)));
     }
+    let because = cause.as_ref().map(|[_, now]| format!(", because `{}`", now.replace('`', "'"))).unwrap_or_default();
+    described.extend(cause.map(|sides| sides.map(|line| vec![line])));
     let [before, after] = [0, 1].map(|side| described.iter().flat_map(|it| it[side].clone()).collect::<Vec<_>>());
     let (instance, function) = callee(harness, action(sequence, at));
     let edit = lockstep.builds.edits[group.edit].clone();
     let ignored = ignored_change(&edit.source, edit.changed);
+    // A wrapper has no access control.
+    let is_risky = group.kind <= ChangeKind::AssetGain && !harness.build.is_wrapper(harness.contract);
     Some(Change {
         id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
         kind: group.kind,
-        level: if group.kind <= ChangeKind::AssetGain && ignored.is_none() { Level::Warning } else { Level::Hint },
-        message: format!("`{function}` {}", message(group.kind, before.first()?, after.first()?)),
+        level: if is_risky && ignored.is_none() { Level::Warning } else { Level::Hint },
+        message: format!("`{function}` {}{because}", message(group.kind, before.first()?, after.first()?)),
         contract: harness.calls.instance(instance).contract.clone(),
         story: summarise(harness, sequence),
         sequence: sequence.clone(),

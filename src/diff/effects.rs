@@ -10,7 +10,7 @@ use crate::{
     input::{brief::short, print::amount},
     world::is_actor,
 };
-use alloy_primitives::{Address, U256, keccak256};
+use alloy_primitives::{Address, U256, hex, keccak256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Lines shown for each kind of observable.
@@ -208,7 +208,9 @@ impl Comparison<'_> {
         let words = old.chunks(32).zip(new.chunks(32)).find(|(old, new)| old != new);
         if let Some((old, new)) = words.filter(|_| described[0].first() == described[1].first()) {
             for (line, word) in described.iter_mut().filter_map(|lines| lines.first_mut()).zip([old, new]) {
-                *line += &format!(" [exactly {}]", U256::from_be_slice(word));
+                let is_hex = line.contains("0x");
+                let word = if is_hex { hex::encode_prefixed(word) } else { U256::from_be_slice(word).to_string() };
+                *line += &format!(" [exactly {word}]");
             }
         }
         described

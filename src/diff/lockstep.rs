@@ -7,13 +7,14 @@ use super::{
 };
 use crate::{
     budget::catch,
-    evm::{Branch, Call, CallTarget, Executor, Snapshot, Status},
+    evm::{Branch, Call, CallNode, CallTarget, Executor, Snapshot, Status},
     harness::{Action, Harness},
     input::{Sequence, Setup, Transaction},
 };
 use alloy_primitives::Address;
 use revm::{bytecode::opcode, context::result::HaltReason};
 use std::{
+    borrow::Cow,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
@@ -109,6 +110,17 @@ impl<'a> Lockstep<'a> {
         effects
     }
 
+    /// The calls that a step makes on each side.
+    pub(super) fn inner_calls(&mut self, step: &Step) -> [Vec<CallNode>; 2] {
+        self.name_slots(true);
+        let calls = [0, 1].map(|side| {
+            self.effects(side, &step.sides[side].before, &step.call);
+            self.executors[side].observation().calls.nodes().to_vec()
+        });
+        self.name_slots(false);
+        calls
+    }
+
     /// Whether a transaction runs an edit.
     pub(super) fn runs_an_edit(&mut self, state: &Snapshot, transaction: &Transaction) -> bool {
         self.gas += self.executors[1].run(state, &self.harness.call(Action::Call(transaction), state.moment())).gas;
@@ -162,6 +174,15 @@ impl<'a> Lockstep<'a> {
             steps.push(Arc::new(step));
         }
         steps
+    }
+
+    /// A sequence without the calls that the baseline cannot make, so that those behind them are compared.
+    pub(super) fn comparable<'s>(&self, sequence: &'s Sequence) -> Cow<'s, Sequence> {
+        let mut sequence = Cow::Borrowed(sequence);
+        if sequence.transactions.iter().any(|it| self.has_unshared_selector(it)) {
+            sequence.to_mut().transactions.retain(|it| !self.has_unshared_selector(it));
+        }
+        sequence
     }
 
     /// Whether a transaction calls a function that only one build has: directly, in a callback or inside its arguments.

@@ -5,11 +5,13 @@
 
 mod boundary;
 mod builds;
+mod cause;
 mod change;
 mod confirm;
 mod edits;
 mod effects;
 mod lockstep;
+mod ordinary;
 mod report;
 mod risk;
 mod search;

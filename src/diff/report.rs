@@ -6,12 +6,13 @@ use super::{
     confirm::Group,
     edits::{Edit, has_code_of},
     lockstep::Tally,
+    ordinary::is_ordinary,
 };
 use crate::{
     code::Programs,
     compile::Build,
     harness::{Harness, HarnessKind},
-    input::print::counted,
+    input::{Sequence, print::counted},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +26,7 @@ const MAX_GROUPS: usize = 6;
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct DiffReport {
-    /// One example for each function and kind, the most serious first.
+    /// One example for each function and kind: risky changes first, then those with ordinary calls, each by seriousness.
     pub changes: Vec<Arc<Change>>,
     /// Every edit.
     pub edits: Vec<EditReport>,
@@ -101,18 +102,25 @@ impl Diff {
         (0..self.builds.edits.len()).any(|edit| changes.values().all(|change| !change.edits.contains(&edit)))
     }
 
-    /// Whether a group has no example yet, and needs one.
-    pub(super) fn wants(&self, group: &Group) -> bool {
+    /// Whether a group needs an example, or has a less ordinary one than this.
+    pub(super) fn wants(&self, group: &Group, sequence: &Sequence) -> bool {
         let changes = &self.found().changes;
         let mut of_edit = changes.keys().filter(|known| known.edit == group.edit);
-        match group.function {
-            None => of_edit.next().is_none(),
-            Some(_) => !changes.contains_key(group) && of_edit.filter(|it| it.kind == group.kind).count() < MAX_GROUPS,
+        match (&group.function, changes.get(group)) {
+            (None, _) => of_edit.next().is_none(),
+            (Some(_), Some(known)) => !is_ordinary(&known.sequence) && is_ordinary(sequence),
+            (Some(_), None) => of_edit.filter(|it| it.kind == group.kind).count() < MAX_GROUPS,
         }
     }
 
     pub(super) fn publish(&self, group: Group, change: Change) {
-        self.found().changes.insert(group, Arc::new(change));
+        let mut found = self.found();
+        if found.changes.get(&group).is_some_and(|known| is_ordinary(&known.sequence) && !is_ordinary(&change.sequence))
+        {
+            return;
+        }
+        found.changes.insert(group, Arc::new(change));
+        drop(found);
         (self.on_change)();
     }
 
@@ -136,7 +144,10 @@ impl Diff {
             _ => false,
         };
         let mut changes: Vec<_> = changes.iter().filter(|(it, _)| !is_implied(it)).map(|(_, it)| it.clone()).collect();
-        changes.sort_by_key(|change| (change.kind, change.function != change.edit.function));
+        changes.sort_by_key(|change| {
+            let is_direct = change.function.trim_start_matches("exposed_") == change.edit.function;
+            (change.kind > ChangeKind::AssetGain, !is_ordinary(&change.sequence), change.kind, !is_direct)
+        });
         let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
         let BuildPair { baseline, build, .. } = &self.builds;
         let refused = baseline.refused.iter().filter(|(id, _)| !build.source(build.contract(**id).source).foreign);

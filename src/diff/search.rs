@@ -206,6 +206,7 @@ impl DiffSearch {
 
     /// Runs a sequence on both builds and reports its differences. Returns its last step, if that was compared.
     fn compare(&mut self, lockstep: &mut Lockstep<'_>, sequence: &Sequence) -> Option<Arc<Step>> {
+        let sequence = &*lockstep.comparable(sequence);
         let (steps, setup) = (lockstep.run(sequence, &mut self.realigned), sequence.setup.steps().len());
         for (at, step) in steps.iter().enumerate().filter(|(_, step)| !step.edits.is_empty()) {
             let transactions = &sequence.transactions[..(at + 1).saturating_sub(setup)];
@@ -223,12 +224,15 @@ impl DiffSearch {
             let may_open = group.kind == ChangeKind::NowSucceeds && group.function.is_some();
             let access = may_open.then(|| Group { kind: ChangeKind::AccessOpened, ..group.clone() });
             for group in access.into_iter().chain([group]) {
-                if self.diff.wants(&group) {
-                    self.report(lockstep, group, prefix(), &steps[..=at]);
+                let example = prefix();
+                if self.diff.wants(&group, &example) {
+                    self.report(lockstep, group, example, &steps[..=at]);
                 }
             }
         }
-        if let Some((group, _)) = Group::of_gain(&self.harness, sequence, &steps).filter(|it| self.diff.wants(&it.0)) {
+        if let Some((group, _)) =
+            Group::of_gain(&self.harness, sequence, &steps).filter(|it| self.diff.wants(&it.0, sequence))
+        {
             let steps = lockstep.run(sequence, &mut self.separate);
             self.report(lockstep, group, sequence.clone(), &steps);
         }

@@ -66,7 +66,7 @@ impl Signatures {
     }
 
     /// A call in readable form: `deposit{value: 1 ether}(5)`. `options` stands between the name and the arguments.
-    pub(super) fn call(&self, data: &[u8], options: &str, names: Names<'_>) -> String {
+    pub(crate) fn call(&self, data: &[u8], options: &str, names: Names<'_>) -> String {
         let known =
             data.split_first_chunk::<4>().and_then(|(selector, rest)| Some((self.functions.get(selector)?, rest)));
         match known {

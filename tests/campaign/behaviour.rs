@@ -142,6 +142,28 @@ fn a_difference_of_one_wei_is_not_rounded_away() {
 }
 
 #[test]
+fn a_test_that_flips_names_the_production_call() {
+    let source = "pragma solidity ^0.8.20;
+        contract Quote { function of_(uint8 amount) external view returns (uint) {
+            return msg.sender == address(0) ? uint(amount) * 2 : 0; } }";
+    let test = "//- test/A.t.sol\npragma solidity ^0.8.20; import '../src/A.sol';
+        interface Vm { function prank(address) external; }
+        contract QuoteTest { Quote quote = new Quote(); function test_a() public {
+            Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).prank(address(0)); require(quote.of_(4) == 8); } }";
+    let (_, report) = diff_in(test, source, &[("* 2", "* 3")]);
+    let change = &report.changes[0];
+    assert!(change.message.ends_with("of_(4) returns 12`"), "{}", change.message);
+    assert!(change.before.last().unwrap().ends_with("of_(4) returns 8"), "{:?}", change.before);
+}
+
+#[test]
+fn the_first_change_is_the_one_with_ordinary_numbers() {
+    let source = "pragma solidity ^0.8.20; contract Quote { function of_(uint a) external pure returns (uint) { return a * 2; } }";
+    let (_, report) = diff_in("", source, &[("* 2", "* 3")]);
+    assert_eq!(kinds(&report), ["hint of_ return-data", "hint of_ now-reverts"]);
+}
+
+#[test]
 fn a_loop_that_no_longer_ends_is_a_change() {
     let source =
         "contract A { uint[9999] a; function fill() external { uint n; for (uint i; n < 2; i++) { a[i] = 1; n++; } } }";

@@ -1,0 +1,20 @@
+//! Tells the examples that a user would write from those that only a fuzzer would.
+
+use crate::input::{Sequence, Value};
+
+/// A larger number is no realistic amount, price or time. Heuristic.
+const MAX_BITS: usize = 112;
+
+/// Whether a sequence has no callback and no huge number.
+pub(super) fn is_ordinary(sequence: &Sequence) -> bool {
+    sequence.transactions.iter().all(|call| call.reaction.is_none() && !call.arguments.iter().any(is_huge))
+}
+
+fn is_huge(value: &Value) -> bool {
+    match value {
+        Value::Uint(number, _) => number.bit_len() > MAX_BITS,
+        Value::Int(number, _) => number.unsigned_abs().bit_len() > MAX_BITS,
+        Value::Array(parts) | Value::FixedArray(parts) | Value::Tuple(parts) => parts.iter().any(is_huge),
+        _ => false,
+    }
+}
