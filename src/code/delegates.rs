@@ -3,7 +3,7 @@
 use super::{
     claims::placed_structs,
     forwarding::{forwards_calls, routes_calls},
-    layout::{Layout, Type},
+    layout::{Layout, Lineage, Type},
     program::Stage,
     programs::Programs,
 };
@@ -16,6 +16,8 @@ use std::collections::BTreeSet;
 pub(crate) struct Delegates {
     pub(crate) targets: BTreeSet<ContractId>,
     pub(crate) diamonds: Vec<Diamond>,
+    /// The implementations, if production code has a proxy: scripts in other languages may put any of them behind it.
+    pub(crate) possible: BTreeSet<ContractId>,
 }
 
 /// A proxy that routes by selector, and the contracts that are deployed with it.
@@ -31,9 +33,6 @@ impl Delegates {
     /// The targets among the `implementations`. A contract whose constructor writes storage is none: a proxy would not see that.
     pub(crate) fn of(build: &Build, programs: &Programs, implementations: &[ContractId]) -> Self {
         let proxies = BTreeSet::from_iter(build.contract_ids().filter(|id| forwards_calls(build, *id)));
-        if proxies.is_empty() {
-            return Self::default();
-        }
         let program = |id, stage| &**programs.get(programs.id(id, stage));
         let stores = |id| {
             let creation = program(id, Stage::Creation);
@@ -42,7 +41,10 @@ impl Delegates {
         let candidates = BTreeSet::from_iter(implementations.iter().copied().filter(|id| !stores(*id)));
         let routers = BTreeSet::from_iter(proxies.iter().copied().filter(|id| routes_calls(build, *id)));
         let mut found = Self::default();
-        for creator in build.contract_ids() {
+        if proxies.iter().any(|id| is_used(build, *id)) {
+            found.possible.extend(implementations);
+        }
+        for creator in build.contract_ids().filter(|_| !proxies.is_empty()) {
             let held = [Stage::Creation, Stage::Runtime].map(|stage| programs.embedded(programs.id(creator, stage)));
             let created = BTreeSet::from_iter(held.into_iter().flatten().map(|id| programs.get(*id).contract));
             let facets = BTreeSet::from_iter(created.intersection(&candidates).copied().filter(|id| *id != creator));
@@ -54,12 +56,14 @@ impl Delegates {
                 found.diamonds.push(Diamond { router, facets, is_certain: router == creator });
             }
         }
-        if routers.iter().any(|id| is_production(build, *id)) {
-            // Scripts in other languages deploy most diamonds. Their facets keep their state in structs.
-            let placed = placed_structs(build, candidates.iter().map(|id| program(*id, Stage::Runtime)));
+        // Scripts in other languages deploy most diamonds. Their facets keep their state in structs.
+        let has_router = routers.iter().any(|id| is_used(build, *id));
+        let facets = Vec::from_iter(candidates.into_iter().filter(|id| has_router || may_be_a_facet(build, *id)));
+        if !facets.is_empty() {
+            let placed = placed_structs(build, facets.iter().map(|id| program(*id, Stage::Runtime)));
             let is_one_struct =
                 |layout: &Layout| matches!(&layout.fields[..], [only] if matches!(only.ty, Type::Struct(_)));
-            let facets = candidates.iter().zip(placed).filter(|(id, placed)| {
+            let facets = facets.iter().zip(placed).filter(|(id, placed)| {
                 !placed.is_empty() || programs.layout(build, **id).is_some_and(|it| is_one_struct(&it))
             });
             found.targets.extend(facets.map(|(id, _)| *id));
@@ -74,18 +78,29 @@ fn is_production(build: &Build, contract: ContractId) -> bool {
     !source.foreign && !source.is_test
 }
 
+/// Whether a production file declares or imports a contract.
+fn is_used(build: &Build, contract: ContractId) -> bool {
+    let importers = build.sources.iter().zip(build.dependents_of(build.contract(contract).source));
+    importers.into_iter().any(|(source, imports)| imports && !source.foreign && !source.is_test)
+}
+
+/// Whether a contract has no state variables, but knows a struct that is placed with `.slot :=`.
+fn may_be_a_facet(build: &Build, contract: ContractId) -> bool {
+    let contract = build.contract(contract);
+    let Lineage { contracts, sources } = Lineage::of(build, contract.source, &contract.name);
+    contracts.iter().all(|(_, it)| it.variables.is_empty())
+        && sources.iter().any(|source| !build.source(*source).ast.placements.pointers.is_empty())
+}
+
 /// The contracts whose layout may have to be compared with an earlier one, as far as that is known without reading bytecode.
 pub fn may_be_upgraded(build: &Build) -> Vec<ContractId> {
-    let is_used = |proxy: ContractId| {
-        let importers = build.sources.iter().zip(build.dependents_of(build.contract(proxy).source));
-        importers.into_iter().any(|(source, imports)| imports && !source.foreign && !source.is_test)
-    };
-    let has_proxy = build.contract_ids().any(|id| forwards_calls(build, id) && is_used(id));
+    let has_proxy = build.contract_ids().any(|id| forwards_calls(build, id) && is_used(build, id));
     let is_candidate = |id: &ContractId| {
         let contract = build.contract(*id);
         contract.is_deployable()
             && !build.source(contract.source).foreign
-            && (has_proxy && is_production(build, *id) || Layout::is_upgradeable(build, *id))
+            && (is_production(build, *id) && (has_proxy || may_be_a_facet(build, *id))
+                || Layout::is_upgradeable(build, *id))
     };
     build.contract_ids().filter(is_candidate).collect()
 }

@@ -1,8 +1,8 @@
 //! The layouts of two versions of a contract, with each struct that their code places with `.slot :=` as a namespace at the slot that
-//! is really computed.
+//! is really computed. So is each word that assembly stores under a constant, if it has moved.
 
 use super::{
-    claims::{PlacedStruct, placed_structs},
+    claims::{PlacedStruct, RawSlot, placed_structs, placed_words},
     layout::Layout,
     program::Stage,
     programs::Programs,
@@ -36,7 +36,24 @@ pub(crate) fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]
             }
         }
     }
+    let [old, new] =
+        versions.map(|(build, programs, id)| placed_words(build, programs.get(programs.id(id, Stage::Runtime))));
+    for (name, words) in moved_words(&old, &new) {
+        for (layout, word) in layouts.iter_mut().zip(words) {
+            layout.add_word(name, word.stated.slot, word.stated.constant);
+        }
+    }
     Some(layouts)
+}
+
+/// The constants that name another slot, while nothing reads the one that was written, as a migration would.
+fn moved_words<'a>(old: &'a [RawSlot], new: &'a [RawSlot]) -> impl Iterator<Item = (&'a str, [&'a RawSlot; 2])> {
+    let abandoned = old.iter().filter(|word| word.is_stored && new.iter().all(|it| it.stated.slot != word.stated.slot));
+    abandoned.filter_map(|word| {
+        let is_successor =
+            |it: &&RawSlot| it.name == word.name && old.iter().all(|known| known.stated.slot != it.stated.slot);
+        Some((word.name.as_deref()?, [word, new.iter().find(is_successor)?]))
+    })
 }
 
 /// The struct that takes the place of an old one: one at the same slot, or else the same struct if each version has it once.

@@ -2,7 +2,7 @@
 
 use crate::client::project::Project;
 use serde_json::Value;
-use std::{fs, process::Command};
+use std::{collections::BTreeSet, fs, process::Command};
 
 /// A project in a repository, whose first commit has these files.
 struct Repository(Project);
@@ -94,6 +94,7 @@ fn submodules_and_remappings_are_as_they_were() {
     is_new();
     repository.write("remappings.txt", "rate/=lib/rate/");
     repository.edit("lib/rate/Rate.sol", DOUBLED[0], DOUBLED[1]);
+    is_new();
     repository.commit("lib/rate");
     is_new();
 }
@@ -181,6 +182,40 @@ fn facets_are_compared_with_their_base_and_with_each_other() {
 }
 
 #[test]
+fn a_facet_is_compared_without_its_diamond() {
+    let facet = "contract Heat {
+        struct Data { address keeper; uint heat; }
+        function data() internal pure returns (Data storage $) { bytes32 at = keccak256('kiln'); assembly { $.slot := at } }
+        function keeper() external view returns (address) { return data().keeper; }
+        function keep() external { data().keeper = msg.sender; } }";
+    let repository = Repository::of(&[("src/Heat.sol", facet)]);
+    repository.edit("src/Heat.sol", "{ address keeper;", "{ uint glaze; address keeper;");
+    assert!(repository.findings("src/Heat.sol").contains(&"layout-change new".to_owned()));
+}
+
+#[test]
+fn an_initializer_beside_a_proxy_is_enough_for_a_warning() {
+    let proxy = "contract Front { address immutable to; constructor(address given) { to = given; }
+        fallback() external { (bool ok,) = to.delegatecall(msg.data); require(ok); } }";
+    let contracts = "contract Plain { uint public a; uint public b; }
+        contract Kiln { uint public a; uint public b;
+            bytes32 constant GUARD = keccak256('guard');
+            function initialize() external { require(a == 0); a = 1; b = 2; }
+            function guard(uint to) external { bytes32 at = GUARD; assembly { sstore(at, to) } } }";
+    let layouts = |proxy: &str, [old, new]: [&str; 2]| {
+        let repository = Repository::of(&[("src/Front.sol", proxy), ("src/Kiln.sol", contracts)]);
+        repository.edit("src/Kiln.sol", old, new);
+        let report = repository.run("fuzz");
+        let layouts = report["findings"].as_array().unwrap().iter().filter(|it| it["oracle"] == "layout-change");
+        BTreeSet::from_iter(layouts.map(|it| format!("{} {}", it["contract"], it["severity"]).replace('"', "")))
+    };
+    let swapped = ["uint public a; uint public b;", "uint public b; uint public a;"];
+    assert_eq!(layouts(proxy, swapped), ["Kiln warning".to_owned()].into());
+    assert_eq!(layouts(proxy, ["'guard'", "'keeper'"]), ["Kiln warning".to_owned()].into());
+    assert_eq!(layouts("", swapped), [].into());
+}
+
+#[test]
 fn a_diff_says_what_it_could_not_see() {
     let source = "contract Relay { uint public credit;
         function pay(uint8 n) external { require(gasleft() > 5000); credit += n; }
@@ -204,4 +239,17 @@ fn a_library_is_compared_through_its_wrapper() {
     let repository = Repository::of(&[("src/Rate.sol", RATE)]);
     repository.edit("src/Rate.sol", DOUBLED[0], DOUBLED[1]);
     assert!(repository.summaries("")[0].starts_with("behaviour changed"));
+}
+
+#[test]
+fn an_edited_library_is_compared_beyond_what_its_callers_pass() {
+    let repository = Repository::of(&[
+        ("src/Rate.sol", RATE),
+        ("src/App.sol", &APP.replace("rate/", "./").replace("(a)", "(a / 2)")),
+    ]);
+    repository.edit("src/Rate.sol", "return a; }", "return a > 200 ? 200 : a; } function added() internal {}");
+    for path in ["", "src/Rate.sol"] {
+        let summaries = repository.summaries(path);
+        assert!(summaries[0].starts_with("behaviour changed: `exposed_of_` now returns `200`"), "{summaries:?}");
+    }
 }

@@ -11,6 +11,6 @@ mod watch;
 
 pub use contest::Contests;
 pub use owner::{Namespace, OwnerKind, ProgramClaims, RawSlot, SlotOwner};
-pub(super) use placed::{PlacedStruct, placed_structs};
+pub(super) use placed::{PlacedStruct, placed_structs, placed_words};
 pub use scope::StatedSlot;
 pub use watch::{HashedSlot, SlotWatch, derivation_of};

@@ -1,6 +1,6 @@
-//! The structs that a program puts at constant slots with `.slot :=`, annotated or not.
+//! The structs that a program puts at constant slots with `.slot :=`, annotated or not, and the words that it keeps there.
 
-use super::reader::ClaimReader;
+use super::{owner::RawSlot, reader::ClaimReader};
 use crate::{
     code::program::Program,
     compile::{Build, SourceId},
@@ -29,4 +29,11 @@ pub(in crate::code) fn placed_structs<'a>(
         placed.map(|it| PlacedStruct { name: it.structure, source: it.source, slot: it.stated.slot }).collect()
     };
     programs.map(of_program).collect()
+}
+
+/// The slots of storage that a program's assembly names.
+pub(in crate::code) fn placed_words(build: &Build, program: &Program) -> Vec<RawSlot> {
+    let reader = ClaimReader::of(build);
+    let words = reader.as_ref().and_then(|reader| reader.read(program)).unwrap_or_default().raw;
+    words.into_iter().filter(|word| !word.is_transient).collect()
 }

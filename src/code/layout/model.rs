@@ -16,6 +16,25 @@ pub struct Layout {
     pub structs: BTreeMap<String, Vec<Field>>,
 }
 
+impl Layout {
+    /// Adds a namespace that is one word, named by the constant that holds its slot.
+    pub(in crate::code) fn add_word(&mut self, name: &str, slot: U256, declaration: Option<SourceRange>) {
+        let begin: U512 = U512::from(slot) << 5;
+        let word = Field {
+            name: name.to_owned(),
+            ty: Type::Value("bytes32".to_owned(), 32),
+            type_name: "bytes32".to_owned(),
+            begin,
+            end: begin + U512::from(32),
+            renamed_from: None,
+            retyped_from: None,
+            declaration,
+            is_unused: false,
+        };
+        self.namespaces.insert(name.to_owned(), vec![word]);
+    }
+}
+
 /// A variable in storage, or a member of a struct.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Field {

@@ -222,7 +222,7 @@ impl Teller<'_> {
                     .to_owned()
             }
             (ChangeKind::Moved, _) if change.namespace.is_some() && change.after == Some(0) => {
-                "Keep the slot at which the struct begins.".to_owned()
+                "Keep the slot at which this data begins.".to_owned()
             }
             (ChangeKind::Deleted | ChangeKind::NamespaceDeleted, _) => {
                 "Keep the declarations of what is stored, in their places and with their types.".to_owned()

@@ -3,6 +3,7 @@
 
 mod changes;
 mod facets;
+mod initializer;
 mod proof;
 mod proxy;
 mod report;
@@ -40,6 +41,17 @@ impl LayoutChecks {
     pub(crate) fn is_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
         Layout::is_upgradeable(&harness.build, harness.contract)
             || self.delegates(harness, config).targets.contains(&harness.contract)
+    }
+
+    /// Whether it may, although nothing says so: it needs initializing, and the project has a proxy.
+    pub(crate) fn may_be_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
+        self.delegates(harness, config).possible.contains(&harness.contract) && initializer::needs_initializing(harness)
+    }
+
+    /// Lowers a finding of a contract that only [may be upgradeable](Self::may_be_upgradeable).
+    pub(crate) fn lowered(finding: Finding) -> Finding {
+        let doubt = "only its initializer and the project's proxy suggest that it is upgraded. Confirm it with `/// @custom:oz-upgrades`";
+        report::doubtful(finding, doubt)
     }
 
     fn delegates(&self, Harness { build, programs, .. }: &Harness, config: &Config) -> &Delegates {

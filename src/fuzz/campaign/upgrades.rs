@@ -3,7 +3,7 @@
 use super::{baseline::Baseline, model::Campaign};
 use crate::{
     compile::Build,
-    finding::{Discovery, LAST_COMMIT, not_compared, upgrade_findings},
+    finding::{Discovery, LAST_COMMIT, LayoutChecks, not_compared, upgrade_findings},
     fuzz::session::Session,
     harness::Harness,
     oracle::{LAYOUT_CHANGE, is_layout_change},
@@ -37,7 +37,8 @@ impl Campaign {
         let checks = self.lock_baseline().checks(&harness.build, config);
         let mut findings = if session.is_support() { Vec::new() } else { checks.findings(harness, config, discovery) };
         let level = config.level(LAYOUT_CHANGE);
-        let is_compared = level != Level::Off && checks.is_upgradeable(harness, config);
+        let is_certain = level != Level::Off && checks.is_upgradeable(harness, config);
+        let is_compared = is_certain || level != Level::Off && checks.may_be_upgradeable(harness, config);
         let before = is_compared.then(|| self.lock_baseline().of(harness, config)).flatten();
         if let Some((before, since)) = before {
             let has_layout = |it: &Harness| it.programs.layout(&it.build, it.contract).is_some();
@@ -50,7 +51,7 @@ impl Campaign {
                 Ok(_) => vec![not_compared(harness, since, NO_LAYOUT, discovery)],
                 Err(why) => vec![not_compared(harness, since, why, discovery)],
             };
-            for finding in compared {
+            for finding in compared.into_iter().map(|it| if is_certain { it } else { LayoutChecks::lowered(it) }) {
                 if !findings.iter().any(|known| known.id == finding.id && known.most <= finding.most) {
                     findings.retain(|known| known.id != finding.id);
                     findings.push(finding.under(config));
