@@ -1,6 +1,7 @@
 //! Tokens that anyone can take, and such that are paid by design: what is told of each, with its reason.
 
-use crate::support::{sandbox::Sandbox, token::TOKEN, told};
+use crate::support::{campaign::fuzz_contracts, sandbox::Sandbox, token::TOKEN, told};
+use bellwether::project::Config;
 use expect_test::{Expect, expect};
 
 /// Compares what is told of a contract that knows of a token.
@@ -153,4 +154,26 @@ fn what_is_paid_by_design_is_no_theft() {
             function sweep() external { require(msg.sender == owner); token.transfer(msg.sender, token.balanceOf(address(this))); } }",
         expect![[""]],
     );
+}
+
+#[test]
+fn what_the_attacker_mints_for_a_reserve_is_no_gain() {
+    let mut sandbox = Sandbox::single(
+        "contract Coin {
+            event Transfer(address indexed from, address indexed to, uint256 amount);
+            mapping(address => uint256) public balanceOf; address immutable vault = msg.sender;
+            function mint(address to, uint96 amount) external { balanceOf[to] += amount; emit Transfer(address(0), to, amount); }
+            function transferFrom(address from, address to, uint256 amount) external returns (bool) {
+                require(msg.sender == vault); balanceOf[from] -= amount; balanceOf[to] += amount; emit Transfer(from, to, amount); return true; } }
+        contract Reserve { function ping() external {} }
+        contract Vault {
+            Coin public immutable coin = new Coin(); Reserve public immutable reserve = new Reserve(); address holder;
+            function join() external { require(holder == address(0)); holder = msg.sender; coin.transferFrom(msg.sender, address(reserve), 1000); }
+            function leave() external {
+                require(msg.sender == holder); delete holder; uint256 all = coin.balanceOf(address(reserve));
+                coin.transferFrom(address(reserve), address(this), all); pay(all); }
+            function pay(uint256 amount) internal { Coin(coin).transferFrom(address(this), msg.sender, amount); } }",
+    );
+    let findings = fuzz_contracts(&sandbox.build(), &Config::default(), 1, 20_000, &["Vault"]).findings;
+    assert!(findings.iter().all(|it| it.violation.oracle != "ether-theft"), "{}", told::text(&findings));
 }

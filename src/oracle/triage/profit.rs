@@ -7,6 +7,7 @@ use crate::{
         trial::{Trial, Witness},
         violation::Violation,
     },
+    world::is_actor,
 };
 use alloy_primitives::{Address, U256};
 
@@ -59,8 +60,10 @@ impl Payout {
             if callee != self.payer
                 && ledger.entries().all(|(asset, _, it)| asset.token() == Some(callee) && it.is_positive())
             {
-                // What the attacker buys for the payer is a cost.
-                elsewhere += ledger.change(self.asset, self.payer).max(Amount::ZERO);
+                // What the attacker buys for the payer is a cost, and so is what may reach it through another contract.
+                let is_funded = |to: Address| to == self.payer || !is_actor(to) && record.after.has_code(to);
+                let bought = ledger.entries().filter(|(asset, to, _)| *asset == self.asset && is_funded(*to));
+                elsewhere += bought.map(|(.., amount)| amount).sum::<Amount>();
                 continue;
             }
             total.merge(ledger);
