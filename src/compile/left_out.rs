@@ -11,7 +11,7 @@ use super::{
     solc::NO_ANSWER,
     wrappers::{is_wrapper, not_fuzzed},
 };
-use crate::project::{Project, read_text};
+use crate::project::{FileRole, Project, read_text};
 use crate::syntax::Span;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -147,6 +147,11 @@ impl<'a> Reasons<'a> {
             let message = match submodule(&self.project.root, &package, &place) {
                 Some(folder) => {
                     format!("`{folder}` is empty: {files} for it; run `git submodule update --init --recursive`")
+                }
+                None if self.project.role(&self.project.root.join(&place)) != FileRole::Dependency
+                    && self.project.root.join(&package).is_dir() =>
+                {
+                    format!("`{}` is missing: {files} for it; correct the path, or add the file", imports[0].target)
                 }
                 None => format!("`{package}` is missing: {files} for it; {}", install(&self.project.root, &package)),
             };

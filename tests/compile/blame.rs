@@ -181,3 +181,13 @@ fn what_is_missing_is_told_once_with_what_to_do() {
         ]
     );
 }
+
+#[test]
+fn a_missing_file_of_the_project_is_no_package() {
+    let source =
+        "//- foundry.toml\n//- src/A.sol\npragma solidity ^0.8.20;\nimport \"src/generated/I.sol\";\ncontract A {}";
+    assert_eq!(
+        left_out(&Sandbox::new(source).build()),
+        ["A.sol: `src/generated/I.sol` is missing: 1 file waits for it; correct the path, or add the file"]
+    );
+}
