@@ -99,13 +99,13 @@ impl Graph {
     fn callers(&self, project: &Project, file: &Path) -> Vec<PathBuf> {
         let asked = self.closures.id(&source_name(&project.root, file));
         let Some(asked) = asked.filter(|id| self.file(*id).header.contracts.is_empty()) else { return Vec::new() };
-        let deployable = wrapped_files::deployable(self, project).filter_map(|name| self.closures.id(name));
+        let deployable = wrapped_files::deployable(&self.files, project).filter_map(|name| self.closures.id(name));
         deployable.filter(|id| self.takes_in(*id, asked)).map(|id| self.file(id).path.clone()).collect()
     }
 
     /// Adds the wrappers that the project needs, and those of the `edited` files.
     pub(super) fn with_wrappers(self, project: &Project, edited: &BTreeSet<PathBuf>) -> Self {
-        let chosen = wrapped_files::choose(&self, project, edited);
+        let chosen = wrapped_files::choose(&self.files, &self.closures, project, edited);
         self.wrap(project, &chosen)
     }
 

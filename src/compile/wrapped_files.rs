@@ -1,6 +1,6 @@
 //! Chooses the files that get generated wrappers.
 
-use super::{file::File, graph::Graph};
+use super::{closures::Closures, file::File};
 use crate::project::{FileRole, Project};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,16 +17,21 @@ pub(super) enum Wrapped {
 }
 
 /// The production files to wrap, by name. `edited` files are wrapped even if contracts use them.
-pub(super) fn choose(graph: &Graph, project: &Project, edited: &BTreeSet<PathBuf>) -> BTreeMap<String, Wrapped> {
+pub(super) fn choose(
+    files: &BTreeMap<String, File>,
+    closures: &Closures,
+    project: &Project,
+    edited: &BTreeSet<PathBuf>,
+) -> BTreeMap<String, Wrapped> {
     let (tests, others): (Vec<_>, Vec<_>) =
-        graph.files.iter().partition(|(_, file)| project.role(&file.path) == FileRole::Test);
+        files.iter().partition(|(_, file)| project.role(&file.path) == FileRole::Test);
     let [tested, used] =
         [tests, others].map(|files| BTreeSet::from_iter(files.into_iter().flat_map(|(_, file)| &file.imports)));
-    let products = || graph.files.iter().filter(|(name, file)| is_product(project, name, file));
-    let deployed = graph.closures.union(deployable(graph, project).filter_map(|name| graph.closures.id(name)));
+    let products = || files.iter().filter(|(name, file)| is_product(project, name, file));
+    let deployed = closures.union(deployable(files, project).filter_map(|name| closures.id(name)));
     let chosen = products().filter_map(|(name, file)| {
         let is_edited = edited.contains(&file.path);
-        if !used.contains(name) || is_edited && !deployed.contains(graph.closures.id(name)?) {
+        if !used.contains(name) || is_edited && !deployed.contains(closures.id(name)?) {
             Some((name.clone(), Wrapped::All))
         } else {
             (is_edited || tested.contains(name)).then(|| (name.clone(), Wrapped::Libraries))
@@ -36,9 +41,9 @@ pub(super) fn choose(graph: &Graph, project: &Project, edited: &BTreeSet<PathBuf
 }
 
 /// The names of the production files that have a deployable contract.
-pub(super) fn deployable<'a>(graph: &'a Graph, project: &'a Project) -> impl Iterator<Item = &'a str> {
+pub(super) fn deployable<'a>(files: &'a BTreeMap<String, File>, project: &'a Project) -> impl Iterator<Item = &'a str> {
     let files =
-        graph.files.iter().filter(|(name, file)| !file.header.contracts.is_empty() && is_product(project, name, file));
+        files.iter().filter(|(name, file)| !file.header.contracts.is_empty() && is_product(project, name, file));
     files.map(|(name, _)| name.as_str())
 }
 

@@ -229,8 +229,8 @@ fn operands_are_those_of_the_assertion_with_the_sign_of_their_type() {
             expect![[r#"
                 open(3); close(3): no operands
                 twice(4, 4): no operands
-                same(1, 2): no operands
-                flip(1, 2): no operands
+                same(1, 2): unordered
+                flip(1, 2): unordered
                 gap(7, 4): no operands
             "#]],
             expect![[r#"
