@@ -53,6 +53,9 @@ struct Arguments {
     /// Before a plant is saved, pause typing for as long as a build of its file takes.
     #[arg(long)]
     pause: bool,
+    /// Plant on the top-level statements of external functions, without asking forge what the tests reach.
+    #[arg(long)]
+    top_level: bool,
     /// Time the plants with lookahead and without, for this many seeds.
     #[arg(long)]
     lookahead: Option<u64>,
@@ -75,7 +78,7 @@ struct Arguments {
 
 fn main() {
     let arguments = Arguments::parse();
-    let Arguments { ref folder, seed, plants: count, without_tests, skip_forge, .. } = arguments;
+    let Arguments { ref folder, seed, plants: count, without_tests, skip_forge, top_level, .. } = arguments;
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("edit_loop").join(folder.file_name().unwrap());
     let copy = ProjectCopy::new(&folder, work.join("project"));
@@ -96,10 +99,10 @@ fn main() {
         return run(&arguments, &copy, &work, &all, count);
     }
 
-    let stored = work.join(format!("plants-{seed}-{}.json", build.id));
+    let stored = work.join(format!("plants-{seed}-{}{}.json", build.id, if top_level { "-top" } else { "" }));
     if !stored.is_file() {
         let logging = ProjectCopy::new(&folder, work.join("logging"));
-        let plants = plants::plants(&logging, sites::sites(&copy.project(), &build), seed);
+        let plants = plants::plants(&logging, sites::sites(&copy.project(), &build), seed, top_level);
         fs::write(&stored, serde_json::to_string_pretty(&plants).unwrap()).unwrap();
     }
     let all: Vec<Plant> = serde_json::from_slice(&fs::read(stored).unwrap()).unwrap();

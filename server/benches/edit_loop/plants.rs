@@ -53,10 +53,10 @@ impl Plant {
 }
 
 /// All plants that there are for a seed, in random order.
-pub(crate) fn plants(copy: &ProjectCopy, mut sites: Vec<Site>, seed: u64) -> Vec<Plant> {
+pub(crate) fn plants(copy: &ProjectCopy, mut sites: Vec<Site>, seed: u64, top_level: bool) -> Vec<Plant> {
     sites.shuffle(&mut ChaCha8Rng::seed_from_u64(seed));
     let line = |site: &Site, witness| Plant { kind: Kind::Line, site: site.clone(), condition: NEVER.into(), witness };
-    if copy.test_files().is_empty() {
+    if top_level || copy.test_files().is_empty() {
         let sites = sites.iter().filter(|site| site.is_on_success_path);
         return sites.map(|site| line(site, "any successful call".to_owned())).collect();
     }
