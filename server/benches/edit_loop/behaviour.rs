@@ -70,7 +70,14 @@ pub(crate) fn killed(copy: &ProjectCopy, work: &Path, mutants: &[&Mutant]) -> BT
         forge.args(["--fuzz-seed", "1", "--no-match-test", "testFail"]);
         forge.envs([
             ("FOUNDRY_VIA_IR", "false"),
-            ("FOUNDRY_DYNAMIC_TEST_LINKING", "true"),
+            (
+                "FOUNDRY_DYNAMIC_TEST_LINKING",
+                if copy.test_files().iter().any(|it| copy.read(it).contains(".creationCode")) {
+                    "false"
+                } else {
+                    "true"
+                },
+            ),
             ("FOUNDRY_FUZZ_RUNS", "64"),
         ]);
         forge.envs([("FOUNDRY_INVARIANT_RUNS", "4"), ("FOUNDRY_INVARIANT_SHRINK_RUN_LIMIT", "0")]);
