@@ -4,11 +4,12 @@
 use super::{client::coverage::FileCoverage, documents::Documents, project::results::Results};
 use bellwether::{
     compile::{Source, Span},
-    fuzz::BlockState,
+    fuzz::{BlockState, verdict::Verdict},
     project::FileRole,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -57,7 +58,12 @@ pub(super) fn of_files(
         for file in results.survey().files(|path| is_wanted(path) && is_own(results, path)) {
             let path = &file.source.path;
             let failing = failing.get(&**path).into_iter().flatten().map(|line| (*line, LineState::Failing));
-            let lines = file.lines.into_iter().map(|(line, state)| (line, state.into())).chain(failing);
+            let breaking = breaking_functions(results, path);
+            let state = |(line, state)| match state {
+                BlockState::Reached if breaking.iter().any(|lines| lines.contains(&line)) => (line, LineState::Failing),
+                _ => (line, LineState::from(state)),
+            };
+            let lines = file.lines.into_iter().map(state).chain(failing);
             let placed = states.entry(path.clone()).or_default();
             place(documents, file.source, results.text_on_disk(path), lines, placed);
         }
@@ -127,6 +133,20 @@ fn failing_lines(results: &Results) -> BTreeMap<&Path, BTreeSet<u32>> {
         }
     }
     lines
+}
+
+/// The lines of the functions in a file whose verdict is that they break tests, from 1.
+fn breaking_functions(results: &Results, path: &Path) -> Vec<RangeInclusive<u32>> {
+    let (measured, _) = results.measured_in(path);
+    let contracts = measured.survey.contracts.iter().filter(|_| measured.counts.failed > 0);
+    let functions = contracts.flat_map(|contract| contract.functions.iter().map(move |function| (contract, function)));
+    let breaking = functions.filter_map(|(contract, function)| {
+        let (source, span) = (contract.harness.build.source(function.definition.0), function.definition.1);
+        let breaks = source.path == path
+            && matches!(contract.function_verdict(function, 0, &measured.tests), Verdict::Violated(_));
+        breaks.then(|| source.lines.line(span.start)..=source.lines.line(span.end))
+    });
+    breaking.collect()
 }
 
 /// Adds lines where they are now, from 0.

@@ -67,6 +67,8 @@ fn an_edit_that_breaks_tests_loses_its_check_mark() {
         4: ✗ breaks 2 tests · 100 % of branches
         5: ✓ 100 % of branches"#]]
     .assert_eq(&lenses(&mut client, &till).join("\n"));
+    let gutter = client.request("bellwether/coverage", json!({}))[0].clone();
+    assert_eq!((&gutter["failing"], &gutter["reached"]), (&json!([2, 3]), &json!([4])), "{gutter}");
     let two = tests(&mut client).into_iter().find(|test| test["name"] == "test_two").unwrap();
     assert_eq!((&two["state"], &two["failure"]["range"]["start"]["line"]), (&json!("failed"), &json!(9)), "{two}");
     assert!(two["message"].as_str().unwrap().contains("Likely cause: Till.add"), "{two}");
