@@ -144,6 +144,17 @@ fn a_shorter_number_loses_what_was_written() {
 }
 
 #[test]
+fn a_longer_number_is_silent_if_running_it_returns_what_was_written() {
+    let upgrade = |old: &str, new: &str| {
+        let [old, new] = [old, new].map(|ty| format!("    {ty} public total;"));
+        told(&Upgraded::start(&vault(&old)).to(&vault(&new)))
+    };
+    assert_eq!(upgrade("uint128", "uint256"), "");
+    assert!(upgrade("int128", "int256").starts_with("warning"));
+    assert!(upgrade("uint256", "int256").starts_with("warning"));
+}
+
+#[test]
 fn a_variable_that_is_gone() {
     check(
         "    uint256 public total;\n    uint256 public fee;",

@@ -84,7 +84,7 @@ impl<'a> Definitions<'a> {
 
 impl Type {
     /// The length of a value that is packed with others; `None` for what begins a slot of its own.
-    pub(super) fn packed_bytes(&self) -> Option<u32> {
+    pub(crate) fn packed_bytes(&self) -> Option<u32> {
         match self {
             Self::Value(_, bytes) | Self::Alias(bytes) => Some(*bytes),
             Self::Contract => Some(20),

@@ -61,7 +61,8 @@ pub(super) fn findings<H: Borrow<Harness>>(
     }
     let before = before();
     let mut upgrade = Upgrade::of(before.as_ref().map(Borrow::borrow), after);
-    grouped(changes).iter().map(|group| told.finding(group, upgrade.as_mut())).collect()
+    let changes = changes.into_iter().filter(|change| !upgrade.as_mut().is_some_and(|it| told.is_harmless(change, it)));
+    grouped(changes.collect()).iter().map(|group| told.finding(group, upgrade.as_mut())).collect()
 }
 
 /// Changes with what they move: a variable that was put in front of others moves them all.
@@ -112,6 +113,16 @@ impl Teller<'_> {
         let violation = layout_change(claim.at.unwrap_or(own));
         let because = self.because(group, &claim, &clashes);
         report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery)
+    }
+
+    /// Whether running both builds shows that a value of another type keeps what was stored, as a number that grows into spare bytes does.
+    fn is_harmless(&self, change: &LayoutChange, upgrade: &mut Upgrade<'_>) -> bool {
+        let (kept, old) = (self.old.kept(&self.new, change), self.old.fields_of(change.namespace.as_deref()));
+        change.kind == ChangeKind::Retyped
+            && change.before.is_some_and(|at| old[at].is_value())
+            && !self.old.clashes(&self.new, change).iter().any(is_other)
+            && !kept.is_empty()
+            && kept.iter().all(|it| upgrade.survives(it))
     }
 
     /// The first claim that is proved, or else the first.

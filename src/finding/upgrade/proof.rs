@@ -148,6 +148,25 @@ impl<'a> Upgrade<'a> {
         None
     }
 
+    /// Whether a variable of another type returns what it returned before, for the least and for the greatest word that it can hold.
+    pub(super) fn survives(&mut self, kept: &Clash) -> bool {
+        let word = Word::of(&kept.before, kept.before.mask()).filter(|_| self.has_old_code);
+        let (Some(word), Some(own), Some(call)) =
+            (word, self.before.getter(&kept.before), self.after.getter(&kept.after))
+        else {
+            return false;
+        };
+        let kinds =
+            |function: &Function| Vec::from_iter(function.outputs.iter().map(|it| std::mem::discriminant(&it.ty)));
+        let rest = self.before.state.slot(self.before.main(), word.slot) & !word.mask;
+        let (own_part, part) = (self.before.part(&own, &kept.before), self.after.part(&call, &kept.after));
+        kinds(self.before.function(&own)) == kinds(self.after.function(&call))
+            && [U256::from(1) << word.mask.trailing_zeros(), word.mask].into_iter().all(|value| {
+                let was = own_part.of(&self.before.call_with(&own, &word, rest | value));
+                was.status == Status::Success && was == part.of(&self.after.call_with(&call, &word, rest | value))
+            })
+    }
+
     /// The calls that may return a variable: its getter first.
     fn readers(&self, leaf: &Leaf) -> Vec<Transaction> {
         let functions = &self.after.harness.calls.main().interface.functions;
