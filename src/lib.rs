@@ -19,6 +19,9 @@ pub mod project;
 pub mod report;
 mod search;
 pub mod solve;
+mod spec;
+#[doc(hidden)]
+pub mod suggest;
 mod syntax;
 pub mod tuning;
 pub mod world;

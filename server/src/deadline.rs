@@ -24,6 +24,9 @@ impl Deadline {
     /// How long the workers are waited for once all work has to end.
     pub(crate) const WIND_UP: Duration = Duration::from_millis(500);
 
+    /// How often a run looks at the clock.
+    pub(crate) const TICK: Duration = Duration::from_millis(100);
+
     /// A deadline this long after the clock starts, or none.
     pub(crate) fn new(time: Option<Duration>, interrupted: &Arc<AtomicBool>) -> Self {
         Self { time, at: None, interrupted: interrupted.clone() }

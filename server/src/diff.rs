@@ -30,9 +30,6 @@ use std::{
     time::Duration,
 };
 
-/// How often a run looks at the clock.
-const TICK: Duration = Duration::from_millis(100);
-
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Format {
     Text,
@@ -194,7 +191,7 @@ fn compare(
 
     let mut problems = Vec::new();
     while !deadline.is_final() {
-        match events.recv_timeout(TICK) {
+        match events.recv_timeout(Deadline::TICK) {
             Ok(Event::Quiet { .. }) => break,
             Ok(Event::Undeployable { harness, why, .. }) => {
                 problems.push(format!("{}: {why}", harness.compiled().name));

@@ -16,6 +16,7 @@ mod replay;
 mod repository;
 mod roots;
 mod seed;
+mod suggest;
 mod trust;
 mod user_file;
 
@@ -40,6 +41,8 @@ enum Command {
     Fuzz(Box<fuzz::Arguments>),
     /// Show how a project behaves differently from a git revision
     Diff(diff::Arguments),
+    /// Suggest annotations that hold
+    Suggest(suggest::Arguments),
     /// Merge, minimise, import and export corpora
     Corpus(corpus::Arguments),
     /// Inspect a distributed fuzzing run
@@ -60,6 +63,7 @@ pub fn run() -> ExitCode {
         Command::Lsp(arguments) => lsp::run(&arguments),
         Command::Fuzz(arguments) => fuzz::run(&arguments),
         Command::Diff(arguments) => diff::run(&arguments),
+        Command::Suggest(arguments) => suggest::run(&arguments),
         Command::Corpus(arguments) => corpus::run(&arguments),
         Command::Fleet(arguments) => fleet::run(&arguments),
         Command::Replay(arguments) => replay::run(&arguments),

@@ -38,7 +38,8 @@ impl Delegates {
             let creation = program(id, Stage::Creation);
             creation.instructions[..creation.mapped_instructions()].iter().any(|it| it.opcode == opcode::SSTORE)
         };
-        let candidates = BTreeSet::from_iter(implementations.iter().copied().filter(|id| !stores(*id)));
+        let may_be_target = |id: &ContractId| (!proxies.is_empty() || may_be_a_facet(build, *id)) && !stores(*id);
+        let candidates = BTreeSet::from_iter(implementations.iter().copied().filter(may_be_target));
         let routers = BTreeSet::from_iter(proxies.iter().copied().filter(|id| routes_calls(build, *id)));
         let mut found = Self::default();
         if proxies.iter().any(|id| is_used(build, *id)) {

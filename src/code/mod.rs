@@ -9,6 +9,7 @@ mod contract_types;
 mod definitions;
 mod delegates;
 mod embedded;
+mod entries;
 mod forwarding;
 mod instruction;
 mod layout;
@@ -42,6 +43,7 @@ pub use delegates::may_be_upgraded;
 pub(crate) use forwarding::forwards_calls;
 pub use instruction::{Instruction, disassemble};
 pub(crate) use layout::Declarers;
+pub(crate) use layout::Field as StorageField;
 pub(crate) use layout::Lineage;
 pub(crate) use layout::named_layout;
 pub use layout::{

@@ -7,15 +7,16 @@ use super::{
     contract_types::ContractTypes,
     definitions::Definitions,
     embedded::Embedded,
+    entries::Entries,
     layout::Layout,
     memo::Memo,
     program::{Program, ProgramId, Stage},
     recognition::Recognition,
 };
-use crate::compile::{Build, ContractId, ContractKind, Stub};
+use crate::compile::{Annotations, Build, ContractId, ContractKind, Stub};
 use alloy_primitives::{B256, Bytes, keccak256};
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, OnceLock},
 };
 
@@ -54,6 +55,9 @@ pub struct Programs {
     ether_senders: Memo<ProgramId, bool>,
     /// The creation code that each stub stands for.
     stubs: Memo<Stub, Option<ProgramId>>,
+    annotations: Arc<Annotations>,
+    /// By runtime program.
+    entries: BTreeMap<ProgramId, Entries>,
 }
 
 impl Programs {
@@ -88,7 +92,13 @@ impl Programs {
                 loose[at] = ranges;
             }
         }
+        let annotations = build.annotations();
+        let entries = annotations.entries.iter().map(|(contract, selectors)| {
+            (program_id(numbers[contract.0 as usize], Stage::Runtime), Entries::of(build, *contract, selectors.clone()))
+        });
         Self {
+            entries: entries.collect(),
+            annotations,
             list,
             loose,
             numbers,
@@ -108,6 +118,15 @@ impl Programs {
     /// The storage layout of a contract of the build that these are the programs of, if it is known.
     pub fn layout(&self, build: &Build, contract: ContractId) -> Option<Arc<Layout>> {
         self.layouts.get(contract, |contract| Layout::of(build, *contract).map(Arc::new))
+    }
+
+    pub(crate) fn annotations(&self) -> &Annotations {
+        &self.annotations
+    }
+
+    /// The entries of runtime code that has any.
+    pub(crate) fn entries(&self, id: ProgramId) -> Option<&Entries> {
+        self.entries.get(&id)
     }
 
     /// Whether an event with this first topic says that an assertion failed.

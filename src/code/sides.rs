@@ -36,8 +36,9 @@ impl Program {
                 let keyword = span.text(&source.text).split([' ', '\t', '\r', '\n', '{']).next().unwrap_or_default();
                 // Via-IR may also give it the range of an operand, such as the constant that is a `require`'s message.
                 let is_operand = is_through_ir && source.ast.smallest(*span, |node| node.span == *span).is_none();
+                let is_annotation = keyword.starts_with('#');
                 decisions.contains(&(*id, *span))
-                    || is_operand
+                    || is_operand && !is_annotation
                     || YUL_BRANCHES.contains(&keyword)
                     || source.ast.nodes.is_empty()
             };

@@ -2,6 +2,7 @@
 //! again only if it, or the number of a source that its code comes from, changed.
 
 use super::{
+    annotations::Annotations,
     batch::Output,
     build::{Build, Contract, Diagnostic, LeftOut, Severity, Source, SourceId},
     closures::FileId,
@@ -48,7 +49,12 @@ struct ReadFile {
 }
 
 impl Assembler {
-    pub(super) fn assemble(&mut self, project: &Project, graph: &Graph, parts: CompiledProject) -> Build {
+    pub(super) fn assemble(
+        &mut self,
+        project: &Project,
+        graph: &Graph,
+        parts: CompiledProject,
+    ) -> (Build, Annotations) {
         let CompiledProject { id, compiled, mut diagnostics, failed, left_out, notes, pending, later } = parts;
         let numbers: HashMap<&str, SourceId> =
             compiled.keys().map(|id| graph.closures.name(*id)).zip((0..).map(SourceId)).collect();
@@ -97,7 +103,8 @@ impl Assembler {
             .sort_by(|a, b| (&a.file, a.span, a.severity, &a.message).cmp(&(&b.file, b.span, b.severity, &b.message)));
         diagnostics.dedup();
         build.diagnostics = diagnostics;
-        build
+        let annotations = Annotations::of(&build, graph, &compiled);
+        (build, annotations)
     }
 
     /// Finds the metadata hashes that the sources depend on. If they have changed, all files are read again.

@@ -3,6 +3,7 @@
 //! so that the search is not repeated while nothing changes.
 
 use super::{
+    annotated,
     build::Diagnostic,
     cache::{Cache, hash},
     closures::FileId,
@@ -396,10 +397,12 @@ impl<'a> Batch<'a> {
             input["settings"]["outputSelection"][file][contract] = serde_json::json!(["abi", "evm.bytecode.object"]);
         }
         let started = Instant::now();
-        let mut output = match self.solc.compile(&input, self.is_cancelled) {
-            Err(SolcError::Threw { message, .. }) => return Ok(vec![Message::without_place(project, message)]),
-            answer => answer?,
-        };
+        let run = |input: &Value| self.solc.compile(input, self.is_cancelled);
+        let (mut output, mut annotations) =
+            match annotated::compile(graph, (&request, &input), self.solc.version(), &run) {
+                Err(SolcError::Threw { message, .. }) => return Ok(vec![Message::without_place(project, message)]),
+                answer => answer?,
+            };
         tracing::debug!(solc = %self.solc.version(), files = request.sources.len(), changed = wanted.len(), took = ?started.elapsed(), "solc answered");
         let (errors, warnings): (Vec<_>, Vec<_>) =
             Message::all(project, graph, &output).into_iter().partition(Message::is_error);
@@ -438,6 +441,7 @@ impl<'a> Batch<'a> {
                 solc: self.solc.version().clone(),
                 settings: self.code_settings.clone(),
                 embeddings: embeddings.remove(&id).unwrap_or_default(),
+                annotations: annotations.remove(graph.closures.name(id)).filter(|_| code).unwrap_or_default(),
                 ..file
             };
             let key = self.key(id, code);

@@ -2,12 +2,18 @@
 //! sources by name, since the compiler's numbers for them change.
 
 use super::build::Diagnostic;
-use crate::syntax::Ast;
+use crate::{
+    spec::{AnnotationId, Operand},
+    syntax::Ast,
+};
 use alloy_primitives::B256;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
+
+/// The operands or the error of each annotation that a file declares or applies.
+pub(super) type Results = Vec<(AnnotationId, Result<Vec<Operand>, String>)>;
 
 /// The compiler's output for one source.
 #[derive(Debug, Serialize, Deserialize)]
@@ -21,6 +27,9 @@ pub(super) struct CompiledFile {
     /// Where its code holds contracts that it is linked to.
     #[serde(default)]
     pub(super) embeddings: Vec<Embedding>,
+    /// The annotations that it declares or applies.
+    #[serde(default)]
+    pub(super) annotations: Results,
     /// Warnings.
     pub(super) warnings: Vec<Diagnostic>,
     /// The compiler.
@@ -51,6 +60,7 @@ impl Default for CompiledFile {
             contracts: BTreeMap::new(),
             warnings: Vec::new(),
             embeddings: Vec::new(),
+            annotations: Vec::new(),
             solc: Version::new(0, 0, 0),
             settings: "{}".into(),
         }

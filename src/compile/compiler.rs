@@ -228,7 +228,8 @@ impl Compiler {
             later,
             compiled,
         };
-        self.assembler.assemble(project, graph, parts).with_tools(project.tool_settings(self.trusted))
+        let (build, annotations) = self.assembler.assemble(project, graph, parts);
+        build.with(project.tool_settings(self.trusted), annotations)
     }
 
     /// The files that have a compiler, by the one that they try next.

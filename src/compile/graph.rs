@@ -13,6 +13,7 @@ use super::{
     wrappers,
 };
 use crate::project::{FileRole, MAX_MIB, Project, read_bytes};
+use crate::spec::{self, Macros};
 use crate::syntax::Span;
 use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
 use std::{
@@ -122,7 +123,15 @@ impl Graph {
                 let (path, digest) = (project.root.join(&wrapper), hash([&wrapper, &text].map(String::as_str)));
                 added.push((
                     wrapper,
-                    File { path, text: text.into(), digest, header, imports: [name.clone()].into(), foreign: true },
+                    File {
+                        path,
+                        text: text.into(),
+                        digest,
+                        header,
+                        annotations: Vec::new(),
+                        imports: [name.clone()].into(),
+                        foreign: true,
+                    },
                 ));
             }
         }
@@ -152,7 +161,7 @@ impl Graph {
         texts: &BTreeMap<PathBuf, Arc<str>>,
         optional: &dyn Fn(&Self) -> Vec<PathBuf>,
     ) -> Self {
-        let paths = paths_config(project);
+        let (paths, macros) = (paths_config(project), Macros::of(project));
         let bounds = (!trusted).then(|| project.own_folders());
         let mut graph = Self { remappings: relative_remappings(project), ..Self::default() };
         let mut queue: Vec<(PathBuf, bool)> = files.into_iter().map(|path| (path, false)).collect();
@@ -179,7 +188,14 @@ impl Graph {
                 };
                 match text.unwrap_or_else(|| read_source(&path, bounds.as_deref())).and_then(with_header) {
                     Ok(source) => {
-                        graph.add((project, &paths), texts, (name, path, foreign), source, &mut queue, &mut edges);
+                        graph.add(
+                            (project, &paths, &macros),
+                            texts,
+                            (name, path, foreign),
+                            source,
+                            &mut queue,
+                            &mut edges,
+                        );
                         continue;
                     }
                     Err(error) => drop(unreadable.insert(name.clone(), error)),
@@ -203,7 +219,7 @@ impl Graph {
     /// Adds a file, and queues what it imports.
     fn add(
         &mut self,
-        (project, paths): (&Project, &ProjectPathsConfig),
+        (project, paths, macros): (&Project, &ProjectPathsConfig, &Macros<'_>),
         texts: &BTreeMap<PathBuf, Arc<str>>,
         (name, path, foreign): (String, PathBuf, bool),
         (text, header): (String, Header),
@@ -225,8 +241,13 @@ impl Graph {
             imports.insert(found_name);
             queue.push((found, true));
         }
-        let digest = hash([name.as_str(), &text]);
-        self.files.insert(name, File { path, text: text.into(), digest, header, imports, foreign });
+        let is_annotated =
+            text.contains('#') && project.config.looks_for("annotation") && project.role(&path) != FileRole::Dependency;
+        let annotations = if is_annotated { spec::read(&name, &text, macros) } else { Vec::new() };
+        // Macros come from other files.
+        let expanded = (!annotations.is_empty()).then(|| format!("{annotations:?}"));
+        let digest = hash([name.as_str(), &text].into_iter().chain(expanded.as_deref()));
+        self.files.insert(name, File { path, text: text.into(), digest, header, annotations, imports, foreign });
     }
 
     /// The file of this number.

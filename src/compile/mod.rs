@@ -1,7 +1,10 @@
 //! `compile` turns a [`Project`] into a [`Build`]: it finds a compiler for each file, compiles what changed since the last
 //! build, and reads the output. It does not look into bytecode (that is `code`).
 
+mod annotated;
+mod annotations;
 mod assemble;
+mod attached;
 mod batch;
 mod build;
 mod cache;
@@ -39,12 +42,13 @@ mod solc_input;
 mod standard_json;
 mod stub;
 mod toolchain;
-mod tools;
 mod unescape;
 mod versions;
 mod wrapped_files;
 mod wrappers;
 
+#[doc(hidden)]
+pub use crate::spec::annotation_completions;
 pub use crate::syntax::{
     AddressFlow, Ast, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, Enum, Holder,
     IntegerType, LineIndex, MemberWrite, Node, NodeKind, Operation, OperationKind, Parameters, Placements,
@@ -53,6 +57,7 @@ pub use crate::syntax::{
     value_bytes,
 };
 pub(crate) use crate::syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
+pub(crate) use annotations::{Annotations, Compiled as CompiledAnnotation};
 pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
     SourceRange,

@@ -1,7 +1,7 @@
 //! The [`Names`] that a source file defines and uses, and a hash of its interface. They are read from tokens, so they are
 //! known before anything is compiled, for every Solidity version.
 
-use super::cache::hash;
+use super::{cache::hash, file::File};
 use solar_parse::Cursor;
 use std::collections::BTreeSet;
 
@@ -14,6 +14,7 @@ pub(super) struct Names {
     /// A hash of its tokens, without function bodies and without the internal functions of contracts.
     pub(super) interface: String,
     pub(super) contracts: BTreeSet<String>,
+    interfaces: BTreeSet<String>,
     /// Libraries, free functions and constants: code that is compiled into whatever mentions it.
     pub(super) inlinable: BTreeSet<String>,
     /// Whether it has `using ... global`, which importers use without naming it.
@@ -55,6 +56,10 @@ impl Names {
                     names.inlinable.extend(body.contains(&"internal").then(|| (*name).to_owned()));
                     add_members(body, &[], &mut interface);
                 }
+                ["interface", name, ..] => {
+                    names.interfaces.insert((*name).to_owned());
+                    interface.extend(body);
+                }
                 ["function", name, ..] => drop(names.inlinable.insert((*name).to_owned())),
                 ["using", .., "global", ";"] => names.has_global_using = true,
                 _ => {
@@ -67,6 +72,18 @@ impl Names {
             names.add_uses(body);
         }
         Self { interface: hash(interface), ..names }
+    }
+
+    /// The same with what a file's annotations use. Those of an interface are compiled into its implementations.
+    pub(super) fn of(file: &File) -> Self {
+        let mut names = Self::read(&file.text);
+        for expression in file.annotations.iter().flat_map(|it| it.kind.expressions()).map(ToString::to_string) {
+            names.add_uses(&Vec::from_iter(crate::syntax::tokens::tokens(&expression).iter().map(|it| it.text)));
+        }
+        if !file.annotations.is_empty() {
+            names.contracts.extend(names.interfaces.clone());
+        }
+        names
     }
 
     fn add_uses(&mut self, tokens: &[&str]) {

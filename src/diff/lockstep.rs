@@ -87,7 +87,8 @@ impl<'a> Lockstep<'a> {
     pub(super) fn new(builds: &'a BuildPair, harness: &'a Arc<Harness>) -> Self {
         let (executor, genesis) = builds.baseline.prepare(harness);
         let is_aligned = builds.baseline.contracts.values().all(|it| it.layouts.is_same());
-        let (executors, genesis) = ([executor, harness.executor()], [genesis, harness.world.genesis.clone()]);
+        let (mut executors, genesis) = ([executor, harness.executor()], [genesis, harness.world.genesis.clone()]);
+        executors.iter_mut().for_each(Executor::skip_annotations);
         let mut this = Self { builds, harness, executors, genesis, is_aligned, tally: Tally::default(), gas: 0 };
         this.name_slots(false);
         this

@@ -4,6 +4,7 @@ use super::{
     changes::{Changes, ReadSet},
     cheatcodes,
     cheats::Artifacts,
+    checker::{Check, Checker},
     creation::Substitute,
     hooks::{Hooks, Machine},
     instrument,
@@ -121,8 +122,9 @@ impl Executor {
     fn build(programs: Arc<Programs>, version: EvmVersion, instruments: bool) -> Self {
         let spec = spec(version);
         let machine: Context<BlockEnv, TxEnv, CfgEnv, Snapshot> = Context::new(Snapshot::empty(START), spec);
+        let checker = Checker::of(programs.annotations()).filter(|_| instruments);
         let mut machine: Machine =
-            machine.with_chain(Hooks { recorder: Recorder::new(programs), cheats: None, credit: 0 });
+            machine.with_chain(Hooks { recorder: Recorder::new(programs), cheats: None, checker, credit: 0 });
         machine.cfg.disable_nonce_check = true;
         machine.cfg.disable_base_fee = true;
         machine.cfg.disable_block_gas_limit = true;
@@ -193,6 +195,23 @@ impl Executor {
     /// Makes `gasleft()` a constant, so that nothing depends on the gas that was used.
     pub(crate) fn set_steady_gas(&mut self, is_steady: bool) {
         instrument::steady_gas(self.evm.inner.instruction.instruction_table_mut(), is_steady);
+    }
+
+    /// Evaluates no annotation from now on.
+    pub(crate) fn skip_annotations(&mut self) {
+        self.evm.inner.ctx.chain.checker = None;
+    }
+
+    /// Names the accounts whose answers can neither break nor confirm an annotation.
+    pub(crate) fn set_stand_ins(&mut self, addresses: impl Iterator<Item = Address>) {
+        if let Some(checker) = &mut self.evm.inner.ctx.chain.checker {
+            checker.stand_ins = addresses.collect();
+        }
+    }
+
+    /// The annotations that the last call evaluated, apart from those in calls that reverted.
+    pub(crate) fn checks(&self) -> &[Check] {
+        self.evm.inner.ctx.chain.checker.as_ref().map_or(&[], |checker| &checker.checks)
     }
 
     /// Creates other code in place of the init code that runs ask for.
@@ -338,6 +357,7 @@ impl Executor {
         let _ = ctx.journaled_state.finalize();
         ctx.chain.recorder.scripted = scripted.map(|scripted| scripted.account);
         ctx.chain.recorder.begin();
+        ctx.chain.checker.iter_mut().for_each(|checker| checker.begin());
         (self.call, self.after) = (Some(call.clone()), OnceCell::new());
         ctx.block.timestamp = U256::from(call.moment.timestamp);
         ctx.block.number = U256::from(call.moment.number);
@@ -456,10 +476,13 @@ impl Executor {
     /// The state after the last call, which made these changes. A call that fails takes back what its cheatcodes did.
     fn with(&self, changes: EvmState) -> Snapshot {
         let (machine, before) = (&self.evm.inner.ctx, self.before());
-        match machine.chain.cheats.as_deref().filter(|_| self.succeeded) {
+        let keys = machine.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref());
+        let paths = keys.map(|keys| keys.paths(&changes, |slot| before.mapping_path(slot).is_some()));
+        let after = match machine.chain.cheats.as_deref().filter(|_| self.succeeded) {
             Some(cheats) => before.with(changes, cheatcodes::moment(machine)).with_cheats(cheats.kept()),
             None => before.with(changes, self.call.as_ref().map_or(before.moment(), |call| call.moment)),
-        }
+        };
+        after.with_mapping_paths(paths.unwrap_or_default())
     }
 
     /// The functions that returned without a revert in the last call, each by its code and selector.

@@ -1,7 +1,7 @@
 //! [`Hooks`] ride in the slot that the EVM's context has for data of a chain: the recorder, and, where a harness needs them, the
 //! cheatcodes.
 
-use super::{cheats::Cheats, recorder::Recorder, snapshot::Snapshot};
+use super::{cheats::Cheats, checker::Checker, recorder::Recorder, snapshot::Snapshot};
 use revm::{
     Context, Journal,
     context::{BlockEnv, CfgEnv, TxEnv},
@@ -15,6 +15,8 @@ pub(super) struct Hooks {
     pub(super) recorder: Recorder,
     /// None for most executors: then no frame asks for them.
     pub(super) cheats: Option<Box<Cheats>>,
+    /// None unless the build has annotations.
+    pub(super) checker: Option<Box<Checker>>,
     /// The blocks that may run before the budget is drawn on again. It stays 0 once the budget has run out, so that every frame halts.
     pub(super) credit: u16,
 }

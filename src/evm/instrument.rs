@@ -2,19 +2,21 @@
 //! the rest run at the EVM's own speed. Gas is not affected.
 
 use super::{
-    cheatcodes, hash_cache,
+    annotations, cheatcodes,
+    frame::selector_of,
+    hash_cache,
     hooks::Machine,
-    observation::{FailureKind, Unpaid},
+    observation::{FailureKind, TraceStep, Unpaid},
     placed_write::PlacedWrite,
     recorder::MadeCall,
     selectors::{TRANSFER, TRANSFER_FROM},
 };
+use crate::spec::hook;
 use alloy_primitives::{Address, B256, U256, b256};
 use revm::{
     bytecode::opcode,
     interpreter::{
-        Host, Instruction, InstructionContext, InstructionExecResult, InstructionResult, Interpreter,
-        InterpreterAction,
+        Host, Instruction, InstructionContext, InstructionExecResult, InstructionResult, InterpreterAction,
         instructions::{InstructionTable, arithmetic, bitwise, contract, control, host, system},
         interpreter::EthInterpreter,
         interpreter_types::{InputsTr, Jumps, LoopControl, MemoryTr},
@@ -360,7 +362,11 @@ fn cached_hash(at: At<'_>) -> InstructionExecResult {
     if !at.interpreter.gas.record_regular_cost(at.host.gas_params().keccak256_cost(range.len())) {
         return Err(InstructionResult::OutOfGas);
     }
-    let hash = hash_cache::hash(&at.interpreter.memory.slice(range));
+    let hash = hash_cache::hash(&at.interpreter.memory.slice(range.clone()));
+    if let Some(keys) = at.host.chain.checker.as_mut().filter(|it| !it.is_evaluating()).and_then(|it| it.keys.as_mut())
+    {
+        keys.hashed(hash.into(), &at.interpreter.memory.slice(range));
+    }
     let stack = at.interpreter.stack.data_mut();
     stack.truncate(stack.len() - 2);
     stack.push(hash.into());
@@ -491,6 +497,10 @@ fn note_call(at: &mut At<'_>, to: Address, pays: bool) {
 fn static_call(mut at: At<'_>) -> InstructionExecResult {
     if let Some(to) = peek(&at, 1) {
         let to = Address::from_word(to.into());
+        if to == hook::ADDRESS {
+            at.host.chain.recorder.trace(TraceStep::CallWithoutFrame(true));
+            return annotations::answer(at.host, at.interpreter);
+        }
         if peek(&at, 3).is_some_and(|length| !length.is_zero()) {
             note_codeless(&mut at, to);
         }
@@ -621,16 +631,6 @@ fn destroy(at: At<'_>) -> InstructionExecResult {
 /// The function that the running frame was called for.
 fn selector(at: &At<'_>) -> Option<[u8; 4]> {
     selector_of(at.interpreter)
-}
-
-/// The function that a frame was called for.
-pub(super) fn selector_of(interpreter: &Interpreter<EthInterpreter>) -> Option<[u8; 4]> {
-    let input = interpreter.input.input();
-    // The place of empty calldata may be outside of memory.
-    if input.len() < 4 {
-        return None;
-    }
-    input.as_bytes_memory(&interpreter.memory).first_chunk().copied()
 }
 
 /// The bytes at `offset` in memory, as far as memory was allocated; `None` for more than `most`.

@@ -3,31 +3,37 @@
 
 mod account_code;
 mod account_state;
+mod annotations;
 mod block_history;
 mod block_set;
 mod call_tree;
 mod changes;
 mod cheatcodes;
 mod cheats;
+mod checker;
 mod creation;
 mod decide;
 mod edge;
 mod executor;
 pub(crate) mod formula;
+mod frame;
 mod hash_cache;
 mod hooks;
 mod instrument;
 mod instruments;
+mod mapping_keys;
 mod moment;
 mod observation;
 mod observed;
 mod outcome;
 mod panic;
 mod placed_write;
+mod program_table;
 mod recorder;
 mod scripted;
 pub(crate) mod selectors;
 mod shadow;
+mod shadow_frame;
 mod shared_map;
 pub(crate) mod signatures;
 mod snapshot;
@@ -49,6 +55,7 @@ pub use cheats::{
     ASSUME, Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER,
     FAILED_SLOT, SKIP, TEST_ADDRESS, TEST_GAS,
 };
+pub(crate) use checker::{Check, CheckResult, EvaluationError};
 pub(crate) use creation::Creation;
 pub use edge::Edge;
 pub(crate) use executor::DRAWN_CONSTRUCTOR_GAS;
@@ -65,7 +72,8 @@ pub use outcome::{Outcome, Status};
 pub use placed_write::PlacedWrite;
 pub(crate) use recorder::spread;
 pub use scripted::Scripted;
-pub(crate) use shadow::{Message, Shadow};
+pub(crate) use shadow::Shadow;
+pub(crate) use shadow_frame::Message;
 pub use snapshot::Snapshot;
 pub(crate) use snapshot::block_hash;
 pub use wrap::{Exact, Wrap};

@@ -1,11 +1,12 @@
 //! [`Observed`] is revm with hooks where frames begin and end, for the recorder and the cheatcodes.
 
 use super::{
+    annotations::{self, Running},
     call_tree::{CallKind, CallNode},
     cheatcodes::{self, Ending, MissingCheatcode, Opened},
     creation::Substitute,
+    frame::selector_of,
     hooks::Machine,
-    instrument,
     observation::{FailureKind, TraceStep},
     recorder::FrameEnd,
     shadow::Shadow,
@@ -20,8 +21,8 @@ use revm::{
         instructions::EthInstructions,
     },
     interpreter::{
-        CallOutcome, CallScheme, CreateInputs, CreateScheme, FrameInput, Gas, InstructionResult, InterpreterResult,
-        interpreter::EthInterpreter, interpreter_action::FrameInit, interpreter_types::Jumps,
+        CallOutcome, CallScheme, CreateInputs, CreateScheme, FrameInput, Gas, InstructionResult, InterpreterAction,
+        InterpreterResult, interpreter::EthInterpreter, interpreter_action::FrameInit, interpreter_types::Jumps,
     },
     primitives::hardfork::SpecId,
 };
@@ -85,7 +86,7 @@ impl Observed {
     fn note_missing(&mut self, MissingCheatcode { name, selector }: MissingCheatcode) {
         let caller = &self.inner.frame_stack.get().interpreter;
         // The instruction pointer has already moved on by one.
-        let (pc, own) = (caller.bytecode.pc().saturating_sub(1), instrument::selector_of(caller));
+        let (pc, own) = (caller.bytecode.pc().saturating_sub(1), selector_of(caller));
         self.inner.ctx.chain.recorder.fail(FailureKind::Cheatcode { name, selector }, pc, own);
     }
 
@@ -123,6 +124,38 @@ impl Observed {
                 Ok(ItemOrResult::Item(self.inner.frame_stack.get()))
             }
         }
+    }
+
+    /// Runs the innermost frame until it calls or ends.
+    fn interpret(&mut self) -> InterpreterAction {
+        let (machine, frame, instructions) =
+            (&mut self.inner.ctx, self.inner.frame_stack.get(), &self.inner.instruction);
+        if machine.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions()) {
+            return cheatcodes::run_stepwise(machine, &mut frame.interpreter, instructions, frame.depth + 1);
+        }
+        match self.shadow.as_mut().filter(|shadow| !shadow.is_full()) {
+            Some(shadow) => shadow.run(machine, &mut frame.interpreter, instructions, frame.depth),
+            None => frame.interpreter.run_plain(instructions.instruction_table(), instructions.gas_table(), machine),
+        }
+    }
+
+    /// The same with the forks of annotations.
+    fn interpret_annotated(&mut self) -> InterpreterAction {
+        let (machine, frame) = self.running();
+        annotations::enter(machine, frame);
+        loop {
+            let action = self.interpret();
+            let (machine, frame) = self.running();
+            if let Some(action) = annotations::resume(machine, frame, action) {
+                return action;
+            }
+        }
+    }
+
+    fn running(&mut self) -> (&mut Machine, Running<'_>) {
+        let EthFrame { interpreter, depth, checkpoint, input, .. } = self.inner.frame_stack.get();
+        let (is_creation, shadow) = (matches!(input, FrameInput::Create(_)), self.shadow.as_deref_mut());
+        (&mut self.inner.ctx, Running { interpreter, depth: *depth, checkpoint: *checkpoint, is_creation, shadow })
     }
 
     /// A frame or a call without one ends. Cheatcodes may change its end.
@@ -222,16 +255,8 @@ impl EvmTr for Observed {
     }
 
     fn frame_run(&mut self) -> Result<FrameInitOrResult<Self::Frame>, ContextError<Infallible>> {
-        let watches = self.inner.ctx.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions());
-        let shadow = self.shadow.as_mut().filter(|shadow| !watches && !shadow.is_full());
-        if !watches && shadow.is_none() {
-            return self.inner.frame_run();
-        }
+        let action = if self.inner.ctx.chain.checker.is_some() { self.interpret_annotated() } else { self.interpret() };
         let (machine, frame) = (&mut self.inner.ctx, self.inner.frame_stack.get());
-        let action = match shadow {
-            Some(shadow) => shadow.run(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth),
-            None => cheatcodes::run_stepwise(machine, &mut frame.interpreter, &self.inner.instruction, frame.depth + 1),
-        };
         let next = frame.process_next_action::<_, ContextError<Infallible>>(machine, action)?;
         frame.set_finished(next.is_result());
         Ok(next)
@@ -250,7 +275,7 @@ impl EvmTr for Observed {
                     InstructionResult::Revert => FrameEnd::Revert,
                     _ => FrameEnd::Halt,
                 };
-                self.inner.ctx.chain.recorder.leave(end, &ended.output, instrument::selector_of(&frame.interpreter));
+                self.inner.ctx.chain.recorder.leave(end, &ended.output, selector_of(&frame.interpreter));
             }
             if self.inner.ctx.chain.cheats.is_some() {
                 let ending = Ending::of(&frame.input, frame.depth);

@@ -4,29 +4,23 @@
 use super::{
     block_history::{BlockEntry, BlockHistory},
     call_tree::{CallKind, CallNode, StorageAccess},
-    decide::{ConditionTable, ConditionTracer, DecidingComparison, SeenOperands},
+    decide::{ConditionTracer, DecidingComparison, SeenOperands},
     instruments::Instruments,
     observation::{
         BlockVisit, Branch, Comparison, Failure, FailureKind, MAX_BRANCHES, MAX_COMPARISONS, MAX_TRACE, Observation,
         Preimage, SlotAccess, SlotWrite, TraceStep, Unpaid,
     },
     placed_write::PlacedWrite,
+    program_table::{NONE, Table},
     wrap::Wrap,
 };
 use crate::{
-    code::{
-        BlockId, Exit, HashedSlot, Program, ProgramArithmetic, ProgramId, Programs, SlotWatch, Stage, WordOrigin,
-        derivation_of,
-    },
+    code::{BlockId, HashedSlot, ProgramArithmetic, ProgramId, Programs, SlotWatch, Stage, derivation_of},
     compile::ContractId,
 };
 use alloy_primitives::{Address, B256, Bytes, Log, U256, map::HashMap};
 use revm::bytecode::opcode;
-use std::{
-    cell::RefCell,
-    hash::BuildHasher,
-    sync::{Arc, Weak},
-};
+use std::{hash::BuildHasher, sync::Arc};
 
 /// Reads, writes and hashes that are kept of one run, each; chosen by hand.
 const MAX_SLOT_ACCESSES: usize = 4096;
@@ -49,83 +43,6 @@ const MAX_LINES: usize = 256;
 const MAX_LINE: usize = 1_024;
 /// Accounts without code that are kept of one run; chosen by hand: one of each person, and some that nobody has.
 const MAX_CODELESS: usize = 8;
-/// No index.
-const NONE: u32 = u32::MAX;
-
-/// The facts about a program that instruments look up, by byte offset.
-#[derive(Debug)]
-struct Table {
-    /// The site of an instruction that compares for a condition, or [`NONE`].
-    site: Vec<u32>,
-    /// The index into `branches` of a JUMPI, or [`NONE`].
-    branch: Vec<u32>,
-    branches: Vec<BranchSite>,
-    conditions: ConditionTable,
-    /// The block that starts at an offset, or [`NONE`].
-    block: Vec<u32>,
-    /// Whether a REVERT belongs to a panic of the program's own.
-    panic: Vec<bool>,
-    sites: u32,
-}
-
-/// A JUMPI.
-#[derive(Debug)]
-struct BranchSite {
-    /// The origin of the word that it tests.
-    tested: WordOrigin,
-    /// Whether the block behind it starts without a JUMPDEST: then no instrument sees that the block is entered, and the JUMPI
-    /// has to note it.
-    falls_through: bool,
-    /// Whether the source contains it.
-    in_source: bool,
-}
-
-impl Table {
-    /// The table of a program. The executors of a thread share it, since each experiment has an executor of its own.
-    fn of(program: &Arc<Program>) -> Arc<Self> {
-        thread_local! {
-            static TABLES: RefCell<Vec<(Weak<Program>, Weak<Table>)>> = RefCell::default();
-        }
-        TABLES.with_borrow_mut(|tables| {
-            tables.retain(|(_, table)| table.strong_count() > 0);
-            let known = tables.iter().find(|(known, _)| known.as_ptr() == Arc::as_ptr(program));
-            known.and_then(|(_, table)| table.upgrade()).unwrap_or_else(|| {
-                let table = Arc::new(Self::new(program));
-                tables.push((Arc::downgrade(program), Arc::downgrade(&table)));
-                table
-            })
-        })
-    }
-
-    fn new(program: &Program) -> Self {
-        let size = program.read_length();
-        let mut site = vec![NONE; size];
-        for (index, pc) in program.sites.iter().enumerate() {
-            site[*pc as usize] = index as u32;
-        }
-        let mut table = Self {
-            conditions: ConditionTable::new(program, |pc| Some(site[pc as usize]).filter(|site| *site != NONE)),
-            site,
-            branch: vec![NONE; size],
-            branches: Vec::new(),
-            block: vec![NONE; size],
-            panic: vec![false; size],
-            sites: program.sites.len() as u32,
-        };
-        for (pc, tested) in &program.conditions.branches {
-            table.branch[*pc as usize] = table.branches.len() as u32;
-            let falls_through = program.code.get(*pc as usize + 1) != Some(&opcode::JUMPDEST);
-            table.branches.push(BranchSite { tested: *tested, falls_through, in_source: program.is_in_source(*pc) });
-        }
-        for (index, block) in program.blocks.iter().enumerate() {
-            table.block[block.start as usize] = index as u32;
-            if block.exit == Exit::Revert && program.is_panic(block) {
-                table.panic[block.last as usize] = true;
-            }
-        }
-        table
-    }
-}
 
 /// A program, with the number of the run in which each of its parts was last seen.
 #[derive(Debug)]
@@ -225,6 +142,8 @@ pub struct Recorder {
     hashes: Vec<HashedSlot>,
     /// The instruction whose results are as near to the exact ones as their type has room for.
     pub(super) saturates: Option<(ProgramId, u32)>,
+    /// The forks of annotations that are open. In them only branches, blocks and reads are recorded.
+    forks: u32,
 }
 
 impl Recorder {
@@ -255,6 +174,7 @@ impl Recorder {
             watch: None,
             hashes: Vec::new(),
             saturates: None,
+            forks: 0,
         }
     }
 
@@ -268,6 +188,7 @@ impl Recorder {
         self.observation.clear();
         self.frames.clear();
         self.returned.clear();
+        self.forks = 0;
         (self.program, self.table, self.base) = (NONE, None, 0);
         (self.arithmetic, self.watch) = (None, None);
         self.hashes.clear();
@@ -310,7 +231,7 @@ impl Recorder {
     /// Whether the call tree is kept: also where an account reacts, since what happens then stands in it.
     pub(super) fn keeps_calls(&self) -> bool {
         let Instruments { calls, storage, logs, .. } = self.instruments;
-        calls || storage || logs || self.detailed || self.scripted.is_some()
+        (calls || storage || logs || self.detailed || self.scripted.is_some()) && self.forks == 0
     }
 
     /// Whether logs are kept.
@@ -333,6 +254,33 @@ impl Recorder {
             let arguments = code.get(self.programs.get(program).code.len()..).unwrap_or_default().to_vec().into();
             self.observation.calls.constructors.push(super::call_tree::Constructor { call, program, arguments });
         }
+        self.push_frame(program, kind, depth, call);
+        self.trace(TraceStep::Enter((program != NONE).then_some(ProgramId(program))));
+        // A JUMPDEST notes by itself that its block is entered.
+        if program != NONE && code.first() != Some(&opcode::JUMPDEST) {
+            self.arrive(0);
+        }
+    }
+
+    /// An annotation's fork begins, in the running code or at the start of `entered`. It has a block history of its own.
+    pub(super) fn fork(&mut self, entered: Option<ProgramId>) {
+        self.forks += 1;
+        let depth = self.frames.last().map_or(0, |frame| frame.depth);
+        self.push_frame(entered.map_or(self.program, |id| id.0), CallKind::Static, depth, None);
+    }
+
+    pub(super) fn join(&mut self) {
+        self.forks -= 1;
+        self.frames.pop();
+        self.switch();
+    }
+
+    /// The program of the running frame.
+    pub(super) fn program(&self) -> Option<ProgramId> {
+        (self.program != NONE).then_some(ProgramId(self.program))
+    }
+
+    fn push_frame(&mut self, program: u32, kind: CallKind, depth: u32, call: Option<usize>) {
         let outer = self.frames.last().map(|frame| (frame.base, frame.program));
         let base = outer.map_or(0, |(base, program)| base + self.sites_of(program));
         let failures = self.observation.failures.len();
@@ -351,16 +299,9 @@ impl Recorder {
             None => self.histories.push(BlockHistory::new()),
         }
         self.switch();
-        self.trace(TraceStep::Enter((program != NONE).then_some(ProgramId(program))));
-        if program != NONE {
-            let needed = base + self.sites_of(program);
-            if self.seen.len() < needed {
-                self.seen.resize(needed, SeenOperands::default());
-            }
-            // A JUMPDEST notes by itself that its block is entered.
-            if code.first() != Some(&opcode::JUMPDEST) {
-                self.arrive(0);
-            }
+        let needed = base + self.sites_of(program);
+        if self.seen.len() < needed {
+            self.seen.resize(needed, SeenOperands::default());
         }
     }
 
@@ -369,7 +310,7 @@ impl Recorder {
         let success = end == FrameEnd::Success;
         let Some(frame) = self.frames.pop() else { return };
         self.trace(TraceStep::Leave(success));
-        if success && frame.program != NONE && self.returned.len() < MAX_SLOT_ACCESSES {
+        if success && self.forks == 0 && frame.program != NONE && self.returned.len() < MAX_SLOT_ACCESSES {
             self.returned.extend(selector.map(|selector| (ProgramId(frame.program), selector)));
         }
         if !success {
@@ -513,10 +454,12 @@ impl Recorder {
         let site = &table.branches[index as usize];
         let taken = !condition.is_zero();
         let edge = spread((u64::from(self.program) << 33) | ((pc as u64) << 1) | u64::from(taken));
-        self.observation.path = self.observation.path.rotate_left(5) ^ edge;
-        self.observation.path = self.observation.path.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         self.observation.length += 1;
         let stamp = &mut self.seen_programs[self.place].crossed[index as usize * 2 + usize::from(taken)];
+        // An annotation loops over all keys of a mapping, and one more key is no new path of the call.
+        if self.forks == 0 || *stamp != self.epoch {
+            self.observation.path = (self.observation.path.rotate_left(5) ^ edge).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        }
         if *stamp != self.epoch {
             *stamp = self.epoch;
             self.observation.edges ^= edge;
@@ -568,7 +511,7 @@ impl Recorder {
 
     /// Adds a step to the trace, which detailed runs keep.
     pub(super) fn trace(&mut self, step: TraceStep) {
-        if self.detailed && self.observation.trace.len() < MAX_TRACE {
+        if self.detailed && self.forks == 0 && self.observation.trace.len() < MAX_TRACE {
             self.observation.trace.push(step);
         }
     }
@@ -606,7 +549,7 @@ impl Recorder {
 
     /// Whether accounts without code that are asked for it are kept.
     pub(super) fn keeps_codeless(&self) -> bool {
-        self.instruments.calls_out && self.is_ours()
+        self.instruments.calls_out && self.is_ours() && self.forks == 0
     }
 
     /// An account has no code where the running frame wants some, in or below the build's code.
@@ -680,7 +623,7 @@ impl Recorder {
     /// Notes that the running frame fails. A loop can fail in the same way in each round: that counts as one failure, so that
     /// it leaves room for others.
     pub(super) fn fail(&mut self, kind: FailureKind, pc: usize, selector: Option<[u8; 4]>) {
-        if self.program == NONE || self.observation.failures.len() >= MAX_FAILURES {
+        if self.program == NONE || self.forks > 0 || self.observation.failures.len() >= MAX_FAILURES {
             return;
         }
         let history = self.histories[self.frames.len() - 1].blocks();

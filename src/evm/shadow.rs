@@ -5,6 +5,7 @@ use super::{
     cheats::CHEATCODE_ADDRESS,
     formula::{Condition, Formula, NodeId},
     hooks::Machine,
+    shadow_frame::{Frame, Message, Words},
 };
 use alloy_primitives::{Address, U256, hex, map::HashMap};
 use revm::{
@@ -16,31 +17,11 @@ use revm::{
         interpreter_types::{Jumps, LoopControl},
     },
 };
-use std::collections::BTreeMap;
 
 /// Nodes and conditions after which a run is no longer followed. Heuristic.
 const MAX_SIZE: usize = 4_096;
 /// `assume(bool)`.
 const ASSUME: [u8; 4] = hex!("4c63e562");
-
-/// Words that depend on inputs, by byte offset. A stale one is recognised by its value when it is loaded.
-type Words = BTreeMap<usize, NodeId>;
-
-/// The parts of a call that depend on inputs.
-#[derive(Debug, Default)]
-pub(crate) struct Message {
-    pub(crate) data: Words,
-    pub(crate) value: Option<NodeId>,
-}
-
-#[derive(Debug, Default)]
-struct Frame {
-    message: Message,
-    stack: Vec<Option<NodeId>>,
-    memory: Words,
-    /// Where the output of the open call goes.
-    output_at: usize,
-}
 
 #[derive(Debug, Default)]
 pub(crate) struct Shadow {
@@ -62,6 +43,21 @@ impl Shadow {
 
     pub(super) fn is_full(&self) -> bool {
         self.formula.nodes.len() + self.formula.conditions.len() > MAX_SIZE
+    }
+
+    /// A copy of a frame before a fork. That of a frame which has not started holds only its message.
+    pub(super) fn frame(&self, depth: usize, has_started: bool) -> Frame {
+        match self.frames.get(depth).filter(|_| has_started) {
+            Some(frame) => frame.clone(),
+            None => Frame { message: self.next.clone(), ..Frame::default() },
+        }
+    }
+
+    /// Puts a frame back after a fork.
+    pub(super) fn restore(&mut self, depth: usize, frame: Frame) {
+        self.frames.resize_with(depth, Frame::default);
+        (self.next, self.returned) = (frame.message.clone(), Words::new());
+        self.frames.push(frame);
     }
 
     /// Runs a frame until it calls or ends.

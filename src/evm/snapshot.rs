@@ -32,7 +32,12 @@ pub struct Snapshot {
     /// The chain settings, if a configuration gives any.
     chain: Option<Arc<ChainConfig>>,
     chain_id: u64,
+    /// The paths of the hashed slots that were written, where annotations range over keys.
+    mapping_paths: Option<SharedMap<U256, MappingPath>>,
 }
+
+/// The steps from a slot up to a state variable: each the slot of a mapping or an array, and the key.
+pub(super) type MappingPath = Arc<[(U256, Bytes)]>;
 
 /// A contract that a run created, and those before it.
 #[derive(Debug, PartialEq)]
@@ -48,7 +53,15 @@ const MAX_CREATED: usize = 64;
 impl Snapshot {
     /// The empty state at a moment.
     pub fn empty(moment: Moment) -> Self {
-        Self { accounts: SharedMap::default(), moment, created: None, cheats: None, chain: None, chain_id: 1 }
+        Self {
+            accounts: SharedMap::default(),
+            moment,
+            created: None,
+            cheats: None,
+            chain: None,
+            chain_id: 1,
+            mapping_paths: None,
+        }
     }
 
     /// The moment.
@@ -114,6 +127,32 @@ impl Snapshot {
     /// The words that an account stores, other than zero, in no order.
     pub fn words(&self, address: Address) -> impl Iterator<Item = U256> {
         self.accounts.get(&address).into_iter().flat_map(|account| account.storage.iter().map(|(_, word)| *word))
+    }
+
+    /// The slots of an account with their words, in no order.
+    pub(super) fn storage_of(&self, address: Address) -> impl Iterator<Item = (U256, U256)> {
+        self.accounts
+            .get(&address)
+            .into_iter()
+            .flat_map(|account| account.storage.iter().map(|(slot, word)| (*slot, *word)))
+    }
+
+    pub(super) fn mapping_path(&self, slot: U256) -> Option<&MappingPath> {
+        self.mapping_paths.as_ref()?.get(&slot)
+    }
+
+    /// The keys of one word under which a mapping holds something, as far as their paths are known.
+    pub(crate) fn mapping_keys(&self, address: Address, mapping: U256) -> impl Iterator<Item = U256> {
+        let steps =
+            self.storage_of(address).filter_map(|(slot, _)| self.mapping_path(slot)).flat_map(|path| path.iter());
+        steps
+            .filter(move |(parent, key)| *parent == mapping && key.len() == 32)
+            .map(|(_, key)| U256::from_be_slice(key))
+    }
+
+    pub(super) fn with_mapping_paths(mut self, paths: Vec<(U256, MappingPath)>) -> Self {
+        paths.into_iter().for_each(|(slot, path)| self.mapping_paths.get_or_insert_default().insert(slot, path));
+        self
     }
 
     /// Slots that differ between two snapshots: `(address, slot, here, there)`, sorted.
@@ -197,6 +236,7 @@ impl Snapshot {
             cheats: self.cheats.clone(),
             chain: self.chain.clone(),
             chain_id: self.chain_id,
+            mapping_paths: self.mapping_paths.clone(),
         }
     }
 
@@ -364,6 +404,7 @@ impl Snapshot {
             cheats: self.cheats.clone(),
             chain: self.chain.clone(),
             chain_id: self.chain_id,
+            mapping_paths: self.mapping_paths.clone(),
         }
     }
 }

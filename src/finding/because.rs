@@ -23,6 +23,7 @@ pub(super) fn because(harness: &Harness, weight: &Weight, notes: &Notes, compari
     let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
     sentences.extend(notes.breach.iter().map(|breach| breach.loss.clone()));
     sentences.push(told(harness, &weight.grounds, comparison));
+    sentences.extend(notes.annotation.as_ref().and_then(|it| it.parts(harness)));
     if matches!(weight.grounds, Grounds::Wraps(_)) && notes.caveats.is_empty() {
         sentences.push("Every user can do it.".to_owned());
     }

@@ -39,6 +39,7 @@ impl Comparison {
             values.iter().zip(&shorts).filter(|(side, short)| ![*short, &side.value].contains(&&side.expression));
         let told: Vec<String> = told.map(|(side, short)| format!("`{}` is {short}", side.expression)).collect();
         match (operator, &shorts[..]) {
+            (Some(operator), [left, right]) if told.is_empty() => Some(format!("`{left} {operator} {right}`")),
             (Some(operator), [left, right]) => Some(format!("`{left} {operator} {right}`: {}", told.join(", "))),
             _ => (!told.is_empty()).then(|| told.join(", ")),
         }

@@ -188,7 +188,10 @@ fn describe_as_it_is(
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
     let what = breach.map_or_else(|| told_cause(harness, violation.cause), |it| it.title.to_owned());
-    let comparison = compared(harness, &violation, &weight.grounds);
+    let annotation = notes.annotation.as_ref();
+    let what = annotation.and_then(|it| it.title(harness)).unwrap_or(what);
+    let comparison =
+        annotation.map_or_else(|| compared(harness, &violation, &weight.grounds), |it| it.comparison(harness));
     let failing_check = failing_check(harness, executor.observation(), &weight.grounds);
     let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &passed), &violation);
     let finding = Finding {

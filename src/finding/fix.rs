@@ -8,6 +8,7 @@ const FIXES: &[(&str, &str)] = &[
         "access-control",
         "Restrict the function to the accounts that may call it, or run the initializer when the contract is deployed.",
     ),
+    ("annotation", "Correct the code that breaks it, or the annotation if the behaviour is intended."),
     ("arbitrary-jump", "Do not let the caller choose the value of a function pointer."),
     ("arbitrary-write", "Check the index or slot before the write."),
     ("assertion", "Correct the code that leads here. If the condition validates input, use `require`."),

@@ -99,6 +99,12 @@ impl IgnoreComment {
     fn is_about(&self, source: &Source, span: Span) -> bool {
         let (first, last) = (source.lines.line(span.start), source.lines.line(span.end));
         match self.scope {
+            // An annotation is a comment itself, and stands before the code.
+            CommentScope::From(_) | CommentScope::Declaration(_)
+                if span.text(&source.text).starts_with('#') && first == self.line + 1 =>
+            {
+                true
+            }
             CommentScope::On(line) => (first..=last).contains(&line),
             CommentScope::From(line) => first == line,
             CommentScope::Declaration(declaration) => declaration.contains(span),

@@ -2,6 +2,7 @@
 //! exists, and passes once it is gone. Changes to the test file are returned; no file is written.
 
 mod abi;
+mod annotation;
 mod append;
 mod artifacts;
 mod calls;

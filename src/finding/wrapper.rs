@@ -4,7 +4,8 @@ use super::model::Finding;
 use crate::{compile::wrapped_file, harness::Harness, oracle::Violation, project::Level};
 
 /// The oracles whose findings do not depend on who may call a function.
-const ORACLES: [&str; 5] = ["assertion", "compiler-check", "checked-arithmetic", "overflow", "uninitialized-storage"];
+const ORACLES: [&str; 6] =
+    ["annotation", "assertion", "compiler-check", "checked-arithmetic", "overflow", "uninitialized-storage"];
 
 /// Whether a violation says nothing about the project, because a wrapper causes it or contains it.
 pub(super) fn is_caused_by_wrapper(harness: &Harness, violation: &Violation) -> bool {
@@ -20,7 +21,7 @@ impl Finding {
         }
         let most = self.most.max(match self.violation.oracle {
             _ if self.has_real_caller() => Level::Hint,
-            "assertion" => Level::Warning,
+            "annotation" | "assertion" => Level::Warning,
             _ => Level::Information,
         });
         let because =

@@ -385,6 +385,8 @@ impl Harness {
     pub fn executor(&self) -> Executor {
         let mut executor = self.world.executor(&self.programs);
         executor.prefer(self.contract);
+        let stand_ins = self.calls.instances().iter().filter(|it| it.origin == Origin::StandIn);
+        executor.set_stand_ins(stand_ins.map(|it| it.address));
         executor
     }
 

@@ -4,7 +4,7 @@
 use crate::{
     code::Programs,
     compile::Build,
-    evm::{CHEATCODE_ADDRESS, Call, CallTree, Executor, FAILED_SLOT, Observation, Outcome, Snapshot},
+    evm::{CHEATCODE_ADDRESS, Call, CallTree, Check, Executor, FAILED_SLOT, Observation, Outcome, Snapshot},
     harness::Harness,
     world::attacker,
 };
@@ -79,6 +79,10 @@ impl<'a> Execution<'a> {
     /// Whether it used `ecrecover`.
     pub(super) fn recovered(&self) -> bool {
         self.executor.recovered()
+    }
+
+    pub(super) fn checks(&self) -> &[Check] {
+        self.executor.checks()
     }
 
     /// The observation.

@@ -3,6 +3,7 @@
 //! (CONTRIBUTING.md, "Adding an oracle").
 
 mod access_control;
+mod annotation;
 mod arbitrary_jump;
 pub(crate) mod arbitrary_write;
 mod assertion;
@@ -54,6 +55,18 @@ mod weight;
 
 pub use crate::deprecated::oracle::*;
 
+pub(crate) use self::{
+    annotation::ANNOTATION,
+    intent::is_harness,
+    layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
+    layout_collision::LAYOUT_COLLISION,
+    operands::operands,
+    place::{Located, MergedCode, TracedFrames},
+    proof::{BrokenAnnotation, Notes, Proof},
+    set::{SAMPLED, fails_tests, is_stated},
+    triage::callbacks::OpenCall,
+    trial::LastCall,
+};
 pub use self::{
     evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},
     execution::Execution,
@@ -76,17 +89,6 @@ pub use self::{
     violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
     weight::{Grounds, Overwriting, Weight},
-};
-pub(crate) use self::{
-    intent::is_harness,
-    layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
-    layout_collision::LAYOUT_COLLISION,
-    operands::operands,
-    place::{Located, MergedCode, TracedFrames},
-    proof::{Notes, Proof},
-    set::{SAMPLED, is_stated},
-    triage::callbacks::OpenCall,
-    trial::LastCall,
 };
 use crate::project::Config;
 
@@ -118,6 +120,7 @@ static ORACLES: &[&dyn Oracle] = &[
     &blocked_exit::BlockedExit,
     &profit::Profit,
     &signature_replay::SignatureReplay,
+    &annotation::AnnotationHolds,
 ];
 
 /// All oracles.

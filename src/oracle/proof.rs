@@ -5,13 +5,14 @@ use super::evidence::{Evidence, Getter, Replay, StoredWord};
 use super::sentinel::sentinel_near;
 use super::violation::Place;
 use crate::{
-    compile::SourceRange,
-    evm::{FailureKind, Preimage},
+    compile::{ContractId, SourceRange},
+    evm::{FailureKind, Preimage, SlotWrite},
     experiment::{Asset, Compared, Divergence, Law, Relation},
     input::InstanceId,
     project::Level,
+    spec::{AnnotationId, Operand},
 };
-use alloy_primitives::{Log, U256};
+use alloy_primitives::{Address, Log, U256};
 
 /// What triage adds to a finding besides its weight.
 #[derive(Debug, Clone, Default)]
@@ -28,6 +29,21 @@ pub(crate) struct Notes {
     pub(crate) related: Vec<(SourceRange, &'static str)>,
     /// The assertion or call at which a test fails.
     pub(crate) failing_check: Option<SourceRange>,
+    pub(crate) annotation: Option<BrokenAnnotation>,
+}
+
+/// The check in which an annotation was false.
+#[derive(Debug, Clone)]
+pub(crate) struct BrokenAnnotation {
+    pub(crate) id: AnnotationId,
+    pub(crate) account: Address,
+    /// The contract whose code ran, which is not that of the account behind a proxy.
+    pub(crate) contract: ContractId,
+    /// The index of the false clause.
+    pub(crate) clause: usize,
+    pub(crate) operands: Vec<(Operand, U256)>,
+    /// The last write to storage that it reads.
+    pub(crate) write: Option<SlotWrite>,
 }
 
 /// A law that the last call breaks.

@@ -2,6 +2,7 @@
 //! knows the facts that they need together.
 
 use super::{
+    annotation::ANNOTATION,
     execution::Execution,
     interface::{Oracle, WriteGoal},
     place::Places,
@@ -24,7 +25,7 @@ use crate::{
 use std::sync::Arc;
 
 /// The oracles that judge what people state themselves.
-const STATED: [&str; 2] = ["assertion", PROPERTY];
+const STATED: [&str; 3] = ["assertion", PROPERTY, ANNOTATION];
 
 /// The oracles that build attacks around ordinary calls. A fuzzer shows them only a sample of its transactions.
 pub(crate) const SAMPLED: [&str; 5] =
@@ -36,6 +37,11 @@ const UNAUTHORISED: [&str; 6] =
 /// Whether an oracle judges what people state themselves.
 pub(crate) fn is_stated(oracle: &str) -> bool {
     STATED.contains(&oracle)
+}
+
+/// Whether a test in which an oracle finds something fails under forge, too.
+pub(crate) fn fails_tests(oracle: &str) -> bool {
+    is_stated(oracle) && oracle != ANNOTATION
 }
 
 /// The enabled oracles.

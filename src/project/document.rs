@@ -16,9 +16,9 @@ const MAX_CONFIG_MIB: u64 = 4;
 
 /// A value and its line.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct DocumentNode {
+pub(crate) struct DocumentNode {
     /// Counted from 1; `None` in JSON that came over the wire.
-    pub(super) line: Option<usize>,
+    pub(crate) line: Option<usize>,
     pub(super) value: Value,
 }
 
@@ -53,7 +53,7 @@ impl DocumentNode {
     }
 
     /// The items of a list; none for any other value.
-    pub(super) fn items(&self) -> &[Self] {
+    pub(crate) fn items(&self) -> &[Self] {
         match &self.value {
             Value::List(items) => items,
             _ => &[],
@@ -93,7 +93,7 @@ impl DocumentNode {
     }
 
     /// The entries of a table in order; none for any other value.
-    pub(super) fn entries(&self) -> &[(String, Self)] {
+    pub(crate) fn entries(&self) -> &[(String, Self)] {
         match &self.value {
             Value::Table(entries) => entries,
             _ => &[],
@@ -101,7 +101,7 @@ impl DocumentNode {
     }
 
     /// The value under `key`, if this is a table that has one.
-    pub(super) fn get(&self, key: &str) -> Option<&Self> {
+    pub(crate) fn get(&self, key: &str) -> Option<&Self> {
         self.entries().iter().find(|(name, _)| name == key).map(|(_, node)| node)
     }
 
@@ -138,7 +138,7 @@ impl DocumentNode {
     }
 
     /// The text, if this is one.
-    pub(super) fn text(&self) -> Option<&str> {
+    pub(crate) fn text(&self) -> Option<&str> {
         match &self.value {
             Value::Text(text) => Some(text),
             _ => None,

@@ -65,7 +65,6 @@ pub use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
 pub(crate) use self::chain::{ChainConfig, HostAccess};
 use self::{
     boundary::Boundary,
-    document::DocumentNode,
     environment::{Environment, Variables},
     paths::{absolute, resolve},
     remappings::Remappings,
@@ -89,6 +88,7 @@ pub use self::{
     world::{WorldConfig, Written},
 };
 pub(crate) use self::{
+    document::DocumentNode,
     inline::InlineConfig,
     model::ToolSettings,
     nearest::suggestion,

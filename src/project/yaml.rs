@@ -14,7 +14,7 @@ type Mistake = (usize, String);
 
 impl DocumentNode {
     /// Reads the first document of a YAML text. `yes`, `no`, `on` and `off` are booleans, as they are for Echidna.
-    pub(super) fn from_yaml(text: &str) -> Result<Self, Mistake> {
+    pub(crate) fn from_yaml(text: &str) -> Result<Self, Mistake> {
         let mut reader = Reader { parser: Parser::new_from_str(text), anchors: BTreeMap::new(), bytes: 0 };
         Ok(reader.node(0)?.unwrap_or(Self { line: None, value: Value::Nothing }))
     }

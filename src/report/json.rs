@@ -49,6 +49,9 @@ impl Report {
         if !self.tests(result).is_empty() {
             json["tests"] = self.tests(result).iter().map(verdicts::to_json).collect();
         }
+        if !self.annotations(result).is_empty() {
+            json["annotations"] = self.annotations(result).iter().map(|it| it.to_json()).collect();
+        }
         if !functions.is_empty() {
             json["never_succeeded"] =
                 functions.iter().map(|it| json!({ "function": it.function, "revert": it.revert })).collect();

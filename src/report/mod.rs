@@ -2,6 +2,7 @@
 //! not be fuzzed, with the reason. It is a value, made from builds and campaigns during the run. Each output form has its
 //! own file: `text.rs` for people, `json.rs` for programs. A report knows no terminal and writes no file.
 
+mod annotations;
 mod causes;
 mod contract;
 mod count;
@@ -84,6 +85,7 @@ pub struct Report {
     tests: BTreeMap<[String; 3], Vec<TestVerdict>>,
     /// The verdict on each fuzzed contract apart from its findings, by project, file and contract.
     verdicts: BTreeMap<[String; 3], Verdict>,
+    annotations: BTreeMap<[String; 3], Vec<annotations::ReportedAnnotation>>,
     causes: Vec<causes::Cause>,
 }
 
@@ -139,13 +141,16 @@ impl Report {
             never_succeeded: BTreeMap::new(),
             tests: BTreeMap::new(),
             verdicts: BTreeMap::new(),
+            annotations: BTreeMap::new(),
             causes: Vec::new(),
         }
     }
 
-    /// Adds the files that are not part of a build, one problem for each reason.
+    /// Adds the files that are not part of a build, one problem for each reason, and its invalid annotations.
     pub fn add_left_out(&mut self, name: &str, project: &Project, build: &Build) {
         self.errors.extend(build.left_out.iter().map(|reason| Problem::of_left_out(name, project, reason)));
+        self.errors
+            .extend(build.annotation_errors().into_iter().map(|error| Problem::of_annotation(name, build, error)));
     }
 
     /// Adds a contract on which no transaction was run.
@@ -186,6 +191,7 @@ impl Report {
             let (file, name) = survey.harness.build.shown_name(survey.harness.contract);
             let key = [project, file, name].map(str::to_owned);
             self.verdicts.insert(key.clone(), survey.verdict(0, &tests));
+            self.annotations.insert(key.clone(), annotations::ReportedAnnotation::all(&survey));
             self.never_succeeded.insert(key, survey.never_succeeded);
         }
         for of_contract in tests.list.chunk_by(|one, next| one.contract == next.contract) {
@@ -268,6 +274,10 @@ impl Report {
 
     fn tests(&self, contract: &ContractResult) -> &[TestVerdict] {
         self.tests.get(&contract.key()).map_or(&[], Vec::as_slice)
+    }
+
+    fn annotations(&self, contract: &ContractResult) -> &[annotations::ReportedAnnotation] {
+        self.annotations.get(&contract.key()).map_or(&[], Vec::as_slice)
     }
 
     /// Whether a test of a contract fails with a finding, which may have been made through another contract.

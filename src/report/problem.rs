@@ -1,7 +1,7 @@
 //! A [`Problem`] is a reason why something could not be fuzzed, or another remark, with its file.
 
 use crate::{
-    compile::{Build, ContractId, LeftOut, LineIndex},
+    compile::{Build, ContractId, LeftOut, LineIndex, SourceRange},
     finding::IgnoreMistake,
     fuzz::{Event, IdleIgnore, Remark},
     project::{Project, read_text},
@@ -51,6 +51,17 @@ impl Problem {
             line: if is_root { 0 } else { line },
             message: reason.message.clone(),
         }
+    }
+
+    /// The problem of an invalid annotation.
+    pub(super) fn of_annotation(
+        project: &str,
+        build: &Build,
+        ((source, span), message): (SourceRange, String),
+    ) -> Self {
+        let source = build.source(source);
+        let (file, line) = (source.name.clone(), source.lines.line(span.start));
+        Self { kind: ProblemKind::Note, project: project.to_owned(), file, line, message }
     }
 
     /// The problem of a comment that ignores nothing because of a mistake.

@@ -2,6 +2,7 @@
 
 use super::{
     ContractResult, Problem, ProblemKind, Report, ReportedFinding,
+    annotations::ReportedAnnotation,
     count::{counted, rate},
     groups::Group,
     reach::Reach,
@@ -155,9 +156,11 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
         parts.push(counted(found as u64, "finding"));
     }
     let _ = writeln!(text, "{}", parts.join(" · "));
-    if let Some(doubt) = report.doubt(contract) {
+    // The annotations are listed anyway.
+    if let Some(doubt) = report.doubt(contract).filter(|it| !it.label.starts_with("annotation ")) {
         let _ = writeln!(text, "  {}: {doubt}", doubt.label);
     }
+    text.push_str(&ReportedAnnotation::to_text(report.annotations(contract)));
     if report.targeted && contract.not_fuzzed.is_none() {
         let _ = writeln!(text, "  {}", targets(contract));
     }

@@ -16,7 +16,7 @@ mod slot_expression;
 mod span;
 pub(crate) mod storage_layout;
 pub(crate) mod tokens;
-mod tree;
+pub(crate) mod tree;
 mod uninitialized;
 mod upgrade_calls;
 mod wrapper;

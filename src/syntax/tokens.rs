@@ -82,7 +82,7 @@ fn is_word(c: char) -> bool {
 }
 
 /// The length of the string at the start of `text`, quotes included. An unclosed string ends with the line.
-fn string_length(text: &str, quote: char) -> usize {
+pub(crate) fn string_length(text: &str, quote: char) -> usize {
     let mut escaped = false;
     for (at, c) in text.char_indices().skip(1) {
         match c {

@@ -6,15 +6,15 @@ use serde_json::Value;
 
 /// A node with its descendants.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Tree<'a>(&'a Value);
+pub(crate) struct Tree<'a>(&'a Value);
 
 /// A list of nodes. An omitted tuple component is an empty tree.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Trees<'a>(&'a [Value]);
+pub(crate) struct Trees<'a>(&'a [Value]);
 
 /// The kind of a node, with its parts.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Syntax<'a> {
+pub(crate) enum Syntax<'a> {
     Contract(Contract<'a>),
     Function(Function<'a>),
     Modifier(Function<'a>),
@@ -63,13 +63,13 @@ pub(super) enum Syntax<'a> {
 }
 
 impl<'a> Tree<'a> {
-    pub(super) const EMPTY: Self = Self(&Value::Null);
+    pub(crate) const EMPTY: Self = Self(&Value::Null);
 
-    pub(super) fn new(json: &'a Value) -> Self {
+    pub(crate) fn new(json: &'a Value) -> Self {
         Self(json)
     }
 
-    pub(super) fn syntax(self) -> Syntax<'a> {
+    pub(crate) fn syntax(self) -> Syntax<'a> {
         let (child, list, text) = (|key| self.child(key), |key| self.list(key), |key| self.text(key));
         match text("nodeType") {
             "ContractDefinition" => Syntax::Contract(Contract(self)),
@@ -144,7 +144,7 @@ impl<'a> Tree<'a> {
     }
 
     /// The direct children in the compiler's order, without type names and documentation.
-    pub(super) fn children(self) -> impl DoubleEndedIterator<Item = Self> {
+    pub(crate) fn children(self) -> impl DoubleEndedIterator<Item = Self> {
         let fields = self.0.as_object().into_iter().flatten();
         let fields =
             fields.filter(|(key, _)| !matches!(key.as_str(), "documentation" | "typeDescriptions" | "typeName"));
@@ -153,111 +153,119 @@ impl<'a> Tree<'a> {
     }
 
     /// This node and all below it, outer before inner.
-    pub(super) fn descendants(self) -> impl Iterator<Item = Self> {
+    pub(crate) fn descendants(self) -> impl Iterator<Item = Self> {
         let mut stack = vec![self];
         std::iter::from_fn(move || stack.pop().inspect(|node| stack.extend(node.children().rev())))
     }
 
     /// The definitions that stand directly in a source or contract.
-    pub(super) fn definitions(self) -> impl Iterator<Item = Self> {
+    pub(crate) fn definitions(self) -> impl Iterator<Item = Self> {
         self.list("nodes").iter()
     }
 
-    pub(super) fn exists(self) -> bool {
+    pub(crate) fn exists(self) -> bool {
         self.0.is_object()
     }
 
-    pub(super) fn span(self) -> Option<Span> {
+    pub(crate) fn span(self) -> Option<Span> {
         Span::of_src(self.text("src"))
     }
 
     /// The compiler's id, unique among the sources that were compiled together.
-    pub(super) fn id(self) -> Option<i64> {
+    pub(crate) fn id(self) -> Option<i64> {
         self.0["id"].as_i64()
     }
 
     /// The id of the declaration that a name refers to.
-    pub(super) fn referenced(self) -> Option<i64> {
+    pub(crate) fn referenced(self) -> Option<i64> {
         self.0["referencedDeclaration"].as_i64()
     }
 
     /// The name of a definition or an identifier.
-    pub(super) fn name(self) -> &'a str {
+    pub(crate) fn name(self) -> &'a str {
         self.text("name")
     }
 
     /// `b` for both `b` and `a.b`.
-    pub(super) fn last_name(self) -> &'a str {
+    pub(crate) fn last_name(self) -> &'a str {
         self.0["memberName"].as_str().unwrap_or_else(|| self.name())
     }
 
     /// The name of a type with that of its contract: `Vault.Position`.
-    pub(super) fn canonical_name(self) -> &'a str {
+    pub(crate) fn canonical_name(self) -> &'a str {
         self.0["canonicalName"].as_str().unwrap_or_else(|| self.name())
     }
 
     /// The type of an expression or variable, as in the compiler's messages.
-    pub(super) fn ty(self) -> &'a str {
+    pub(crate) fn ty(self) -> &'a str {
         self.child("typeDescriptions").text("typeString")
     }
 
-    pub(super) fn type_identifier(self) -> &'a str {
+    /// The type of a variable with its data location, which the name of a declaration's type lacks.
+    pub(crate) fn located_ty(self) -> String {
+        let ends = [("_memory_ptr", " memory"), ("_calldata_ptr", " calldata"), ("_storage_ptr", " storage pointer")];
+        let location =
+            ends.iter().find(|(end, name)| self.type_identifier().ends_with(end) && !self.ty().ends_with(name));
+        format!("{}{}", self.ty(), location.map_or("", |it| it.1))
+    }
+
+    pub(crate) fn type_identifier(self) -> &'a str {
         self.child("typeDescriptions").text("typeIdentifier")
     }
 
     /// The type of a variable, as it is written.
-    pub(super) fn type_name(self) -> Self {
+    pub(crate) fn type_name(self) -> Self {
         self.child("typeName")
     }
 
     /// The operator of an operation or assignment.
-    pub(super) fn operator(self) -> &'a str {
+    pub(crate) fn operator(self) -> &'a str {
         self.text("operator")
     }
 
     /// The selector of an external function or getter, from 0.6 on.
-    pub(super) fn selector(self) -> Option<[u8; 4]> {
+    pub(crate) fn selector(self) -> Option<[u8; 4]> {
         u32::from_str_radix(self.text("functionSelector"), 16).ok().map(u32::to_be_bytes)
     }
 
     /// Whether a function or variable is `public` or `external`.
-    pub(super) fn is_public(self) -> bool {
+    pub(crate) fn is_public(self) -> bool {
         matches!(self.text("visibility"), "public" | "external")
     }
 
     /// The NatSpec comment, which is a plain string before 0.6.3.
-    pub(super) fn documentation(self) -> &'a str {
+    pub(crate) fn documentation(self) -> &'a str {
         self.0["documentation"].as_str().unwrap_or_else(|| self.child("documentation").text("text"))
     }
 
     /// The expression without enclosing parentheses.
-    pub(super) fn bare(self) -> Self {
+    pub(crate) fn bare(self) -> Self {
         self.list("components").only().map_or(self, Self::bare)
     }
 
     /// `a` in `a.b` and `a{value: 1}`.
-    pub(super) fn receiver(self) -> Self {
+    pub(crate) fn receiver(self) -> Self {
         match self.syntax() {
             Syntax::Member { base, .. } | Syntax::CallOptions { callee: base } => base,
             _ => Self::EMPTY,
         }
     }
 
-    pub(super) fn as_call(self) -> Option<Call<'a>> {
+    pub(crate) fn as_call(self) -> Option<Call<'a>> {
         if let Syntax::Call(call) = self.syntax() { Some(call) } else { None }
     }
 
-    pub(super) fn as_variable(self) -> Option<Variable<'a>> {
+    pub(crate) fn as_variable(self) -> Option<Variable<'a>> {
         if let Syntax::Variable(variable) = self.syntax() { Some(variable) } else { None }
     }
 
     /// A literal of Solidity or Yul.
-    pub(super) fn as_literal(self) -> Option<Literal<'a>> {
+    pub(crate) fn as_literal(self) -> Option<Literal<'a>> {
         if let Syntax::Literal(literal) | Syntax::YulLiteral(literal) = self.syntax() { Some(literal) } else { None }
     }
 
     /// The expressions that an assignment, `++`, `--`, `delete`, `push` or `pop` changes.
-    pub(super) fn written(self) -> Vec<Self> {
+    pub(crate) fn written(self) -> Vec<Self> {
         match self.syntax() {
             Syntax::Assignment { left, .. } => match left.syntax() {
                 Syntax::Tuple(parts) => parts.iter().collect(),
@@ -273,13 +281,51 @@ impl<'a> Tree<'a> {
     }
 
     /// An lvalue and what it is a part of: `a.b[i]`, `a.b`, `a`.
-    pub(super) fn access_path(self) -> impl Iterator<Item = Self> {
+    pub(crate) fn access_path(self) -> impl Iterator<Item = Self> {
         std::iter::successors(Some(self), |part| match part.syntax() {
             Syntax::Member { base, .. } | Syntax::Index { base, .. } => Some(base),
             Syntax::Tuple(parts) => Some(parts.get(0)),
             Syntax::Call(call) if call.callee.last_name() == "push" => Some(call.callee.receiver()),
             _ => None,
         })
+    }
+
+    /// Whether it is a statement of Solidity.
+    pub(crate) fn is_statement(self) -> bool {
+        let kind = self.text("nodeType");
+        self.is_block()
+            || kind.ends_with("Statement") && !kind.starts_with("Yul")
+            || matches!(kind, "Return" | "Break" | "Continue" | "Throw" | "InlineAssembly")
+    }
+
+    pub(crate) fn is_block(self) -> bool {
+        matches!(self.text("nodeType"), "Block" | "UncheckedBlock")
+    }
+
+    pub(crate) fn is_expression_statement(self) -> bool {
+        self.text("nodeType") == "ExpressionStatement"
+    }
+
+    /// The body of a function, a modifier or a loop.
+    pub(crate) fn body(self) -> Self {
+        self.child("body")
+    }
+
+    /// The statements before and behind the condition of a `for`.
+    pub(crate) fn loop_head(self) -> [Self; 2] {
+        ["initializationExpression", "loopExpression"].map(|key| self.child(key))
+    }
+
+    /// The variables that a declaration statement or a parameter list brings into scope.
+    pub(crate) fn declares(self) -> impl Iterator<Item = Self> {
+        let parameters =
+            self.list(if self.text("nodeType") == "ParameterList" { "parameters" } else { "declarations" });
+        parameters.iter().filter(|variable| variable.exists())
+    }
+
+    /// `pure`, `view`, `nonpayable` or `payable`, for a function.
+    pub(crate) fn mutability(self) -> &'a str {
+        self.text("stateMutability")
     }
 
     fn child(self, key: &str) -> Self {
@@ -300,19 +346,19 @@ impl<'a> Tree<'a> {
 }
 
 impl<'a> Trees<'a> {
-    pub(super) fn iter(self) -> impl DoubleEndedIterator<Item = Tree<'a>> {
+    pub(crate) fn iter(self) -> impl DoubleEndedIterator<Item = Tree<'a>> {
         self.0.iter().map(Tree)
     }
 
-    pub(super) fn count(self) -> usize {
+    pub(crate) fn count(self) -> usize {
         self.0.len()
     }
 
-    pub(super) fn get(self, index: usize) -> Tree<'a> {
+    pub(crate) fn get(self, index: usize) -> Tree<'a> {
         self.0.get(index).map_or(Tree::EMPTY, Tree)
     }
 
-    pub(super) fn only(self) -> Option<Tree<'a>> {
+    pub(crate) fn only(self) -> Option<Tree<'a>> {
         (self.count() == 1).then(|| self.get(0))
     }
 }
@@ -332,10 +378,10 @@ pub enum ContractKind {
 
 /// A contract, interface or library.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Contract<'a>(Tree<'a>);
+pub(crate) struct Contract<'a>(Tree<'a>);
 
 impl<'a> Contract<'a> {
-    pub(super) fn kind(self) -> ContractKind {
+    pub(crate) fn kind(self) -> ContractKind {
         match self.0.text("contractKind") {
             "interface" => ContractKind::Interface,
             "library" => ContractKind::Library,
@@ -345,23 +391,23 @@ impl<'a> Contract<'a> {
     }
 
     /// The names of the direct bases, without the qualifier of `Module.Base`.
-    pub(super) fn bases(self) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn bases(self) -> impl Iterator<Item = &'a str> {
         self.0.list("baseContracts").iter().filter_map(|base| base.child("baseName").name().rsplit('.').next())
     }
 
     /// The ids of the contract and all its bases, the most derived first.
-    pub(super) fn linearized(self) -> impl DoubleEndedIterator<Item = i64> {
+    pub(crate) fn linearized(self) -> impl DoubleEndedIterator<Item = i64> {
         self.0.list("linearizedBaseContracts").iter().filter_map(|id| id.0.as_i64())
     }
 }
 
 /// A function or modifier.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Function<'a>(Tree<'a>);
+pub(crate) struct Function<'a>(Tree<'a>);
 
 impl<'a> Function<'a> {
     /// Its name, or else `constructor`, `receive` or `fallback`.
-    pub(super) fn label(self) -> &'a str {
+    pub(crate) fn label(self) -> &'a str {
         match (self.0.name(), self.0.text("kind")) {
             ("", _) if self.is_constructor() => "constructor",
             ("", "") => "fallback",
@@ -370,71 +416,71 @@ impl<'a> Function<'a> {
     }
 
     /// Also true of a constructor that is named after its contract.
-    pub(super) fn is_constructor(self) -> bool {
+    pub(crate) fn is_constructor(self) -> bool {
         self.0.text("kind") == "constructor" || self.0.flag("isConstructor")
     }
 
-    pub(super) fn parameters(self) -> Trees<'a> {
+    pub(crate) fn parameters(self) -> Trees<'a> {
         self.0.child("parameters").list("parameters")
     }
 
-    pub(super) fn returns(self) -> Trees<'a> {
+    pub(crate) fn returns(self) -> Trees<'a> {
         self.0.child("returnParameters").list("parameters")
     }
 
-    pub(super) fn modifiers(self) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn modifiers(self) -> impl Iterator<Item = &'a str> {
         self.0.list("modifiers").iter().map(|invocation| invocation.child("modifierName").name())
     }
 
-    pub(super) fn statements(self) -> Trees<'a> {
+    pub(crate) fn statements(self) -> Trees<'a> {
         self.0.child("body").list("statements")
     }
 }
 
 /// A variable, parameter or struct member.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Variable<'a>(Tree<'a>);
+pub(crate) struct Variable<'a>(Tree<'a>);
 
 impl<'a> Variable<'a> {
-    pub(super) fn is_state(self) -> bool {
+    pub(crate) fn is_state(self) -> bool {
         self.0.flag("stateVariable")
     }
 
-    pub(super) fn is_constant(self) -> bool {
+    pub(crate) fn is_constant(self) -> bool {
         self.0.flag("constant")
     }
 
     /// Whether a state variable takes a slot, in storage or transient storage.
-    pub(super) fn has_slot(self) -> bool {
+    pub(crate) fn has_slot(self) -> bool {
         !self.is_constant() && self.0.text("mutability") != "immutable"
     }
 
-    pub(super) fn is_transient(self) -> bool {
+    pub(crate) fn is_transient(self) -> bool {
         self.0.text("storageLocation") == "transient"
     }
 
     /// Whether it is declared `storage`.
-    pub(super) fn is_pointer(self) -> bool {
+    pub(crate) fn is_pointer(self) -> bool {
         self.0.text("storageLocation") == "storage"
     }
 
     /// The initial value of a state variable or constant.
-    pub(super) fn value(self) -> Tree<'a> {
+    pub(crate) fn value(self) -> Tree<'a> {
         self.0.child("value")
     }
 }
 
 /// Anything of the form `f(x)`.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Call<'a> {
-    pub(super) kind: CallKind,
-    pub(super) callee: Tree<'a>,
-    pub(super) arguments: Trees<'a>,
-    pub(super) node: Tree<'a>,
+pub(crate) struct Call<'a> {
+    pub(crate) kind: CallKind,
+    pub(crate) callee: Tree<'a>,
+    pub(crate) arguments: Trees<'a>,
+    pub(crate) node: Tree<'a>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum CallKind {
+pub(crate) enum CallKind {
     Function,
     Conversion,
     Struct,
@@ -442,57 +488,57 @@ pub(super) enum CallKind {
 
 impl<'a> Call<'a> {
     /// The arguments of `f({a: 1})`.
-    pub(super) fn named_arguments(self) -> impl Iterator<Item = (&'a str, Tree<'a>)> {
+    pub(crate) fn named_arguments(self) -> impl Iterator<Item = (&'a str, Tree<'a>)> {
         self.node.list("names").iter().filter_map(|name| name.0.as_str()).zip(self.arguments.iter())
     }
 
     /// Whether the receiver is the first argument, through `using … for`.
-    pub(super) fn is_attached(self) -> bool {
+    pub(crate) fn is_attached(self) -> bool {
         ["$bound_to$", "$attached_to$"].iter().any(|mark| self.callee.type_identifier().contains(mark))
     }
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Literal<'a>(Tree<'a>);
+pub(crate) struct Literal<'a>(Tree<'a>);
 
 impl<'a> Literal<'a> {
     /// The digits of a number or the content of a string.
-    pub(super) fn value(self) -> &'a str {
+    pub(crate) fn value(self) -> &'a str {
         self.0.text("value")
     }
 
     /// The digits of a number that has no unit such as `ether`.
-    pub(super) fn number(self) -> Option<&'a str> {
+    pub(crate) fn number(self) -> Option<&'a str> {
         (self.0.text("kind") == "number" && self.0.text("subdenomination").is_empty()).then(|| self.value())
     }
 
-    pub(super) fn string(self) -> Option<&'a str> {
+    pub(crate) fn string(self) -> Option<&'a str> {
         (self.0.text("kind") == "string").then(|| self.value())
     }
 
     /// The bytes of any kind of string, in hex.
-    pub(super) fn hex(self) -> Option<&'a str> {
+    pub(crate) fn hex(self) -> Option<&'a str> {
         (!matches!(self.0.text("kind"), "number" | "bool")).then(|| self.0.text("hexValue"))
     }
 }
 
 /// A block of inline assembly.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Assembly<'a>(Tree<'a>);
+pub(crate) struct Assembly<'a>(Tree<'a>);
 
 impl<'a> Assembly<'a> {
     /// Its tree, from 0.6 on.
-    pub(super) fn yul(self) -> Tree<'a> {
+    pub(crate) fn yul(self) -> Tree<'a> {
         self.0.child("AST")
     }
 
     /// Its text, before 0.6.
-    pub(super) fn text(self) -> &'a str {
+    pub(crate) fn text(self) -> &'a str {
         self.0.text("operations")
     }
 
     /// Whether an identifier in it is the `.slot` of a Solidity variable.
-    pub(super) fn is_slot(self, identifier: Tree<'_>) -> bool {
+    pub(crate) fn is_slot(self, identifier: Tree<'_>) -> bool {
         let mut references = self.0.list("externalReferences").iter();
         references.any(|reference| reference.flag("isSlot") && reference.text("src") == identifier.text("src"))
     }

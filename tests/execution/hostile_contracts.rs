@@ -88,6 +88,12 @@ fn what_a_chain_would_not_take_is_fuzzed_and_told() {
     );
     assert!(ended.errors[1].starts_with("Starts: its init code has 5") && ended.errors[1].contains("EIP-3860"));
     assert_eq!(found(&ended), [("Big".to_owned(), 4), ("Starts".to_owned(), 6)]);
+    // Annotations are not deployed.
+    let mut annotated = Sandbox::new(&format!(
+        "//- foundry.toml\n[profile.default]\nsrc = '.'\noptimizer = true\n//- A.sol\npragma solidity ^0.8.20;\n\
+         contract Small {{\n/// #if_succeeds keccak256(\"{long}\") != keccak256(abi.encode(x, \"{long}\"));\nfunction f(uint x) external {{}} }}"
+    ));
+    assert_eq!(fuzz_build(&annotated.build(), &Config::default(), 1, 100).errors, [] as [&str; 0]);
     // Nobody deploys what was compiled without the optimizer.
     let ended = fuzz(&contracts, 4_000);
     assert_eq!(ended.errors, [] as [&str; 0]);

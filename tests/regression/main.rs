@@ -3,6 +3,7 @@
 
 #![cfg(unix)]
 
+mod annotations;
 mod contracts;
 mod exploits;
 mod inherited;

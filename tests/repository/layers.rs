@@ -8,11 +8,12 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
-const LAYERS: [&str; 20] = [
+const LAYERS: [&str; 22] = [
     "tuning",
     "budget",
     "syntax",
     "project",
+    "spec",
     "compile",
     "code",
     "evm",
@@ -28,6 +29,7 @@ const LAYERS: [&str; 20] = [
     "search",
     "diff",
     "fuzz",
+    "suggest",
     "report",
 ];
 

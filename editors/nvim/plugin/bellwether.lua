@@ -22,6 +22,8 @@ vim.api.nvim_create_user_command('Bellwether', function(call)
   end
 end, { nargs = 1, complete = names, desc = 'Bellwether: pause, resume, clear, tests, targets, unaccept, coverage, restart, stop, status, log' })
 
+require('bellwether.annotations').setup()
+
 local group = vim.api.nvim_create_augroup('bellwether', {})
 
 vim.api.nvim_create_autocmd('LspAttach', {

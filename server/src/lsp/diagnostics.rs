@@ -65,6 +65,9 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
         // Messages about no particular file go to the log.
         let placed = compiled.build.diagnostics.iter().filter(|said| said.file != compiled.project.root);
         files.extend(placed.map(|said| said.file.clone()));
+        files.extend(
+            compiled.build.annotation_errors().iter().map(|((id, _), _)| compiled.build.source(*id).path.clone()),
+        );
         files.extend(compiled.project.warnings.iter().filter_map(|warning| warning.file.clone()));
     }
     files.extend(results.behaviour.iter().flat_map(|it| &it.1.edits).map(|it| it.edit.source.path.clone()));
@@ -113,6 +116,7 @@ impl DiagnosticsContext<'_> {
         if let Some(compiled) = &results.compiled {
             let said = by_file.said.get(path).into_iter().flatten().filter(|said| is_wanted(compiled, said));
             diagnostics.extend(said.filter_map(|said| self.of_compiler(compiled, said)));
+            diagnostics.extend(self.of_invalid_annotations(compiled, path));
             let warnings = compiled.project.warnings.iter().filter(|warning| warning.file.as_deref() == Some(path));
             let severity = DiagnosticSeverity::WARNING;
             diagnostics.extend(
@@ -221,6 +225,15 @@ impl DiagnosticsContext<'_> {
         let span = Span::new((start + indent) as u32, (start + written.trim_end().len()) as u32);
         let range = self.documents.locate(path, text, span, None)?.unedited()?;
         Some(Diagnostic { range, ..shown })
+    }
+
+    /// The errors in a file's annotations, except in those that are being edited.
+    fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> impl Iterator<Item = Diagnostic> {
+        compiled.build.annotation_errors().into_iter().filter_map(move |((source, span), message)| {
+            let source = Some(compiled.build.source(source)).filter(|it| it.path == path)?;
+            let range = self.documents.locate(path, &source.text, span, None)?.unedited()?;
+            Some(Diagnostic { range, ..ours(None, DiagnosticSeverity::ERROR, message) })
+        })
     }
 
     /// The diagnostic of a changed line that was not reached; `None` while the line is being edited.

@@ -14,7 +14,7 @@ use std::{
     path::{Path, PathBuf},
     sync::Arc,
 };
-use tower_lsp_server::ls_types::{Range, TextDocumentContentChangeEvent, Uri};
+use tower_lsp_server::ls_types::{Position, Range, TextDocumentContentChangeEvent, Uri};
 
 /// Edits that are tracked of one document; chosen by hand. With more, places are found by a comparison of the two texts.
 const MAX_EDITS: usize = 1_000;
@@ -213,6 +213,13 @@ impl Documents {
     /// The text at this path, if it is open.
     pub(super) fn get(&self, path: &Path) -> Option<&Document> {
         self.open.get(path).map(|document| &**document)
+    }
+
+    /// The text of a line of an open document, up to a position.
+    pub(super) fn line_before(&self, path: &Path, at: Position) -> Option<String> {
+        let text = &self.get(path)?.text;
+        let [start, end] = [Position::new(at.line, 0), at].map(|it| self.encoding.offset(text, it));
+        Some(text.get_byte_slice(start..end)?.to_string())
     }
 
     /// The address of a file, as the client writes it if the file is open.

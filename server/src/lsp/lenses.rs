@@ -68,6 +68,7 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let tests = file.of_tests();
     let is_test = |lens: &Lens<'_>| tests.iter().any(|test| test.subject == lens.subject);
     let functions = Vec::from_iter(file.of_functions().into_iter().filter(|lens| !is_test(lens)));
+    let lenses = lenses.chain(file.of_annotations());
     lenses.chain(functions).chain(tests).map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens }).collect()
 }
 
@@ -146,8 +147,16 @@ impl<'a> File<'a> {
             }
         }
         let lens = |(span, (source, surveys)): (Span, (&'a Source, InContracts<'a>))| {
-            let here =
-                Found::of(self.findings.iter().filter(|it| it.path == self.path && span.contains(it.span)).copied());
+            let is_blamed = |it: &Finding| {
+                it.annotated_function()
+                    .is_some_and(|(id, at)| at == span && it.harness.build.source(id).path == self.path)
+            };
+            let here = Found::of(
+                self.findings
+                    .iter()
+                    .filter(|it| it.path == self.path && span.contains(it.span) || is_blamed(it))
+                    .copied(),
+            );
             let (contract, function) =
                 most_telling(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
             let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
@@ -156,6 +165,31 @@ impl<'a> File<'a> {
             Some(Lens { finding, ..Lens::above(source, span, title, words::explanation(&verdict)) })
         };
         functions.into_iter().filter_map(lens).collect()
+    }
+
+    /// The lenses above annotations.
+    fn of_annotations(&self) -> Vec<Lens<'a>> {
+        let mut lenses = BTreeMap::new();
+        for contract in self.measured.survey.contracts.iter().filter(|it| it.executions > 0) {
+            let build = &contract.harness.build;
+            for annotation in contract.annotations().into_iter().filter(|it| build.source(it.range.0).path == self.path)
+            {
+                let (source, span) = (build.source(annotation.range.0), annotation.range.1);
+                let found = Found::of(
+                    self.findings.iter().filter(|it| it.path == self.path && span.contains(it.span)).copied(),
+                );
+                let (title, explanation) = words::of_annotation(&annotation, found.serious);
+                // It is stale once the annotated function or contract is edited.
+                let code =
+                    source.ast.function_at(annotation.subject).or_else(|| source.ast.contract_at(annotation.subject));
+                let subject = code.map_or(span, |it| Span::new(span.start.min(it.span.start), it.span.end));
+                lenses.insert(
+                    span,
+                    Lens { subject, finding: found.first, ..Lens::above(source, span, title, explanation) },
+                );
+            }
+        }
+        lenses.into_values().collect()
     }
 
     /// The lenses above tests. A test that several contracts inherit shows its worst result.

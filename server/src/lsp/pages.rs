@@ -11,12 +11,14 @@ use tower_lsp_server::ls_types::Uri;
 
 /// The pages by their paths below `docs`: those of the oracles, and those that they link to.
 const PAGES: &[(&str, &str)] = &[
+    ("annotations.md", include_str!("../../../docs/annotations.md")),
     ("experiments.md", include_str!("../../../docs/experiments.md")),
     ("properties.md", include_str!("../../../docs/properties.md")),
     ("search.md", include_str!("../../../docs/search.md")),
     ("settings.md", include_str!("../../../docs/settings.md")),
     ("oracles/README.md", include_str!("../../../docs/oracles/README.md")),
     ("oracles/access-control.md", include_str!("../../../docs/oracles/access-control.md")),
+    ("oracles/annotation.md", include_str!("../../../docs/oracles/annotation.md")),
     ("oracles/arbitrary-jump.md", include_str!("../../../docs/oracles/arbitrary-jump.md")),
     ("oracles/arbitrary-write.md", include_str!("../../../docs/oracles/arbitrary-write.md")),
     ("oracles/assertion.md", include_str!("../../../docs/oracles/assertion.md")),

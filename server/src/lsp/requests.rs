@@ -4,6 +4,7 @@
 mod behaviour_actions;
 pub(super) mod code_action;
 pub(super) mod code_lens;
+pub(super) mod completion;
 pub(super) mod coverage;
 pub(super) mod execute_command;
 mod file_edits;

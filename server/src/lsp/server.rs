@@ -12,6 +12,7 @@ use super::{
     requests::{
         code_action::code_actions,
         code_lens::code_lenses,
+        completion::completions,
         coverage::{CoverageParams, coverage},
         execute_command::execute_command,
         finding::{self, FindingParams, Trace},
@@ -34,10 +35,11 @@ use tower_lsp_server::{
     LanguageServer,
     jsonrpc::{Error, Result},
     ls_types::{
-        CodeAction, CodeActionParams, CodeActionResponse, CodeLens, CodeLensParams, DidChangeConfigurationParams,
-        DidChangeTextDocumentParams, DidChangeWatchedFilesParams, DidChangeWorkspaceFoldersParams,
-        DidCloseTextDocumentParams, DidOpenTextDocumentParams, DidSaveTextDocumentParams, ExecuteCommandParams, Hover,
-        HoverParams, InitializeParams, InitializeResult, InitializedParams, InlayHint, InlayHintParams, Uri,
+        CodeAction, CodeActionParams, CodeActionResponse, CodeLens, CodeLensParams, CompletionParams,
+        CompletionResponse, DidChangeConfigurationParams, DidChangeTextDocumentParams, DidChangeWatchedFilesParams,
+        DidChangeWorkspaceFoldersParams, DidCloseTextDocumentParams, DidOpenTextDocumentParams,
+        DidSaveTextDocumentParams, ExecuteCommandParams, Hover, HoverParams, InitializeParams, InitializeResult,
+        InitializedParams, InlayHint, InlayHintParams, Uri,
     },
 };
 
@@ -198,6 +200,11 @@ impl LanguageServer for Server {
         let at = params.text_document_position_params;
         self.look(&at.text_document.uri);
         self.read(move |view| hover(view, &path_of(&at.text_document.uri)?, at.position)).await
+    }
+
+    async fn completion(&self, params: CompletionParams) -> Result<Option<CompletionResponse>> {
+        let at = params.text_document_position;
+        self.read(move |view| completions(view, &path_of(&at.text_document.uri)?, at.position)).await
     }
 
     async fn code_action(&self, params: CodeActionParams) -> Result<Option<CodeActionResponse>> {

@@ -26,3 +26,4 @@ mod reach;
 mod replay;
 mod report_schema;
 mod reports;
+mod suggest;

@@ -9,6 +9,7 @@ mod raw;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod annotations;
 mod behaviour;
 mod clients;
 mod compilers;

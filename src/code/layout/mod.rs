@@ -16,7 +16,7 @@ pub use compare::{Change, ChangeKind};
 pub(crate) use deployed::Declarers;
 pub use leaves::{Clash, GetterArgument, Leaf};
 pub use locate::{Derivation, DerivationStep, MAX_STEPS, Part};
-pub(super) use model::Field;
+pub(crate) use model::Field;
 pub use model::Layout;
 pub(crate) use namespaces::named_layout;
 pub(crate) use read::Lineage;

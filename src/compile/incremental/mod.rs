@@ -144,7 +144,7 @@ impl IncrementalCompiler {
         let names = graph
             .files
             .values()
-            .map(|file| self.names.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::read(&file.text))));
+            .map(|file| self.names.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::of(file))));
         let names = names.collect();
         let (mut compilation, mut units) = self.compiler.begin(project, &graph);
         let (inlining, tests) = self.inlining(project, &graph, names, &units);
@@ -225,7 +225,7 @@ impl IncrementalCompiler {
             self.unanswered.clear();
         }
         let read = graph.files.values().map(|file| {
-            let names = known.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::read(&file.text)));
+            let names = known.get(&file.digest).cloned().unwrap_or_else(|| Arc::new(Names::of(file)));
             self.names.insert(file.digest.clone(), names.clone());
             names
         });

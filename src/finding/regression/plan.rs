@@ -2,7 +2,7 @@
 //! calls with their times, and the failure that the last call must not show.
 
 use super::{
-    artifacts,
+    annotation, artifacts,
     calls::{Writer, instance_name},
     deployments,
     error::RegressionError,
@@ -29,8 +29,9 @@ use crate::{
         CallId, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
         print::{on_one_line, solidity_string},
     },
-    oracle::{Cause, Evidence, Expected, Getter, is_stated},
+    oracle::{BrokenAnnotation, Cause, Evidence, Expected, Getter, is_stated},
     project::{Layout, Project, SolcChoice},
+    spec::Kind,
     syntax::tokens::pragmas,
     world::{ACTORS, Actor},
 };
@@ -82,7 +83,13 @@ impl Plan {
         let replay =
             Replayed::of(&finding.harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
         let law = finding.notes.breach.as_ref().and_then(|breach| breach.law.clone()).map(Assertion::Obeys);
+        let annotation = finding.notes.annotation.as_ref();
+        let is_on_write = |it: &&BrokenAnnotation| {
+            it.written(&finding.harness).is_some_and(|it| matches!(it.kind, Kind::IfUpdated(_) | Kind::IfAssigned(..)))
+        };
+        let stored = annotation.filter(is_on_write).and_then(|it| it.stored(&replay.last));
         let evidence = match finding.stored {
+            None if annotation.is_some() => stored.unwrap_or(Evidence::Broken(Expected::True)),
             None if law.is_some() => Evidence::Broken(Expected::True),
             Some(stored) => Evidence::Reads(stored),
             None => replay.evidence(finding)?,
@@ -223,6 +230,14 @@ impl Plan {
             Provider::Source(id) => (name, import_path(path, &harness.build.source(id).path)),
             Provider::SupportFile => (name, suite.support.clone()),
         };
+        let pin = match finding.and_then(|it| Some((it, it.notes.annotation.as_ref()?))) {
+            Some(broken) if matches!(evidence, Evidence::Broken(_)) => Some(
+                annotation::pin(broken, &replay.last, &message, &|account| writer.address(account))
+                    .map_err(|why| RegressionError::NotVisible { why })?,
+            ),
+            _ => (finding.is_none() || !assertions.is_empty())
+                .then(|| Pin::new(assertions, &message, |account| writer.address(account))),
+        };
         let test = Test {
             imports: imports.into_iter().map(provided).collect(),
             name,
@@ -235,8 +250,7 @@ impl Plan {
             subject: subject(&writer, evidence, calls.last())?,
             question,
             calls,
-            pin: (finding.is_none() || !assertions.is_empty())
-                .then(|| Pin::new(assertions, &message, |account| writer.address(account))),
+            pin,
             message,
             variables: writer.variables,
             abi: writer.abi.into_inner(),

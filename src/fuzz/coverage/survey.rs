@@ -13,6 +13,7 @@ use crate::{
             Session,
             call_records::{CallRecord, MANY_CALLS},
             successes::{Ran, Successes},
+            tallies::Tallies,
             worlds::Worlds,
         },
         target::{At, asserting},
@@ -70,6 +71,8 @@ pub struct ContractSurvey {
     pub(crate) passed: BTreeSet<SourceRange>,
     /// The definitions of those that ran in a test's `setUp()`.
     pub(crate) set_up: BTreeSet<SourceRange>,
+    /// The checks of annotations in all sessions.
+    pub(crate) tallies: Arc<Tallies>,
     /// What else can be asked about it, as long as it is fuzzed, in the world in which most of it was reached.
     pub(crate) session: Weak<Session>,
 }
@@ -149,16 +152,18 @@ impl Survey {
         let programs = newest.harness.programs.clone();
         let is_newest = |session: &Session| Arc::ptr_eq(&session.harness.programs, &programs);
         let mut survey = Self::default();
-        let (mut runners, mut successes) = (Runners::new(), Successes::default());
+        let (mut runners, mut successes, mut tallies) = (Runners::new(), Successes::default(), Tallies::default());
         for session in all().filter(|session| is_newest(session)) {
             successes.merge(&session.shared.successes());
+            tallies.merge(&session.shared.tallies());
             for id in session.harness.code() {
                 survey.add(session, *id, outlines);
                 runners.entry(*id).or_default().push((session.harness.contract, session.coverage.alone()));
             }
         }
+        let tallies = Arc::new(tallies);
         for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
-            survey.contracts.push(worlds.survey(&survey.programs, &runners, &successes, outlines));
+            survey.contracts.push(worlds.survey(&survey.programs, &runners, (&successes, &tallies), outlines));
         }
         survey
     }
@@ -266,7 +271,7 @@ impl Worlds<'_> {
         &self,
         programs: &BTreeMap<ProgramId, ProgramSurvey>,
         runners: &Runners<'_>,
-        successes: &Successes,
+        (successes, tallies): (&Successes, &Arc<Tallies>),
         outlines: &Outlines,
     ) -> ContractSurvey {
         let harness = &self.first().harness;
@@ -319,6 +324,7 @@ impl Worlds<'_> {
             untried,
             passed,
             set_up,
+            tallies: tallies.clone(),
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),
             session: Arc::downgrade(self.farthest()),

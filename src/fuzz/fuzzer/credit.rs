@@ -41,6 +41,9 @@ impl Credit {
         transaction: Option<&Transaction>,
         outcome: &Outcome,
     ) {
+        if !executor.checks().is_empty() {
+            session.shared.tallies().add(executor.checks());
+        }
         let is_test = transaction.is_some_and(|it| session.harness.calls.property(it.call).is_some());
         let is_own_success = outcome.status == Status::Success && !is_test;
         let edges = executor.observation().edges ^ (executor.returned().len() as u64) << 1 ^ u64::from(is_own_success);

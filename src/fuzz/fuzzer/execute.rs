@@ -15,7 +15,7 @@ use crate::{
     fuzz::session::Session,
     harness::{Action, Harness, HarnessKind},
     input::{CallId, CallTable, InstanceId, PropertyKind, Transaction},
-    oracle::{SAMPLED, WriteGoal, is_stated},
+    oracle::{SAMPLED, WriteGoal, fails_tests, is_stated},
     search::KeepState,
     world::{foundry::as_forge_calls, is_deployer},
 };
@@ -158,7 +158,7 @@ impl Context {
             if !session.harness.calls.allows(transaction) {
                 continue;
             }
-            if is_stated(violation.oracle) {
+            if fails_tests(violation.oracle) {
                 let id = || finding_id(&session.harness, &violation);
                 self.records.note_violation(transaction.call, violation, executor.observation(), id);
                 self.invariants.note_violation(transaction.call, violation);

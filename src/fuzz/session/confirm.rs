@@ -147,7 +147,11 @@ impl Session {
         let is_of_mock = finding.violation.oracle == "assertion"
             && !self.harness.is_in_assertion_mode()
             && (is_in_helper || place.is_all_of_its_function(build) || place.is_in_function_of_interface(build));
-        let is_stated = oracle::is_stated(finding.violation.oracle) && !is_of_mock;
+        // A mock may expose internal functions, which need not keep the annotations of its base.
+        let may_be_of_mock = finding.violation.oracle == oracle::ANNOTATION
+            && !oracle::is_harness(&self.harness)
+            && products.support(names.file, names.contract).is_none();
+        let is_stated = oracle::is_stated(finding.violation.oracle) && !is_of_mock && !may_be_of_mock;
         if is_stated || finding.level >= Level::Information {
             return finding;
         }

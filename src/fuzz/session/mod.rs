@@ -18,6 +18,7 @@ mod shrink_queue;
 pub(super) mod shrinks;
 mod store_handle;
 pub(super) mod successes;
+pub(super) mod tallies;
 pub(super) mod verdicts;
 pub(super) mod worlds;
 

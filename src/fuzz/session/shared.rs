@@ -2,7 +2,7 @@
 //! still to be replayed, and counters. It belongs to code, not to a build: as long as the code stays the same, the sessions of
 //! all builds share it.
 
-use super::{call_records::CallRecords, reach_index::ReachIndex, successes::Successes};
+use super::{call_records::CallRecords, reach_index::ReachIndex, successes::Successes, tallies::Tallies};
 use crate::{
     code::{BlockId, ProgramId},
     corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus},
@@ -54,6 +54,7 @@ pub(crate) struct SessionShared {
     /// The functions that returned without a revert, each by its code and selector.
     pub(crate) succeeded_functions: Mutex<BTreeSet<(ProgramId, [u8; 4])>>,
     successes: Mutex<Successes>,
+    tallies: Mutex<Tallies>,
     /// Whether all that can be run was run: nothing of it can be chosen.
     finished: AtomicBool,
     /// Whether the proofs for `unreachable` were started.
@@ -84,6 +85,7 @@ impl SessionShared {
             call_records: Mutex::default(),
             succeeded_functions: Mutex::default(),
             successes: Mutex::default(),
+            tallies: Mutex::default(),
             finished: AtomicBool::new(false),
             proving: AtomicBool::new(false),
             unreachable: OnceLock::new(),
@@ -99,6 +101,11 @@ impl SessionShared {
     /// The code that ran in successful calls.
     pub(crate) fn successes(&self) -> MutexGuard<'_, Successes> {
         self.successes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// How the checks of annotations ended.
+    pub(crate) fn tallies(&self) -> MutexGuard<'_, Tallies> {
+        self.tallies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Counts new fuzzers, and returns the number of those before.

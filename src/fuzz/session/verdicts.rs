@@ -10,7 +10,7 @@ use crate::{
     finding::Finding,
     harness::HarnessKind,
     input::{CallId, Function, Interface, Omission, PropertyKind, print::listed},
-    oracle::is_stated,
+    oracle::fails_tests,
     world::{
         crytic::{config_of, property_kind},
         foundry::symbolic_tests,
@@ -123,7 +123,7 @@ pub(in crate::fuzz) fn verdicts(session: &Session, reported: &[Arc<Finding>]) ->
     let Some(rules) = calls.test_rules() else { return Vec::new() };
     let records = session.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).clone();
     let mut findings = session.findings();
-    findings.retain(|finding| is_stated(finding.violation.oracle));
+    findings.retain(|finding| fails_tests(finding.violation.oracle));
     let results = Results { session, records, findings, reported };
     let properties = calls.rules().properties.iter().filter(|it| it.kind != PropertyKind::AfterInvariant);
     let mut tests: BTreeSet<CallId> = properties.map(|property| property.call).collect();

@@ -28,14 +28,21 @@ impl ContractSurvey {
     pub fn verdict(&self, findings: usize, tests: &Tests) -> Verdict {
         let functions = self.functions.iter().map(|function| function.definition).collect();
         let blame = Blame { contract: self, tests, functions };
-        blame.violation(findings).or_else(|| self.gap(tests)).or_else(|| blame.doubt()).unwrap_or(Verdict::Holds)
+        let failed = blame.violation(findings).or_else(|| self.gap(tests)).or_else(|| blame.doubt());
+        failed.or_else(|| self.unchecked_annotation(|_| true)).unwrap_or(Verdict::Holds)
     }
 
     /// The same for one of its functions.
     #[doc(hidden)]
     pub fn function_verdict(&self, function: &FunctionSurvey, findings: usize, tests: &Tests) -> Verdict {
         let blame = Blame { contract: self, tests, functions: BTreeSet::from([function.definition]) };
-        blame.violation(findings).or_else(|| blame.doubt()).unwrap_or_else(|| self.exercise(function))
+        let (source, span) = function.definition;
+        match blame.violation(findings).or_else(|| blame.doubt()).unwrap_or_else(|| self.exercise(function)) {
+            Verdict::Holds => self
+                .unchecked_annotation(|it| it.range.0 == source && span.contains(it.subject))
+                .unwrap_or(Verdict::Holds),
+            other => other,
+        }
     }
 
     /// Whether a call of the fuzzer succeeded in one of its functions.

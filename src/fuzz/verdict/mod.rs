@@ -4,6 +4,7 @@
 //!
 //! This module is internal to Bellwether's own programs, and may change in any release.
 
+mod annotations;
 mod blame;
 mod code;
 mod history;
@@ -11,6 +12,7 @@ mod model;
 mod test_list;
 
 pub use super::session::verdicts::{TestStatus, TestVerdict};
+pub use annotations::AnnotationVerdict;
 pub(super) use blame::judge_tests;
 pub(crate) use code::PARTLY_FUZZED;
 pub(super) use history::History;

@@ -4,9 +4,10 @@ use crate::lsp::client::test_item::TestCounts;
 use bellwether::{
     fuzz::{
         ContractSurvey, FunctionSurvey, NeverSucceeded, Share,
-        verdict::{Test, TestStatus, Verdict},
+        verdict::{AnnotationVerdict, Test, TestStatus, Verdict},
     },
     harness::HarnessKind,
+    input::print::grouped,
     report::counted,
 };
 
@@ -78,6 +79,21 @@ pub(super) fn of_test(test: &Test) -> (String, String) {
         TestStatus::NotRun(why) => {
             (format!("not run: {}", first_clause(why).replace('`', "")), format!("`{name}` could not run: {why}."))
         }
+    }
+}
+
+/// The title above an annotation with this number of findings, and what a click explains.
+pub(super) fn of_annotation(annotation: &AnnotationVerdict, findings: usize) -> (String, String) {
+    match &annotation.verdict {
+        Verdict::Holds if findings == 0 => {
+            let changed = (annotation.changed > 0)
+                .then(|| format!(", {} on changed state", grouped(&rounded(annotation.changed).to_string(), ',')));
+            let title =
+                format!("✓ held in {}{}", counted(rounded(annotation.checks), "check"), changed.unwrap_or_default());
+            (title, "No call has broken this annotation. State is changed if the call wrote something that the annotation reads.".to_owned())
+        }
+        Verdict::Inconclusive(doubt) if findings == 0 => (doubt.label.clone(), format!("{}: {doubt}.", doubt.label)),
+        _ => ("✗ broken".to_owned(), "A call sequence makes this annotation false.".to_owned()),
     }
 }
 

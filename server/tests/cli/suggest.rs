@@ -1,0 +1,82 @@
+//! `bellwether suggest`.
+
+use serde_json::Value;
+use std::{fs, path::Path, process::Command};
+
+const BANK: &str = "pragma solidity ^0.8.20;
+contract Bank {
+    uint256 constant MOST = 500;
+    address private boss = msg.sender;
+    uint256 private fee;
+    uint256 private booked;
+    uint256 private unused;
+    mapping(address => uint256) private held;
+    function setFee(uint256 next) external { require(msg.sender == boss && next <= MOST); fee = next; }
+    function deposit() external payable { held[msg.sender] += msg.value; booked += msg.value; }
+    function withdraw(uint256 amount) external { held[msg.sender] -= amount; booked -= amount; payable(msg.sender).transfer(amount); }
+    function quote(uint64 n) external view returns (uint256) { return n + fee; }
+    function guess(uint64 n) external pure returns (uint256) { return n; }
+    function act(uint64 n) external returns (uint256) { unused = 0; return n + fee; }
+}
+";
+
+fn run(folder: &Path, arguments: &[&str]) -> (i32, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    command.args(arguments).args(["--executions", "16000", "--workers", "1", "--seed", "1"]);
+    let output = command.current_dir(folder).output().unwrap();
+    let text = if output.stdout.is_empty() { output.stderr } else { output.stdout };
+    (output.status.code().unwrap(), String::from_utf8(text).unwrap())
+}
+
+/// The annotations, each with its line.
+fn suggested(folder: &Path, source: &str) -> Vec<(u64, String)> {
+    fs::write(folder.join("Bank.sol"), source).unwrap();
+    let (code, text) = run(folder, &["suggest", "--format", "json"]);
+    assert_eq!((code, fs::read_to_string(folder.join("Bank.sol")).unwrap().as_str()), (0, source), "{text}");
+    let report: Value = serde_json::from_str(&text).unwrap();
+    let suggestions = report["suggestions"].as_array().unwrap().iter();
+    suggestions.map(|it| (it["line"].as_u64().unwrap(), it["annotation"].as_str().unwrap().to_owned())).collect()
+}
+
+#[test]
+fn what_holds_is_suggested_once_and_catches_a_slip() {
+    let folder = tempfile::tempdir().unwrap();
+    let found = suggested(folder.path(), BANK);
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|(line, text)| (*line, text.as_str()))),
+        [
+            (2, "#invariant sum(held) == booked;"),
+            (2, "#invariant address(this).balance >= booked;"),
+            (14, "#if_succeeds $result == old(this.quote(n));"),
+            (2, "#if_succeeds fee != old(fee) ==> msg.sender == old(boss);"),
+            (2, "#invariant fee <= MOST;"),
+        ]
+    );
+    let above = |line| found.iter().filter(move |it| it.0 == line).map(|it| format!("/// {}\n", it.1));
+    let accepted = String::from_iter((1..).zip(BANK.lines()).flat_map(|(at, it)| above(at).chain([format!("{it}\n")])));
+    assert_eq!(suggested(folder.path(), &accepted), []);
+
+    fs::write(folder.path().join("Bank.sol"), accepted.replace("booked -= amount;", "")).unwrap();
+    let (code, text) = run(folder.path(), &["fuzz"]);
+    assert!(code == 1 && text.contains("error[annotation]"), "{text}");
+}
+
+#[test]
+fn what_a_function_breaks_is_not_suggested() {
+    let folder = tempfile::tempdir().unwrap();
+    let broken =
+        BANK.replace("booked -= amount;", "").replace("msg.sender == boss && next <= MOST", "next <= MOST + 1");
+    let found = Vec::from_iter(suggested(folder.path(), &broken).into_iter().map(|it| it.1)).join("\n");
+    assert!(found.contains("sum(held) <= booked") && found.contains("balance >= sum(held)"), "{found}");
+    assert!(["== booked", ">= booked", "boss", "MOST", "unused"].iter().all(|it| !found.contains(it)), "{found}");
+}
+
+#[test]
+fn a_project_without_a_contract_exits_with_2_and_a_remedy() {
+    let folder = tempfile::tempdir().unwrap();
+    for (source, remedy) in [("interface I {}", "no deployable contract"), ("contract {", "fix that first")] {
+        fs::write(folder.path().join("A.sol"), format!("pragma solidity ^0.8.20;\n{source}")).unwrap();
+        let (code, text) = run(folder.path(), &["suggest"]);
+        assert!(code == 2 && text.contains(remedy), "{text}");
+    }
+}

@@ -1,0 +1,50 @@
+//! Annotations in the editor: errors, lenses and completion.
+
+use crate::{
+    client::{Client, project::Project, uri},
+    lenses::lenses,
+};
+use serde_json::{Value, json};
+
+const METER: &str = "pragma solidity ^0.8.20;
+/// #invariant total <= 300;
+/// #invariant totl > 0;
+contract Meter {
+    uint256 total;
+    /// #if_succeeds total == old(total) + amount;
+    function add(uint8 amount) external { if (amount > 0) total += amount; }
+}
+";
+
+#[test]
+fn annotations_get_squiggles_lenses_and_completion() {
+    let project = Project::files(&[("src/Meter.sol", METER)]);
+    let (mut client, path) = (Client::open_folder(&project.root(), project.options()), project.path("src/Meter.sol"));
+    client.open(&path);
+    let both = |all: &[Value]| (all.len() == 2).then(|| all.to_vec());
+    let mut shown = client.diagnostics_within(&path, std::time::Duration::from_secs(120), both).unwrap();
+    shown.sort_by_key(|it| it["range"]["start"]["line"].as_u64());
+    assert!(shown[0]["message"].as_str().unwrap().starts_with("invariant can be broken: add("), "{shown:?}");
+    assert!(
+        shown[1]["message"].as_str().unwrap().starts_with("invalid annotation: Undeclared identifier"),
+        "{shown:?}"
+    );
+    assert_eq!(
+        shown[1]["range"],
+        json!({ "start": { "line": 2, "character": 4 }, "end": { "line": 2, "character": 24 } })
+    );
+
+    client.status_with(|status| status["state"] == "quiet", "the end of fuzzing");
+    let titles = format!("{:?}", lenses(&mut client, &path));
+    for title in ["✗ broken", "invalid", "✓ held in ", " on changed state", "✗ 1 finding · 100 % of branches"] {
+        assert!(titles.contains(title), "{title} in {titles}");
+    }
+
+    let at = json!({ "textDocument": { "uri": uri(&path) }, "position": { "line": 5, "character": 12 } });
+    let items = client.request("textDocument/completion", at);
+    assert_eq!(
+        (&items[1]["label"], &items[1]["textEdit"]["range"]["start"]["character"]),
+        (&json!("if_succeeds"), &json!(9))
+    );
+    client.shut_down_while_fuzzing();
+}

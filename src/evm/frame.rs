@@ -1,0 +1,13 @@
+//! Reads a running frame.
+
+use revm::interpreter::{Interpreter, interpreter::EthInterpreter, interpreter_types::InputsTr};
+
+/// The function that a frame was called for.
+pub(super) fn selector_of(interpreter: &Interpreter<EthInterpreter>) -> Option<[u8; 4]> {
+    let input = interpreter.input.input();
+    // The place of empty calldata may be outside of memory.
+    if input.len() < 4 {
+        return None;
+    }
+    input.as_bytes_memory(&interpreter.memory).first_chunk().copied()
+}

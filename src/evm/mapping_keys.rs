@@ -1,0 +1,110 @@
+//! Finds the [`Keys`] of a mapping: those under which something other than zero is stored. The hashes that a transaction computes give
+//! the path to each slot that it writes, and snapshots keep these paths.
+
+use super::{
+    recorder::Recorder,
+    snapshot::{MappingPath, Snapshot},
+};
+use crate::code::{ProgramId, Programs, Stage};
+use alloy_primitives::{Address, Bytes, U256, keccak256, map::HashMap};
+use revm::{Journal, state::EvmState};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most hashes that are kept of one transaction. Heuristic.
+const MAX_HASHES: usize = 1 << 20;
+/// The most mappings and arrays within each other.
+const MAX_DEPTH: usize = 8;
+/// A slot belongs to a hash that is less than 2 to this power below it.
+const OFFSET_BITS: usize = 32;
+/// The small numbers that are tried as constant keys.
+const SMALL_KEYS: u64 = 32;
+/// The most mappings whose constant keys are cached. Heuristic.
+const MAX_CACHED: usize = 256;
+
+#[derive(Debug, Default)]
+pub(super) struct Keys {
+    /// The hashes of the transaction, with their inputs.
+    preimages: BTreeMap<U256, Bytes>,
+    /// By program and mapping, the slots of the keys whose hash the optimizer may have computed.
+    constant: HashMap<(ProgramId, U256), BTreeMap<U256, Bytes>>,
+}
+
+impl Keys {
+    pub(super) fn begin(&mut self) {
+        self.preimages.clear();
+    }
+
+    pub(super) fn hashed(&mut self, hash: U256, input: &[u8]) {
+        if input.len() >= 32 && self.preimages.len() < MAX_HASHES {
+            self.preimages.entry(hash).or_insert_with(|| Bytes::copy_from_slice(input));
+        }
+    }
+
+    /// The paths of the slots that a transaction leaves other than zero, unless they are `known`.
+    pub(super) fn paths(&self, changes: &EvmState, known: impl Fn(U256) -> bool) -> Vec<(U256, MappingPath)> {
+        let slots = changes.values().flat_map(|account| &account.storage);
+        let new = slots.filter(|(slot, it)| !it.present_value.is_zero() && !known(**slot));
+        new.filter_map(|(slot, _)| Some((*slot, self.path(*slot)?))).collect()
+    }
+
+    fn path(&self, mut slot: U256) -> Option<MappingPath> {
+        let mut path = Vec::new();
+        while let Some(input) = below(&self.preimages, slot).filter(|_| path.len() < MAX_DEPTH) {
+            slot = U256::from_be_slice(&input[input.len() - 32..]);
+            path.push((slot, input.slice(..input.len() - 32)));
+        }
+        (!path.is_empty()).then(|| path.into())
+    }
+
+    /// The keys of the mapping at a slot, in order.
+    pub(super) fn of(
+        &mut self,
+        journal: &Journal<Snapshot>,
+        recorder: &Recorder,
+        account: Address,
+        mapping: U256,
+    ) -> Vec<Bytes> {
+        let (state, loaded) = (&journal.database, journal.state.get(&account));
+        let changed = loaded.into_iter().flat_map(|it| &it.storage).map(|(slot, it)| (*slot, it.present_value));
+        let kept = state.storage_of(account).filter(|(slot, _)| loaded.is_none_or(|it| !it.storage.contains_key(slot)));
+        let (mut keys, mut unexplained) = (BTreeSet::new(), Vec::new());
+        for (slot, _) in changed.chain(kept).filter(|(slot, word)| !word.is_zero() && is_hashed(*slot)) {
+            let path = state.mapping_path(slot).cloned().or_else(|| self.path(slot));
+            let path = path.as_deref().unwrap_or_default();
+            match path.iter().find(|(parent, _)| *parent == mapping) {
+                Some((_, key)) => drop(keys.insert(key.clone())),
+                None => unexplained.extend(
+                    Some(path.last().map_or(slot, |(root, _)| *root)).filter(|it| is_hashed(*it) && *it != mapping),
+                ),
+            }
+        }
+        if let Some(program) = recorder.program().filter(|_| !unexplained.is_empty()) {
+            let constant = self.constant(&recorder.programs, program, mapping);
+            keys.extend(unexplained.into_iter().filter_map(|slot| below(constant, slot).cloned()));
+        }
+        Vec::from_iter(keys)
+    }
+
+    fn constant(&mut self, programs: &Programs, program: ProgramId, mapping: U256) -> &BTreeMap<U256, Bytes> {
+        if self.constant.len() >= MAX_CACHED {
+            self.constant.clear();
+        }
+        self.constant.entry((program, mapping)).or_insert_with(|| {
+            let stages = [Stage::Creation, Stage::Runtime]
+                .map(|it| programs.get(programs.id(programs.get(program).contract, it)));
+            let written =
+                stages.iter().flat_map(|it| it.constants()).chain(programs.annotations().literals.iter().flatten());
+            let keys = written.copied().chain((0..=SMALL_KEYS).map(U256::from)).map(|key| key.to_be_bytes::<32>());
+            keys.map(|key| (keccak256([key, mapping.to_be_bytes()].concat()).into(), key.into())).collect()
+        })
+    }
+}
+
+fn is_hashed(slot: U256) -> bool {
+    slot.bit_len() > 2 * OFFSET_BITS
+}
+
+/// The entry of the hash that a slot belongs to.
+fn below(hashes: &BTreeMap<U256, Bytes>, slot: U256) -> Option<&Bytes> {
+    hashes.range(..=slot).next_back().filter(|(hash, _)| (slot - **hash).bit_len() <= OFFSET_BITS).map(|(_, it)| it)
+}

@@ -1,0 +1,84 @@
+//! Describes a broken annotation: its title, the values of its operands, and the function at fault.
+
+use super::{
+    compared::{ComparedValue, Comparison},
+    model::Finding,
+    story,
+};
+use crate::{
+    compile::{SourceRange, Span},
+    harness::Harness,
+    input::brief::short,
+    oracle::BrokenAnnotation,
+    spec::{Annotation, Class, Expression, Kind, Operand, Role},
+};
+use alloy_primitives::{Address, I256, U256, hex};
+
+impl BrokenAnnotation {
+    pub(super) fn written<'a>(&self, harness: &'a Harness) -> Option<&'a Annotation> {
+        Some(&harness.programs.annotations().all.get(&self.id)?.written)
+    }
+
+    /// The clause that is false, with the antecedents before it.
+    pub(super) fn failed_clause(&self, harness: &Harness) -> Option<(Vec<Expression>, Expression)> {
+        self.written(harness)?.kind.condition()?.clauses().into_iter().nth(self.clause)
+    }
+
+    pub(super) fn title(&self, harness: &Harness) -> Option<String> {
+        let Annotation { kind, message, .. } = self.written(harness)?;
+        let noun = match kind {
+            Kind::Invariant(_) => "invariant",
+            Kind::IfSucceeds(_) => "postcondition",
+            _ => "annotation",
+        };
+        let message = message.as_ref().map(|it| format!(" \"{}\"", it.escape_debug())).unwrap_or_default();
+        Some(format!("{noun}{message} can be broken"))
+    }
+
+    pub(super) fn comparison(&self, harness: &Harness) -> Comparison {
+        let operator = self.failed_clause(harness).and_then(|(_, it)| Some(it.comparison()?.0));
+        let sides = self.values(harness, Role::Side);
+        if sides.len() == 2 { Comparison { values: sides, operator } } else { Comparison::default() }
+    }
+
+    /// A sentence with the values of its other operands.
+    pub(super) fn parts(&self, harness: &Harness) -> Option<String> {
+        let values = self.values(harness, Role::Part);
+        let parts = Vec::from_iter(values.iter().map(|it| format!("`{}` is {}", it.expression, short(&it.value))));
+        (!parts.is_empty()).then(|| format!("Here {}.", parts.join(", ")))
+    }
+
+    fn values(&self, harness: &Harness, role: Role) -> Vec<ComparedValue> {
+        let value = |(operand, word): &(Operand, U256)| ComparedValue {
+            expression: operand.text.clone(),
+            value: print(harness, operand.class, *word),
+        };
+        self.operands.iter().filter(|(operand, _)| operand.role == role).map(value).collect()
+    }
+}
+
+fn print(harness: &Harness, class: Class, word: U256) -> String {
+    let address = Address::from_word(word.into());
+    match class {
+        Class::Unsigned => word.to_string(),
+        Class::Signed => I256::from_raw(word).to_string(),
+        Class::Address => story::name(harness, address).unwrap_or_else(|| address.to_string()),
+        Class::Bool => (!word.is_zero()).to_string(),
+        Class::Bytes(length) => hex::encode_prefixed(&word.to_be_bytes::<32>()[..length.into()]),
+    }
+}
+
+impl Finding {
+    /// The function that a broken annotation points to, if the annotation stands outside of it: the one that it is on, or else the
+    /// one that was called last.
+    #[doc(hidden)]
+    pub fn annotated_function(&self) -> Option<SourceRange> {
+        let annotation = self.harness.programs.annotations().all.get(&self.notes.annotation.as_ref()?.id)?;
+        let Annotation { anchor, kind, .. } = &annotation.written;
+        let function = self.harness.build.source(annotation.source).ast.function_at(Span::new(*anchor, anchor + 1));
+        match function.filter(|_| !matches!(kind, Kind::IfUpdated(_) | Kind::IfAssigned(..))) {
+            Some(function) => (function.span.start == *anchor).then_some((annotation.source, function.span)),
+            None => self.harness.definition(self.sequence.transactions.last()?.call),
+        }
+    }
+}

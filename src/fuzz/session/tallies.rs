@@ -1,0 +1,52 @@
+//! [`Tallies`] count how the checks of each annotation ended.
+
+use crate::{
+    evm::{Check, CheckResult, EvaluationError},
+    spec::AnnotationId,
+};
+use std::collections::BTreeMap;
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Tallies(pub(crate) BTreeMap<AnnotationId, Tally>);
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Tally {
+    pub(crate) held: u64,
+    /// Those of them after a change of the state that it reads.
+    pub(crate) changed: u64,
+    pub(crate) vacuous: u64,
+    pub(crate) broken: u64,
+    pub(crate) already_broken: u64,
+    pub(crate) error: Option<EvaluationError>,
+}
+
+impl Tallies {
+    pub(crate) fn add(&mut self, checks: &[Check]) {
+        for Check { id, result, .. } in checks {
+            let tally = self.0.entry(*id).or_default();
+            match result {
+                CheckResult::Held { is_changed } => {
+                    (tally.held, tally.changed) = (tally.held + 1, tally.changed + u64::from(*is_changed))
+                }
+                CheckResult::Vacuous => tally.vacuous += 1,
+                CheckResult::Broken { .. } => tally.broken += 1,
+                CheckResult::AlreadyBroken => tally.already_broken += 1,
+                CheckResult::Error(error) => tally.error = tally.error.or(Some(*error)),
+            }
+        }
+    }
+
+    pub(crate) fn merge(&mut self, others: &Self) {
+        for (id, other) in &others.0 {
+            let tally = self.0.entry(*id).or_default();
+            *tally = Tally {
+                held: tally.held + other.held,
+                changed: tally.changed + other.changed,
+                vacuous: tally.vacuous + other.vacuous,
+                broken: tally.broken + other.broken,
+                already_broken: tally.already_broken + other.already_broken,
+                error: tally.error.or(other.error),
+            };
+        }
+    }
+}

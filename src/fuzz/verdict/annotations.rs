@@ -1,0 +1,101 @@
+//! The verdicts on a contract's annotations.
+
+use super::model::Verdict;
+use crate::{
+    code::Lineage,
+    compile::{CompiledAnnotation, SourceRange, Span},
+    fuzz::{coverage::survey::ContractSurvey, session::tallies::Tally},
+    spec::Kind,
+};
+
+/// What is known of an annotation. Those of one `#macro` count as one, with the worst verdict.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AnnotationVerdict {
+    /// The annotation's text.
+    pub range: SourceRange,
+    /// The first character of the annotated code.
+    pub subject: Span,
+    /// Whether it holds.
+    pub verdict: Verdict,
+    /// How often it held, in all sessions. Vacuous checks do not count.
+    pub checks: u64,
+    /// Those of them after a change of the state that it reads.
+    pub changed: u64,
+    /// Whether it is invalid, or could not always be evaluated.
+    pub(crate) has_error: bool,
+}
+
+impl ContractSurvey {
+    /// The annotations of the contract, of its bases, and of the library functions in its code, in the order of their sources.
+    /// Definitions and hints for the fuzzer are listed only if they have an error.
+    #[doc(hidden)]
+    pub fn annotations(&self) -> Vec<AnnotationVerdict> {
+        let (build, all) = (&self.harness.build, &self.harness.programs.annotations().all);
+        if all.is_empty() {
+            return Vec::new();
+        }
+        let bases = Lineage::of(build, self.harness.compiled().source, &self.harness.compiled().name).contracts;
+        let judged = all.iter().filter_map(|(id, annotation)| {
+            let (source, subject) =
+                (annotation.source, Span::new(annotation.written.anchor, annotation.written.anchor + 1));
+            let owner = &build.source(source).ast.contract_at(subject)?.name;
+            let is_in_code =
+                || self.functions.iter().any(|it| it.definition.0 == source && it.definition.1.contains(subject));
+            let tally = self.tallies.0.get(id).copied().unwrap_or_default();
+            let verdict = verdict(annotation, tally)
+                .filter(|_| bases.iter().any(|it| (it.0, &it.1.name) == (source, owner)) || is_in_code())?;
+            Some(AnnotationVerdict {
+                range: annotation.range(),
+                subject,
+                verdict,
+                checks: tally.held,
+                changed: tally.changed,
+                has_error: annotation.operands.is_err() || tally.error.is_some(),
+            })
+        });
+        let mut judged = Vec::from_iter(judged);
+        judged.sort_by_key(|it| (it.range, it.verdict == Verdict::Holds, !matches!(it.verdict, Verdict::Violated(_))));
+        judged.dedup_by_key(|it| it.range);
+        judged
+    }
+
+    /// The doubt about the first of the wanted annotations that neither holds nor is broken.
+    pub(super) fn unchecked_annotation(&self, is_wanted: impl Fn(&AnnotationVerdict) -> bool) -> Option<Verdict> {
+        self.annotations().into_iter().filter(is_wanted).find_map(|it| {
+            let Verdict::Inconclusive(doubt) = it.verdict else { return None };
+            let source = self.harness.build.source(it.range.0);
+            let reason = format!("{}:{}: {}", source.name, source.lines.line(it.range.1.start), doubt.reason);
+            Some(Verdict::inconclusive(format!("annotation {}", doubt.label), reason, doubt.remedy))
+        })
+    }
+}
+
+fn verdict(annotation: &CompiledAnnotation, tally: Tally) -> Option<Verdict> {
+    const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
+    let Tally { held, changed, vacuous, broken, already_broken, error } = tally;
+    let kind = &annotation.written.kind;
+    Some(match (&annotation.operands, error) {
+        (Err(why), _) => Verdict::inconclusive("invalid", why, ""),
+        _ if broken > 0 => Verdict::Violated("broken".to_owned()),
+        (_, Some(error)) => {
+            let (what, remedy) = error.describe();
+            Verdict::inconclusive("not always checked", what, remedy)
+        }
+        _ if kind.condition().is_none() => return None,
+        _ if held == 0 && already_broken > 0 => Verdict::inconclusive(
+            "not checked",
+            "it was false before each call",
+            "do not break it with cheatcodes in `setUp()`",
+        ),
+        _ if held == 0 && vacuous > 0 => Verdict::inconclusive(
+            "vacuous",
+            "its antecedent was never true, its range was always empty, or it calls a stand-in",
+            WAIT,
+        ),
+        _ if held == 0 => Verdict::inconclusive("not checked yet", "no successful call has reached it", WAIT),
+        _ if changed == 0 && matches!(kind, Kind::Invariant(_)) => {
+            Verdict::inconclusive("vacuous", "no call has changed the state that it reads", WAIT)
+        }
+        _ => Verdict::Holds,
+    })
+}

@@ -1,0 +1,124 @@
+//! Writes the statements that check a condition. Each clause is a branch of its own, so that the search can aim at it, and reports
+//! whether it held. If no clause runs, the check was vacuous.
+
+use super::{
+    scope::{Result, Scope, all},
+    writer::{Operand, Role, Writer},
+};
+use crate::spec::{expression::Expression, hook::Operation, types::Class};
+
+/// The most operands that a clause records.
+const MAX_OPERANDS: usize = 20;
+
+/// An expression with its scope.
+type Scoped<'a> = (&'a Expression, Scope<'a>);
+
+impl<'a> Writer<'a> {
+    /// The clauses are numbered as in [`Expression::clauses`]. `guards` are the antecedents and the values of `let` around the condition.
+    pub(super) fn check(
+        &mut self,
+        condition: &'a Expression,
+        scope: &Scope<'a>,
+        guards: &[Scoped<'a>],
+    ) -> Result<String> {
+        match condition {
+            Expression::Binary("&&", sides) => {
+                Ok(all(sides.iter().map(|it| self.check(it, scope, guards)).collect())?.join(" "))
+            }
+            Expression::Binary("==>", sides) => {
+                let guards = [guards, &[(&sides[0], scope.clone())]].concat();
+                let parts = all(vec![self.code(&sides[0], scope), self.check(&sides[1], scope, &guards)])?;
+                Ok(format!("if ({}) {{ {} }}", parts[0], parts[1]))
+            }
+            Expression::Let { body, .. } | Expression::Forall { body, .. } => {
+                let block = self.block(condition, scope)?;
+                let value =
+                    if let Expression::Let { value, .. } = condition { Some((&**value, scope.clone())) } else { None };
+                let guards = &[guards, value.as_slice()].concat();
+                let body = self.check(body, &block.scope, guards);
+                block.around(body)
+            }
+            _ => {
+                let (held, broken) =
+                    (self.signal(Operation::Held, 0, "0"), self.signal(Operation::Broken, self.clauses, "0"));
+                self.clauses += 1;
+                let parts = all(vec![self.code(condition, scope), self.operands(condition, scope, guards)])?;
+                let end = self.signal(Operation::End, 0, "0");
+                Ok(format!("if ({}) {{ {held} }} else {{ {broken} {} {end} }}", parts[0], parts[1]))
+            }
+        }
+    }
+
+    /// Statements that record the operands of a clause. One that reverts ends the list, so those that cannot revert come first.
+    fn operands(&mut self, clause: &'a Expression, scope: &Scope<'a>, guards: &[Scoped<'a>]) -> Result<String> {
+        let sides = clause.comparison().into_iter().flat_map(|(_, sides)| sides);
+        let mut wanted = Vec::from_iter(sides.map(|side| (side, Role::Side, scope)));
+        for (expression, scope, role) in
+            [(clause, scope, Role::Part)].into_iter().chain(guards.iter().map(|it| (it.0, &it.1, Role::Context)))
+        {
+            atoms(expression, role, &mut |atom, role| {
+                if wanted.iter().all(|(known, ..)| *known != atom) {
+                    wanted.push((atom, role, scope));
+                }
+            });
+        }
+        wanted.sort_by_key(|(it, role, _)| *role != Role::Side && it.name().is_none());
+        wanted.truncate(MAX_OPERANDS);
+        let statements = wanted.into_iter().map(|(expression, role, scope)| {
+            let (code, ty) = self.typed(expression, scope)?;
+            let Some(class) = ty.class() else { return Ok(String::new()) };
+            self.operands.push(Operand { text: expression.to_string(), class, role });
+            Ok(self.signal(Operation::Show, self.operands.len() as u16 - 1, &word(&code, class)))
+        });
+        Ok(all(statements.collect())?.concat())
+    }
+}
+
+/// Visits the variables, calls and `old()` expressions that are used as values.
+fn atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMut(&'a Expression, Role)) {
+    let has_call = || expression.any(&|it| matches!(it, Expression::Call(..) | Expression::Old(_)));
+    let is_atom = match expression {
+        Expression::Name(name) => name != "this",
+        Expression::Call(callee, _) => !callee.name().is_some_and(is_conversion),
+        Expression::Member(base, _) => !matches!(&**base, Expression::Call(callee, _) if callee.name() == Some("type")),
+        Expression::Index(_) | Expression::Old(_) => true,
+        _ => false,
+    };
+    if is_atom && (role == Role::Part || !has_call()) {
+        visit(expression, role);
+    }
+    inner_atoms(expression, role, visit);
+}
+
+fn inner_atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMut(&'a Expression, Role)) {
+    match expression {
+        Expression::Let { .. } | Expression::Forall { .. } => {}
+        Expression::Call(callee, _) if ["type", "abi.decode"].contains(&callee.to_string().as_str()) => {}
+        _ if expression.summed().is_some() => {
+            expression.summed().into_iter().for_each(|it| inner_atoms(it, role, visit))
+        }
+        Expression::Old(inner) => atoms(inner, Role::Context, visit),
+        Expression::Member(..) | Expression::Index(_) | Expression::Call(..) => {
+            let parts = expression.parts();
+            inner_atoms(parts[0], role, visit);
+            parts[1..].iter().for_each(|part| atoms(part, role, visit));
+        }
+        _ => expression.parts().into_iter().for_each(|part| atoms(part, role, visit)),
+    }
+}
+
+fn is_conversion(callee: &str) -> bool {
+    ["address", "payable", "uint", "int", "bytes", "type"]
+        .contains(&callee.trim_end_matches(|it: char| it.is_ascii_digit()))
+}
+
+/// A value as a `uint256`.
+fn word(code: &str, class: Class) -> String {
+    match class {
+        Class::Unsigned => format!("uint256({code})"),
+        Class::Signed => format!("uint256(int256({code}))"),
+        Class::Address => format!("uint256(uint160(address({code})))"),
+        Class::Bool => format!("(({code}) ? 1 : 0)"),
+        Class::Bytes(_) => format!("uint256(bytes32({code}))"),
+    }
+}

@@ -1,0 +1,107 @@
+//! The [`Scope`] of an expression: the names that are not the contract's own, with the code that stands for each.
+
+use crate::spec::{expression::Expression, types::Type};
+
+/// Why there is no code for something.
+#[derive(Debug, Clone)]
+pub(super) enum Stop {
+    /// It needs the type of a probe.
+    Waiting,
+    Invalid(String),
+}
+
+pub(super) type Result<T> = std::result::Result<T, Stop>;
+
+pub(super) fn invalid<T>(why: impl Into<String>) -> Result<T> {
+    Err(Stop::Invalid(why.into()))
+}
+
+/// All values. Each result is computed first, so that one pass asks for as many types as it can.
+pub(super) fn all<T>(results: Vec<Result<T>>) -> Result<Vec<T>> {
+    match results.iter().find_map(|it| it.as_ref().err().filter(|stop| matches!(stop, Stop::Invalid(_)))) {
+        Some(stop) => Err(stop.clone()),
+        None => results.into_iter().collect(),
+    }
+}
+
+/// The code of an expression, with its type if that is known without a probe.
+#[derive(Debug, Clone)]
+pub(super) struct Value {
+    pub(super) code: String,
+    pub(super) ty: Option<Type>,
+}
+
+impl Value {
+    pub(super) fn typed(code: String, ty: Type) -> Self {
+        Self { code, ty: Some(ty) }
+    }
+
+    pub(super) fn untyped(code: String) -> Self {
+        Self { code, ty: None }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Variable<'a> {
+    pub(super) name: String,
+    pub(super) value: Result<Value>,
+    /// Its type and data location, if it is a Solidity variable that generated functions take as a parameter.
+    pub(super) declared: Option<String>,
+    /// Its index among the values that a site supplies.
+    pub(super) position: Option<usize>,
+    pub(super) in_old: InOld<'a>,
+}
+
+/// What a variable means inside of `old()`.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum InOld<'a> {
+    Same,
+    /// It has no value yet.
+    Unknown,
+    /// This expression, evaluated in the old state.
+    Inlined(&'a Expression),
+}
+
+impl Variable<'_> {
+    /// A name for code that needs no parameter.
+    pub(super) fn alias(name: &str, value: Result<Value>) -> Self {
+        Self { name: name.to_owned(), value, declared: None, position: None, in_old: InOld::Same }
+    }
+
+    pub(super) fn code(&self) -> &str {
+        self.value.as_ref().map_or("", |value| &value.code)
+    }
+
+    /// Its type and name, as in a declaration.
+    pub(super) fn declaration(&self) -> String {
+        format!("{} {}", self.declared.as_deref().unwrap_or_default(), self.code())
+    }
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Scope<'a> {
+    /// A later one hides an earlier one of the same name.
+    pub(super) variables: Vec<Variable<'a>>,
+    /// Inside of `old()`: the number of variables from outside of it.
+    pub(super) outside_old: Option<usize>,
+}
+
+impl<'a> Scope<'a> {
+    pub(super) fn with(&self, variables: impl IntoIterator<Item = Variable<'a>>) -> Self {
+        Self { variables: self.variables.iter().cloned().chain(variables).collect(), ..*self }
+    }
+
+    /// Its first variables, seen from inside of `old()`.
+    pub(super) fn in_old(&self, count: usize) -> Self {
+        Self { variables: self.variables[..count].to_vec(), outside_old: Some(count) }
+    }
+
+    pub(super) fn position(&self, name: &str) -> Option<usize> {
+        self.variables.iter().rposition(|it| it.name == name)
+    }
+
+    /// The Solidity variables that some code uses. No generated name contains another.
+    pub(super) fn used_by(&self, code: &str) -> Vec<&Variable<'a>> {
+        self.variables.iter().filter(|it| it.declared.is_some() && code.contains(it.code())).collect()
+    }
+}

@@ -1,0 +1,295 @@
+//! Annotations: what is found, what holds, and what is refused.
+
+use crate::support::{campaign::options, sandbox::Sandbox};
+use bellwether::{
+    compile::Build,
+    fuzz::{Campaign, Event, verdict::Verdict},
+    project::Config,
+};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, mpsc},
+};
+
+/// By line: `holds`, `broken`, or the label of the doubt. A finding is shown with its message.
+fn verdicts(build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
+    assert!(!build.has_errors(), "{:#?}", build.diagnostics);
+    let (send, events) = mpsc::channel();
+    let campaign = Campaign::start(options(build, 1, 6_000), Arc::new(move |event| drop(send.send(event)))).unwrap();
+    campaign.rebase(build, &Config::default(), 1);
+    events.iter().find(|event| matches!(event, Event::Quiet { .. })).unwrap();
+    let (mut verdicts, findings) = (BTreeMap::new(), campaign.findings());
+    for annotation in campaign.survey().contracts.iter().flat_map(|it| it.annotations()) {
+        let is_found = findings.iter().any(|it| it.span == annotation.range.1);
+        let word = match annotation.verdict {
+            Verdict::Holds => "holds".to_owned(),
+            Verdict::Violated(_) => if is_found { "broken" } else { "broken without a finding" }.to_owned(),
+            Verdict::Inconclusive(doubt) if doubt.label == "invalid" => format!("invalid: {}", doubt.reason),
+            Verdict::Inconclusive(doubt) => doubt.label,
+        };
+        verdicts.insert(build.source(annotation.range.0).lines.line(annotation.range.1.start), word);
+    }
+    campaign.stop();
+    let describe = |it: &Arc<bellwether::finding::Finding>| {
+        let related = it.related().iter().map(|((source, span), _)| span.text(&build.source(*source).text));
+        format!(
+            "{} | {} | {} | {}",
+            it.message,
+            it.comparison.told().unwrap_or_default(),
+            it.because,
+            String::from_iter(related)
+        )
+    };
+    (verdicts, findings.iter().filter(|it| it.violation.oracle == "annotation").map(describe).collect())
+}
+
+/// Each annotation in `source` is followed by `=> ` and the start of its verdict. Returns the findings.
+#[track_caller]
+fn check_with(files: &str, source: &str) -> Vec<String> {
+    let (found, findings) = verdicts(&Sandbox::new(&format!("{files}//- src/A.sol\n{source}")).build());
+    let expected = BTreeMap::from_iter(
+        (1..).zip(source.lines()).filter_map(|(line, text)| Some((line, text.split_once("; => ")?.1))),
+    );
+    let shortened = found
+        .iter()
+        .map(|(line, it)| (*line, expected.get(line).copied().filter(|start| it.starts_with(start)).unwrap_or(it)));
+    assert_eq!(BTreeMap::from_iter(shortened), expected, "{findings:#?}");
+    findings
+}
+
+#[track_caller]
+fn check(source: &str) -> Vec<String> {
+    check_with("", &format!("pragma solidity ^0.8.20;\n{source}"))
+}
+
+const BOOKS: &str = r#"
+    /// #invariant {:msg "the books balance"} sum(held) == issued; => broken
+    /// #invariant sum(held) <= issued; => holds
+    /// #invariant forall (address a in held) held[a] <= issued; => holds
+    contract A {
+        mapping(address => uint256) private held;
+        uint256 private issued;
+        /// #if_succeeds held[msg.sender] == old(held[msg.sender]) + amount; => holds
+        function earn(uint8 amount) public { held[msg.sender] += amount; issued += amount; }
+        /// #if_succeeds $result == left(msg.sender); => holds
+        function spend(uint8 amount) public returns (uint256) {
+            require(held[msg.sender] >= amount);
+            held[msg.sender] -= amount;
+            return held[msg.sender];
+        }
+        function gift() public { held[address(7)] += 1; issued += 1; }
+        /// #if_succeeds $result >= x; => holds
+        function double(uint8 x) public pure returns (uint256) { return uint256(x) * 2; }
+        function left(address who) private view returns (uint256) { return held[who]; }
+    }"#;
+
+#[test]
+fn a_finding_has_the_values_the_calls_and_the_write() {
+    let expected = "invariant \"the books balance\" can be broken: earn(1), spend(1) | `0 == 1`: `sum(held)` is 0, `issued` is 1 | \
+                    These calls make the annotation false. | held[msg.sender] -= amount";
+    assert_eq!(check(BOOKS), [expected]);
+}
+
+#[test]
+fn old_compilers_and_the_optimizer_give_the_same_verdicts() {
+    for (pragma, settings) in [
+        ("0.4.26", ""),
+        ("0.6.12", "optimizer = true"),
+        ("^0.8.20", "optimizer = true"),
+        ("^0.8.20", "optimizer = true\nvia_ir = true"),
+    ] {
+        check_with(
+            &format!("//- foundry.toml\n[profile.default]\n{settings}\n"),
+            &format!("pragma solidity {pragma};{BOOKS}"),
+        );
+    }
+}
+
+#[test]
+fn the_search_solves_for_a_violation() {
+    check(
+        "contract A {
+            uint256 last;
+            /// #if_succeeds last != 3 * old(last) + 123456789012345; => broken
+            function set(uint128 x, uint64 y) external { last = uint256(x) * 7 + y + 11; }
+        }",
+    );
+}
+
+#[test]
+fn annotations_are_inherited_from_bases_and_interfaces() {
+    check(
+        "interface I {
+            /// #if_succeeds r > x; => broken
+            function next(uint8 x, bytes calldata) external returns (uint256 r);
+        }
+        abstract contract Lower { uint256 internal level; function drop() public { level = 0; } }
+        /// #define even(uint256 n) bool = n % 2 == 0;
+        /// #const uint256 MOST := 10 * 10;
+        /// #if_succeeds calls >= old(calls); => holds
+        abstract contract Base is I {
+            uint256 private calls;
+            modifier counted() { _; calls++; }
+            /// #if_succeeds calls == old(calls) + 1 && even($result); => holds
+            function step() public virtual returns (uint256);
+        }
+        /// #invariant level >= MOST; => broken
+        contract A is Lower, Base {
+            constructor() { level = 100; }
+            /// @inheritdoc I
+            function next(uint8 y, bytes memory) public pure override(I) returns (uint256) { return y == 9 ? 0 : uint256(y) + 1; }
+            function step() public override counted returns (uint256) { return 2; }
+        }",
+    );
+}
+
+#[test]
+fn statements_and_writes_are_checked_where_they_happen() {
+    check(
+        "contract A {
+            struct Position { uint128 debt; uint128 cap; }
+            /// #if_updated counter == old(counter) + 1; => holds
+            uint256 counter;
+            /// #if_updated msg.sender == old(owner); => broken
+            address owner = msg.sender;
+            /// #if_assigned[who].debt positions[who].debt > old(positions[who].debt); => broken
+            /// #if_updated sum(positions.debt) <= 255 * counter; => holds
+            mapping(address => Position) positions;
+            function borrow(uint8 amount) external returns (uint256) {
+                uint256 id = counter++;
+                positions[msg.sender].debt += amount;
+                return id;
+            }
+            function seize() external { if (counter > 0) owner = msg.sender; }
+            function total(uint8[] memory values) external pure returns (uint256 t) {
+                for (uint256 i; i < values.length; i++) {
+                    /// #let before := t;
+                    /// #if_succeeds t == old(t) + values[i]; => holds
+                    t += values[i];
+                    /// #assert t > before; => broken
+                    values[i] = 0;
+                }
+            }
+        }",
+    );
+}
+
+#[test]
+fn old_copies_arrays_and_tuples_and_follows_recursion() {
+    check(
+        "contract A {
+            uint256[] list;
+            mapping(string => int8) scores;
+            /// #if_succeeds forall (uint256 i in old(list)) list[i] == old(list)[i]; => holds
+            /// #if_succeeds let n, _ := old(ends()) in list.length == n + 1; => holds
+            function add(uint8 x) external { require(list.length < 4); list.push(x); }
+            /// #if_succeeds forall (string memory name in scores) scores[name] > -100; => broken
+            function rate(string calldata name, int8 score) external { scores[name] = score; }
+            /// #if_succeeds $result == old(n); => holds
+            function count(uint8 n) public pure returns (uint256) { require(n < 4); return n == 0 ? 0 : count(n - 1) + 1; }
+            function ends() internal view returns (uint256, bool) { return (list.length, true); }
+        }",
+    );
+}
+
+#[test]
+fn a_bad_annotation_is_reported_and_the_others_go_on() {
+    check(
+        "/// #invariant total <= 1000; => broken
+        /// #invariant forall (uint256 i in 0...10**9) i >= 0; => not always checked
+        /// #invariant 10 / total <= 10; => not always checked
+        /// #invariant total > 2**200 ==> false; => vacuous
+        /// #invariant fixed_ == 0; => vacuous
+        /// #invariant bump() > 0; => invalid: it changes state
+        /// #invariant totl > 0; => invalid: Undeclared identifier
+        /// #invariant total > ; => invalid: expected an expression before `;`
+        /// #invariant old(total) == 0; => invalid: `old()` needs
+        /// #assert true; => invalid: it must stand before a statement
+        /// #macro erc20(total); => invalid: the macro takes these variables
+        contract A {
+            uint256 total;
+            uint256 fixed_;
+            /// #if_updated true; => invalid: `list` may be written through the storage pointer
+            uint256[] list;
+            function add(uint16 x) external { total += x; }
+            function bump() public returns (uint256) { uint256[] storage p = list; p.push(); return ++total; }
+            /// #if_succeeds false; => not checked yet
+            function unused() internal {}
+        }",
+    );
+}
+
+#[test]
+fn require_discards_calls_and_a_revert_discards_checks() {
+    check(
+        "contract A {
+            uint256 last;
+            /// #require x < 10;
+            /// #if_succeeds last < 10; => holds
+            function small(uint256 x) external { last = x; }
+            /// #if_succeeds last < 5; => holds
+            function inner(uint256 x) internal { last = x; }
+            function outer(uint256 x) external { inner(x); require(x < 5); }
+        }",
+    );
+}
+
+#[test]
+fn macros_come_from_the_project_or_are_standard() {
+    let file = "//- specs/a.scribble.yaml
+capped:
+  variables: { value: uint256 }
+  properties:
+    set(v):
+      - { msg: set stores, prop: '#if_succeeds value == v;' }
+";
+    let source = "pragma solidity ^0.8.20;
+        /// #macro capped(cap); => holds
+        /// #macro ownable(admin); => broken
+        contract A {
+            uint256 cap;
+            address admin = msg.sender;
+            function set(uint256 next) external { cap = next; }
+            function take() external { admin = msg.sender; }
+        }";
+    assert!(check_with(file, source)[0].contains("only the owner changes the owner"));
+}
+
+#[test]
+fn tests_check_annotations_but_cheatcodes_do_not_break_invariants() {
+    let test = "//- foundry.toml\n//- test/A.t.sol
+        pragma solidity ^0.8.20; import '../src/A.sol';
+        interface Vm { function store(address, bytes32, bytes32) external; }
+        contract ATest {
+            A a;
+            function setUp() public { a = new A(); }
+            function test_secret() public { a.open('a long and secret phrase'); }
+            function test_store() public {
+                Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).store(address(a), 0, bytes32(uint256(9)));
+                a.both();
+            }
+        }\n";
+    let source = "pragma solidity ^0.8.20;
+        /// #invariant x == y; => holds
+        contract A {
+            uint256 x;
+            uint256 y;
+            function both() external { x++; y++; }
+            /// #if_succeeds bytes(phrase).length != 24 || bytes(phrase)[23] != 'e'; => broken
+            function open(string memory phrase) external {}
+        }";
+    check_with(test, source);
+}
+
+#[test]
+fn the_answers_of_a_stand_in_break_no_annotation() {
+    check(
+        "interface Counter { function bump() external; function count() external view returns (uint64); }
+        contract A {
+            Counter counter;
+            constructor(Counter given) { counter = given; }
+            /// #if_succeeds counter.count() > old(counter.count()); => vacuous
+            function bump() external { counter.bump(); }
+        }",
+    );
+}

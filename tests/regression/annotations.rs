@@ -1,0 +1,54 @@
+//! Tests that check an annotation under plain forge.
+
+use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
+
+/// Each contract with its bug and the fix.
+const CASES: [(&str, &str, &str); 4] = [
+    (
+        "/// #invariant sum(positions.held) == issued;
+        contract A { struct Position { uint64 since; uint128 held; } mapping(address => Position) positions; uint256 issued;
+            function earn(uint8 n) external { positions[msg.sender].held += n; issued += n; }
+            function spend(uint8 n) external { positions[msg.sender].held -= n; issued -= 0; } }",
+        "issued -= 0",
+        "issued -= n",
+    ),
+    (
+        "contract A { mapping(address => uint256) public points; uint256 constant BONUS = 2;
+            /// #if_succeeds to != address(0) ==> let gain := n * BONUS in points[to] == old(points[to]) + gain && $result;
+            function give(address to, uint32 n) external returns (bool) { require(n < 1e6); points[to] += n > 9 ? n : 2 * n; return true; } }",
+        "n > 9 ? n : ",
+        "",
+    ),
+    (
+        "/// #invariant forall (address a in credit) credit[a] <= address(this).balance;
+        contract A { mapping(address => uint256) credit;
+            function pay() external payable { credit[msg.sender] += 2 * msg.value; } }",
+        "2 * ",
+        "",
+    ),
+    (
+        "contract A {
+            /// #if_updated msg.sender == old(owner);
+            address owner = msg.sender;
+            function take() external { owner = msg.sender; } }",
+        "{ owner",
+        "{ if (msg.sender == owner) owner",
+    ),
+];
+
+#[test]
+fn each_kind_of_annotation_is_red_with_the_bug_and_green_with_the_fix() {
+    let fill = |root: &std::path::Path, is_fixed: bool| {
+        write(&root.join(FOUNDRY.0), FOUNDRY.1);
+        for (at, (source, bug, fix)) in CASES.iter().enumerate() {
+            let source = source
+                .replace(bug, if is_fixed { fix } else { bug })
+                .replace("contract A ", &format!("contract A{at} "));
+            write(&root.join(format!("src/A{at}.sol")), &format!("pragma solidity ^0.8.20;\n{source}"));
+        }
+    };
+    let place = Workplace::with(|root| fill(root, false));
+    let found = (0..CASES.len())
+        .map(|at| place.first_found(&format!("A{at}"), 1, |it| it.violation.oracle == "annotation").unwrap());
+    place.check(&Vec::from_iter(found), &[SOLC], &[], |root| fill(root, true));
+}
