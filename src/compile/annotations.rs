@@ -66,14 +66,17 @@ impl Annotations {
                 Some((build.find_contract(&build.source(source).name, name)?, entries))
             }));
         }
-        // A wrapper exposes internal functions, which need not keep an invariant.
-        found
-            .entries
-            .retain(|contract, entries| entries.iter().any(|it| !it.is_empty()) && !build.is_wrapper(*contract));
+        // A wrapper exposes internal functions, and a test that inherits a contract sets its variables. Neither need keep an invariant.
+        let annotated = BTreeSet::from_iter(found.all.values().map(|it| it.source));
+        found.entries.retain(|id, entries| {
+            let contract = build.contract(*id);
+            let is_test =
+                !annotated.contains(&contract.source) && contract.abi.functions().any(|it| it.name.starts_with("test"));
+            entries.iter().any(|it| !it.is_empty()) && !build.is_wrapper(*id) && !is_test
+        });
         let has_keys = |it: &Expression| matches!(it, Expression::Forall { .. }) || it.summed().is_some();
         if found.all.values().flat_map(|it| it.written.kind.expressions()).any(|it| it.any(&has_keys)) {
-            let sources = BTreeSet::from_iter(found.all.values().map(|it| it.source));
-            found.literals = Some(sources.into_iter().flat_map(|it| literals(&build.source(it).text)).collect());
+            found.literals = Some(annotated.into_iter().flat_map(|it| literals(&build.source(it).text)).collect());
         }
         found
     }

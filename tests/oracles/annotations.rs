@@ -293,3 +293,12 @@ fn the_answers_of_a_stand_in_break_no_annotation() {
         }",
     );
 }
+
+#[test]
+fn a_test_that_inherits_a_contract_may_set_its_variables() {
+    let files = "//- src/A.sol\npragma solidity ^0.8.0;\n/// #invariant one == other;
+        contract A { uint8 one; uint8 other; function set(uint8 n) external { one = other = n; } }
+//- test/A.t.sol\npragma solidity ^0.8.0; import '../src/A.sol'; contract T is A { function testRead() external { one = 7; } }";
+    let (verdicts, findings) = verdicts(&Sandbox::new(files).build());
+    assert_eq!((verdicts[&2].as_str(), findings), ("holds", Vec::new()));
+}
