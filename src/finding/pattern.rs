@@ -43,7 +43,9 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         let (oracle, cause) = (finding.violation.oracle, finding.violation.cause);
         let place = finding.violation.place.names(&finding.harness.build);
         // A line with a comment of its own may call for another decision than its copies.
-        let text = format!("{}{}", place.expression, comment(finding)).split_whitespace().collect::<String>();
+        // An attack is placed at a function's head, which says nothing about the bug.
+        let attack = if crate::oracle::SAMPLED.contains(&oracle) { finding.what.as_str() } else { "" };
+        let text = format!("{}{}{attack}", place.expression, comment(finding)).split_whitespace().collect::<String>();
         // Outside of functions nothing says that equal texts are copies.
         // Neither are two tests copies because they have one name.
         let function =
