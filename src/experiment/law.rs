@@ -7,7 +7,7 @@ use super::{
     runner::Runner,
 };
 use crate::input::print::Names;
-use alloy_primitives::{Address, U256, keccak256};
+use alloy_primitives::{Address, B256, U256, keccak256};
 
 /// A number that a test can observe.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +33,35 @@ pub(crate) struct Query {
     pub(crate) arguments: Vec<Term>,
 }
 
+/// An event with its first arguments, each a number or an account.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Event {
+    pub(crate) signature: &'static str,
+    pub(crate) arguments: Vec<Term>,
+}
+
+impl Event {
+    /// Whether a call logs it. It does not matter which arguments are indexed, nor whether a proxy logs it.
+    pub(super) fn is_in(&self, call: &Record) -> bool {
+        let words = self.arguments.iter().filter_map(|it| match it {
+            Term::Number(number) => Some(B256::from(*number)),
+            Term::Account(account) => Some(account.into_word()),
+            _ => None,
+        });
+        let start = Vec::from_iter([keccak256(self.signature)].into_iter().chain(words).flat_map(|word| word.0));
+        call.outcome.logs.iter().any(|log| {
+            let bytes = log.topics().iter().flat_map(|word| word.0).chain(log.data.data.iter().copied());
+            bytes.take(start.len()).eq(start.iter().copied())
+        })
+    }
+
+    fn text(&self, names: Names<'_>) -> String {
+        let mut arguments = Vec::from_iter(self.arguments.iter().map(|it| it.text(names)));
+        arguments.extend((arguments.len() < self.signature.split(',').count()).then(|| "…".to_owned()));
+        format!("{}({})", self.signature.split('(').next().unwrap_or_default(), arguments.join(", "))
+    }
+}
+
 /// What must hold of the last call of a sequence. A comparison holds if the call reverts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Law {
@@ -40,6 +69,7 @@ pub(crate) enum Law {
     Succeeds,
     /// It also succeeds after one wei was forced into this account.
     SurvivesGift(Address),
+    Emits(Event),
     Equal(Term, Term),
     AtMost(Term, Term),
 }
@@ -113,6 +143,10 @@ impl Law {
                 return Self::Succeeds.breach(runner, run.last());
             }
             _ if !call.succeeded() => return None,
+            Self::Emits(event) => {
+                let text = || event.text(&|account| runner.harness.name_of(account));
+                return (!event.is_in(call)).then(|| format!("The call does not emit `{}`.", text()));
+            }
             Self::Equal(left, right) => (left, "==", right),
             Self::AtMost(left, right) => (left, "<=", right),
         };

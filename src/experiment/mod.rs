@@ -2,6 +2,7 @@
 //! observables of the two runs. This layer does not know which oracle asks, or whether a divergence is a bug.
 
 mod balances;
+mod conformance;
 mod intervention;
 mod law;
 mod ledger;
@@ -13,6 +14,7 @@ mod stub;
 
 pub(crate) use self::{
     balances::Balances,
+    conformance::Conformance,
     intervention::{Amounts, Intervention, Override, Scenario, Select, map_accounts, map_amounts},
     law::{Law, Query, Term},
     ledger::{Amount, Asset, Ledger, Transfer, magnitude},

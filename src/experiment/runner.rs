@@ -11,7 +11,7 @@ use crate::{
     evm::{CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS},
     harness::{Action, Harness},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, B256, U256};
 use revm::context::result::HaltReason;
 use std::{cell::OnceCell, rc::Rc};
 
@@ -69,6 +69,11 @@ impl<'a> Runner<'a> {
             preimages: seen.preimages.clone(),
             trace: seen.trace.clone(),
         })
+    }
+
+    /// The digest of the first signature that the last call of the previous run recovered.
+    pub(crate) fn last_digest(&self) -> Option<B256> {
+        self.executor.signatures().first().map(|it| it.digest)
     }
 
     /// The ledger of one transaction.

@@ -6,9 +6,8 @@ use super::{
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     triage::{
-        moves::{call_of, own, sized},
+        moves::call_of,
         restrictions::{bypassed_lock, idle_pause},
-        standards::{Rule, TokenCall, rules_of},
     },
     trial::Trial,
     violation::{Cause, Violation},
@@ -16,12 +15,12 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    experiment::{Intervention::Replace, Query, Term},
-    input::{CallId, CallTable, FunctionKind, Transaction, Value},
+    experiment::{Conformance, Intervention::Replace},
+    input::{CallId, CallTable, Function, FunctionKind, Interface, Transaction, Value},
     project::Level,
+    spec::{FunctionRules, STANDARDS, Standard},
     world::{is_actor, users},
 };
-use alloy_primitives::U256;
 
 const META: OracleMeta = oracle_meta! {
     id: "token-standard",
@@ -31,8 +30,7 @@ const META: OracleMeta = oracle_meta! {
     description: "A token or vault breaks a rule of ERC-20, ERC-721, ERC-1155, ERC-2612 or ERC-4626",
 };
 
-/// Amounts that show rounding and survive a transfer fee. Heuristic.
-const AMOUNTS: [u64; 2] = [1, 1_000_003];
+type Rules = (&'static Standard, &'static FunctionRules);
 
 #[derive(Debug)]
 pub(super) struct TokenStandard;
@@ -48,13 +46,13 @@ impl Oracle for TokenStandard {
 
     fn applies_to(&self, calls: &CallTable) -> bool {
         let interface = &calls.main().interface;
-        interface.functions.iter().any(|function| rules_of(interface, function).is_some())
+        interface.functions.iter().any(|function| rules_of(interface, function).next().is_some())
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         if let Some((harness, function)) = called(execution)
             && execution.call.scripted.is_none()
-            && rules_of(harness.interface(), function).is_some()
+            && rules_of(harness.interface(), function).next().is_some()
         {
             violations
                 .add(function_place(harness, CallId::main(function.id)), Cause::Other("token standard is violated"));
@@ -67,16 +65,17 @@ impl Oracle for TokenStandard {
         if scenario.calls.iter().any(|it| table.function(it.call).kind == FunctionKind::Answer) {
             return None;
         }
-        let rules = rules_of(trial.harness.interface(), table.function(last.calls[0].call))?;
-        let exploit = variants(trial, &last.calls[0])?.into_iter().find_map(|calls| {
+        let rules = Vec::from_iter(rules_of(trial.harness.interface(), table.function(last.calls[0].call)));
+        let exploit = variants(trial, &rules, &last.calls[0])?.into_iter().find_map(|calls| {
             let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
-            let rules = rules(&mut TokenCall { runner: &mut trial.runner, record: run.last() })?;
-            let (Rule { law, title, harm }, breach) = rules
-                .into_iter()
-                .find_map(|rule| rule.law.breach(&mut trial.runner, run.last()).map(|breach| (rule, breach)))?;
+            let digest = trial.runner.last_digest();
+            let broken = |it: &Rules| Conformance::new(&mut trial.runner, *it, run.last(), digest).broken();
+            let (rule, law, breach) = rules.iter().find_map(broken)?;
             if !run.succeeded() {
-                trial.lower(Level::Information, "a dependency of the generated world may cause the revert");
+                trial
+                    .lower(Level::Information, "a dependency or a setting of the generated world may cause the revert");
             }
+            let (title, harm) = (&rule.title, &rule.harm);
             Some(Exploit::new(trial.vary(&scenario, &[Replace(scenario.last(), calls)]), law, title, breach, harm))
         });
         let exploit = exploit.or_else(|| {
@@ -87,20 +86,26 @@ impl Oracle for TokenStandard {
     }
 }
 
-/// The call, then the same to oneself, with telling amounts, and for an NFT after an approval.
-fn variants(trial: &mut Trial<'_>, call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
+/// The rules for a function, by the standards that the ABI shows.
+fn rules_of<'a>(interface: &'a Interface, function: &'a Function) -> impl Iterator<Item = Rules> + 'a {
+    let has = |signature: &String| interface.by_signature(signature).is_some();
+    let all = STANDARDS.iter().flat_map(|standard| standard.functions.iter().map(move |rules| (standard, rules)));
+    all.filter(move |(standard, rules)| {
+        rules.signature == function.signature && standard.has.iter().all(has) && !standard.lacks.iter().any(has)
+    })
+}
+
+/// The call, then the same with the arguments that the rules try, and for an NFT after an approval.
+fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
     let table = &trial.harness.calls;
     let run = trial.runner.run(&trial.last_call()?)?;
-    let signature =
-        if table.function(call.call).name == "withdraw" { "maxWithdraw(address)" } else { "balanceOf(address)" };
-    let most =
-        Term::Before(Query { contract: table.main().address, signature, arguments: vec![Term::Account(call.sender)] });
-    let (mut all, to_self) = (vec![call.clone()], own(table, call, call.sender));
-    let most = most.value(&mut trial.runner, run.last()).map(|most| sized(table, &to_self, most));
-    all.extend(AMOUNTS.map(|amount| sized(table, call, U256::from(amount))).into_iter().chain(most));
-    all.dedup();
+    let mut all = vec![call.clone()];
+    for (rules, arguments) in rules.iter().flat_map(|rules| rules.1.tries.iter().map(move |it| (*rules, it))) {
+        let changed = Conformance::new(&mut trial.runner, rules, run.last(), None).assigned(arguments);
+        all.extend(changed.filter(|it| !all.contains(it)));
+    }
     let approval = match &call.arguments[..] {
-        [Value::Address(from), _, id]
+        [Value::Address(from), _, id] | [Value::Address(from), _, id, Value::Bytes(_)]
             if is_actor(*from) && trial.harness.interface().by_signature("ownerOf(uint256)").is_some() =>
         {
             let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);

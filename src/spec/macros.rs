@@ -10,7 +10,7 @@ use std::cell::OnceCell;
 use walkdir::{DirEntry, WalkDir};
 
 /// The macros that every project has.
-const STANDARD: &str = include_str!("standard.scribble.yaml");
+const STANDARD: &str = include_str!("macros.scribble.yaml");
 
 /// The macros of a project. Its files are searched when the first macro is used.
 #[derive(Debug)]

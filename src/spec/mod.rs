@@ -10,6 +10,7 @@ mod instrument;
 mod lexer;
 mod macros;
 mod parser;
+mod standard;
 mod types;
 
 pub(crate) use annotation::{Annotation, AnnotationId, Kind};
@@ -18,4 +19,5 @@ pub use completion::annotation_completions;
 pub(crate) use expression::Expression;
 pub(crate) use instrument::{AFTER, BEFORE, Instrumenter, Location, Operand, Rewritten, Role, SourceFile};
 pub(crate) use macros::Macros;
+pub(crate) use standard::{Demand, FunctionRules, Rule, STANDARDS, Standard};
 pub(crate) use types::Class;

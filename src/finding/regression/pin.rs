@@ -7,11 +7,12 @@ use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
 
 /// The name and text of each support function that checks can call.
-pub(super) const SUPPORT: [(&str, &str); 4] = [
+pub(super) const SUPPORT: [(&str, &str); 5] = [
     ("_ask", include_str!("support/ask.sol")),
     ("_forceWei", include_str!("support/force_wei.sol")),
     ("_wordAt", include_str!("support/word_at.sol")),
-    ("_eventsHash", include_str!("support/events.sol")),
+    ("_recordEvents", include_str!("support/events.sol")),
+    ("_hasEmitted", include_str!("support/emitted.sol")),
 ];
 
 /// Something that holds after the last call.
@@ -61,6 +62,14 @@ impl Pin {
                     let [left, right] = [left, right].map(|side| term(side, &name, &mut before, &mut after));
                     let operator = if matches!(law, Law::Equal(..)) { "==" } else { "<=" };
                     after.require(&format!("{left} {operator} {right}"), message);
+                }
+                Assertion::Obeys(Law::Emits(event)) => {
+                    before.line("_recordEvents();");
+                    after.line("if (!success) return;");
+                    after.line(&format!("bytes32 topic = keccak256({});", solidity_string(event.signature)));
+                    let arguments = event.arguments.iter().map(|it| term(it, &name, &mut before, &mut after));
+                    let arguments = Vec::from_iter(arguments).join(", ");
+                    after.require(&format!("_hasEmitted(abi.encode(topic, {arguments}))"), message);
                 }
                 Assertion::Emits(logs) => {
                     before.line("_recordEvents();");

@@ -24,7 +24,6 @@ pub(super) mod refused;
 pub(super) mod restrictions;
 pub(super) mod roles;
 pub(super) mod stale;
-pub(super) mod standards;
 pub(super) mod stated;
 pub(super) mod strategies;
 pub(super) mod theft;

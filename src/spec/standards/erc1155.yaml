@@ -1,0 +1,51 @@
+# The rules of ERC-1155.
+has: ["isApprovedForAll(address,address)"]
+getters: ["balanceOf(address,uint256)"]
+events: ["TransferSingle(address,address,address,uint256,uint256)", "TransferBatch(address,address,address,uint256[],uint256[])"]
+groups:
+  - functions: ["safeTransferFrom(address from, address to, uint256 id, uint256 value, bytes data)"]
+    define:
+      moved: "from == to ? 0 : value"
+    try: [value == 1, to == from && value == 1]
+    properties:
+      - msg: transfer debits a wrong amount
+        harm: Tokens appear or vanish.
+        prop: "#if_succeeds is_actor(to) ==> balanceOf(from, id) + moved == old(balanceOf(from, id));"
+      - msg: transfer credits a wrong amount
+        harm: Tokens appear or vanish.
+        prop: "#if_succeeds is_actor(to) ==> balanceOf(to, id) == old(balanceOf(to, id)) + moved;"
+
+  - functions: ["safeBatchTransferFrom(address from, address to, uint256[] ids, uint256[] values, bytes data)"]
+    define:
+      moved: "from == to ? 0 : sum_where(values, ids, ids[i])"
+    try: [to == from, values == 1, to == from && values == 1]
+    properties:
+      - msg: a batch accepts lists of different lengths
+        harm: A part of the batch is dropped without notice.
+        prop: "#if_succeeds ids.length == values.length;"
+      - msg: transfer debits a wrong amount
+        harm: Tokens appear or vanish.
+        prop: "#if_succeeds is_actor(to) ==> forall (uint256 i in ids) balanceOf(from, ids[i]) + moved == old(balanceOf(from, ids[i]));"
+      - msg: transfer credits a wrong amount
+        harm: Tokens appear or vanish.
+        prop: "#if_succeeds is_actor(to) ==> forall (uint256 i in ids) balanceOf(to, ids[i]) == old(balanceOf(to, ids[i])) + moved;"
+
+  - functions:
+      - safeTransferFrom(address from, address to, uint256 id, uint256 value, bytes data)
+      - safeBatchTransferFrom(address from, address to, uint256[] ids, uint256[] values, bytes data)
+    define:
+      value: sum(values)
+    try: [to == 0, to == $non_receiver]
+    properties:
+      # Either function may use either event.
+      - msg: transfer emits no `TransferSingle` or `TransferBatch` event
+        harm: Wallets and indexers show wrong balances.
+        prop: >-
+          #if_succeeds is_actor(to) && value > 0 && !logged(TransferBatch(msg.sender, from, to))
+          ==> emits(TransferSingle(msg.sender, from, to));
+      - msg: transfer accepts the zero address
+        harm: The tokens are lost.
+        prop: "#if_succeeds value > 0 ==> to != 0;"
+      - msg: a safe transfer does not ask the recipient
+        harm: The tokens are stuck in a contract that cannot move them.
+        prop: "#if_succeeds value > 0 && has_code(to) ==> to != $non_receiver;"

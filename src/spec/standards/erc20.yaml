@@ -1,0 +1,61 @@
+# The rules of ERC-20. They allow fees, and two units of rebasing error. Amounts of 96 bits may mean "everything", and are skipped.
+has: ["balanceOf(address)", "allowance(address,address)"]
+lacks: ["ownerOf(uint256)"]
+events: ["Transfer(address,address,uint256)", "Approval(address,address,uint256)"]
+groups:
+  - functions: ["transfer(address to, uint256 value)", "transferFrom(address from, address to, uint256 value)"]
+    define:
+      from: msg.sender
+      ordinary: is_actor(from) && is_actor(to) && value < 2 ** 96
+      moves: ordinary && !$returns_false && value > 0
+      # A fee or rounding leaves something of this amount.
+      visible: from != to && value >= 1000000
+      conserves: >-
+        from == to ? balanceOf(from) <= old(balanceOf(from)) + 2
+        : balanceOf(from) + balanceOf(to) <= old(balanceOf(from)) + old(balanceOf(to)) + 2
+      # A token that settles interest or rewards on each transfer does so for the smallest one too.
+      settles_nothing: with(value == 1, !$succeeds || conserves)
+      allowed: old(allowance(from, msg.sender))
+    try:
+      - value == 1
+      - value == 1000003
+      - from == msg.sender && to == msg.sender && value == old(balanceOf(msg.sender))
+      - value == 0
+    properties:
+      - msg: transfer creates tokens
+        harm: Every other holder is diluted.
+        prop: "#if_succeeds moves && settles_nothing ==> conserves;"
+      - msg: transfer succeeds without debiting the sender
+        harm: A contract that accepts this token credits a payment that it never got.
+        prop: "#if_succeeds moves && visible && settles_nothing ==> balanceOf(from) < old(balanceOf(from));"
+      - msg: "`transferFrom` does not spend the allowance"
+        harm: The spender can repeat it until the owner has nothing left.
+        prop: >-
+          #if_succeeds moves && visible && from != msg.sender && is_user(msg.sender) && allowed > 0 && allowed < 2 ** 96
+          ==> allowance(from, msg.sender) < allowed;
+      - msg: transfer does not credit the recipient
+        harm: The tokens are lost.
+        prop: "#if_succeeds moves && visible && emits(Transfer(from, to, value)) ==> balanceOf(to) > old(balanceOf(to));"
+      - msg: transfer moves tokens and returns `false`
+        harm: The caller takes the payment for a failure, and may pay again.
+        prop: >-
+          #if_succeeds ordinary && $returns_false && visible && balanceOf(to) > old(balanceOf(to))
+          ==> balanceOf(from) >= old(balanceOf(from));
+      - msg: transfer emits no `Transfer` event
+        harm: Wallets and indexers show wrong balances.
+        prop: "#if_succeeds ordinary && !$returns_false && from != to ==> emits(Transfer(from, to));"
+      - msg: a transfer of zero reverts
+        harm: A contract that pays a computed amount is blocked whenever it is zero.
+        succeeds_if: ordinary && value == 0 && from != to && with(value == 1, $succeeds)
+
+  - functions: ["approve(address spender, uint256 value)"]
+    define:
+      approves: "!$returns_false && is_user(spender) && spender != msg.sender && value < 2 ** 96"
+    try: [value == 1, value == 1000003]
+    properties:
+      - msg: approval does not set the allowance
+        harm: The owner cannot grant or revoke an exact allowance.
+        prop: "#if_succeeds approves ==> allowance(msg.sender, spender) == value;"
+      - msg: approval emits no `Approval` event
+        harm: Wallets cannot list the allowance, so the owner does not revoke it.
+        prop: "#if_succeeds approves ==> emits(Approval(msg.sender, spender, value));"
