@@ -17,6 +17,7 @@ mod repository;
 mod roots;
 mod seed;
 mod suggest;
+mod suggestion_search;
 mod trust;
 mod user_file;
 

@@ -2,29 +2,26 @@
 
 use crate::{
     baseline::first_error,
-    deadline::Deadline,
     output::{self, Format},
     roots::given_file,
     seed::any_seed,
+    suggestion_search::SuggestionSearch,
     trust,
 };
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use bellwether::{
-    compile::{Build, Compiler, ContractId, Timeouts, Toolchain, cache_folder},
-    fuzz::{Campaign, Event, Options, Survey},
-    oracle::OracleMeta,
-    project::{Config, Level, Project},
-    suggest::{Round, Suggestions, suggest},
+    compile::{Compiler, ContractId, Timeouts, Toolchain, cache_folder},
+    fuzz::Options,
+    project::Config,
+    suggest::Suggestions,
 };
 use serde_json::json;
 use std::{
-    collections::BTreeMap,
     path::PathBuf,
     process::ExitCode,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
-        mpsc,
     },
     thread::available_parallelism,
     time::Duration,
@@ -80,7 +77,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     for same in by_place.chunk_by(|one, next| (&one.file, one.line) == (&next.file, next.line)) {
         let function = same[0].function.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
         output::line(&format!("{}:{}: above {}{function}", same[0].file, same[0].line, same[0].contract));
-        same.iter().for_each(|it| output::line(&format!("    /// {}", it.annotation)));
+        same.iter().for_each(|it| output::line(&format!("    {}", it.comment)));
     }
     notes.iter().for_each(|note| output::line(&format!("note: {note}")));
     output::line(&match suggestions.len() {
@@ -94,15 +91,21 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 
 fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &Arc<AtomicBool>) -> Result<Suggestions> {
     let mut project = trust::open(&arguments.path, arguments.trust)?;
-    let level = |id| if id == "annotation" { Level::Error } else { Level::Off };
-    let oracles = OracleMeta::ids().map(|id| (id.to_owned(), level(id))).collect();
-    project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
+    project.configure(Config { solc: arguments.solc.clone(), ..Config::default() });
     trust::tell_warnings(&project);
     let file = given_file(&arguments.path, &project)?;
     let files = file.clone().map_or_else(|| project.files_and_tests(), |file| vec![file]);
-    let mut compiler =
-        Compiler::sharing(toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust);
-    let build = compiler.build_overlaid(&project, files.clone(), &BTreeMap::new());
+    let mut search = SuggestionSearch {
+        compiler: Compiler::sharing(toolchain, &cache_folder(&project), &project.root, &project.root, arguments.trust),
+        project,
+        files,
+        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
+        seed,
+        time: Duration::from_secs(arguments.seconds.into()),
+        executions: arguments.executions,
+        interrupted: interrupted.clone(),
+    };
+    let build = search.build();
 
     let is_wanted = |id: &ContractId| {
         let source = build.source(build.contract(*id).source);
@@ -112,55 +115,7 @@ fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &A
     if contracts.is_empty() && build.failed.is_empty() {
         bail!("{}: no deployable contract; give a project's folder or a .sol file with one", arguments.path.display());
     } else if contracts.is_empty() {
-        bail!("the project does not compile: {}; fix that first", first_error(&project, &build));
+        bail!("the project does not compile: {}; fix that first", first_error(&search.project, &build));
     }
-    let mut found = suggest(&build, &contracts, |round| {
-        output::note(&format!("round {} of 3", round.number));
-        let annotated = Arc::new(compiler.build_overlaid(&project, files.clone(), round.texts));
-        fuzz(arguments, &project, &annotated, &round, seed, interrupted)
-    })?;
-    found.notes.extend(
-        build.failed.iter().map(|file| format!("{file} does not compile; run `bellwether fuzz` for the error")),
-    );
-    Ok(found)
-}
-
-fn fuzz(
-    arguments: &Arguments,
-    project: &Project,
-    build: &Arc<Build>,
-    round: &Round<'_>,
-    seed: u64,
-    interrupted: &Arc<AtomicBool>,
-) -> Result<Survey> {
-    let options = Options {
-        workers: arguments.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)),
-        seed: seed.wrapping_add(round.number),
-        executions: arguments.executions.map(|all| all / 4 * u64::from(round.quarters)),
-        until_quiet: true,
-        ..Options::default()
-    };
-    let (send, events) = mpsc::channel();
-    // Nobody listens once the round is over.
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
-    let campaign = campaign.context("cannot start the fuzzing threads")?;
-    let time = Duration::from_secs(arguments.seconds.into()) / 4 * round.quarters;
-    let mut deadline = Deadline::new(arguments.executions.is_none().then_some(time), interrupted);
-    deadline.start_if(true);
-    campaign.set_paused(true);
-    campaign.rebase_until(build, &project.config, 1, deadline.stop());
-    campaign.set_paused(false);
-    while !deadline.has_passed() && !deadline.is_final() {
-        match events.recv_timeout(Deadline::TICK) {
-            Ok(Event::Quiet { .. }) => break,
-            Ok(Event::Panicked { report, .. }) => bail!("internal error, please report it: {report}"),
-            _ => {}
-        }
-    }
-    campaign.end();
-    campaign.wind_up(Deadline::WIND_UP);
-    if interrupted.load(Ordering::SeqCst) {
-        bail!("interrupted");
-    }
-    Ok(campaign.survey())
+    search.run(&build, &contracts, |round| output::note(&format!("round {round} of 3")))
 }

@@ -32,6 +32,11 @@ pub struct Suggestion {
     pub kind: &'static str,
     /// The annotation from its `#` to its `;`.
     pub annotation: String,
+    /// The annotation as a comment. Below other documentation it has four slashes, so that solc reads that as before.
+    pub comment: String,
+    /// The byte offset of the declaration that it goes before.
+    #[serde(skip)]
+    pub offset: u32,
     /// How often it held in the last round and was not vacuous.
     pub checks: u64,
 }
@@ -59,13 +64,18 @@ pub(super) fn choose(build: &Build, held: &[Candidate], results: &Results) -> Ve
     });
     let describe = |Candidate { kind, tried, .. }: &Candidate| {
         let source = build.source(tried.place.range.0);
+        let offset = tried.place.range.1.start;
+        let above = source.text[..offset as usize].trim_end().lines().next_back().unwrap_or_default().trim_start();
+        let slashes = if above.starts_with("///") || above.ends_with("*/") { "////" } else { "///" };
         Suggestion {
             file: source.name.clone(),
-            line: source.lines.line(tried.place.range.1.start),
+            line: source.lines.line(offset),
             contract: tried.place.contract.clone(),
             function: tried.place.function.clone(),
             kind: kind.name(),
             annotation: tried.text.clone(),
+            comment: format!("{slashes} {}", tried.text),
+            offset,
             checks: results.count(tried),
         }
     };

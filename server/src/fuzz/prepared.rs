@@ -31,8 +31,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The interval at which a run looks at the clock and shows its progress, chosen by hand: short enough to look alive.
-const TICK: Duration = Duration::from_millis(100);
 /// The stack of a main thread, in bytes.
 const MAIN_STACK: usize = 8 << 20;
 /// Why a contract had no turn, where nothing else is the reason.
@@ -116,7 +114,7 @@ impl Prepared {
         let (builds, build) = if alone && arguments.starts_early()? {
             let (mut builds, mut build) = Builds::start(compiler, &project, file)?;
             while builds.is_pending() && options.contracts_of(&build).is_empty() {
-                build = builds.next(&project, TICK).unwrap_or(build);
+                build = builds.next(&project, Deadline::TICK).unwrap_or(build);
             }
             (Some(builds), build)
         } else {
@@ -195,7 +193,7 @@ impl Prepared {
             progress.tick(&campaign, report, started, self.builds.as_ref().and_then(Builds::compiling));
         })?;
         while !deadline.is_final() && (!is_quiet || self.is_compiling() && !has_failed) {
-            match events.recv_timeout(TICK) {
+            match events.recv_timeout(Deadline::TICK) {
                 Ok(Event::Quiet { generation: of }) => is_quiet = of == generation,
                 Err(mpsc::RecvTimeoutError::Disconnected) => break,
                 Ok(Event::Found { finding, .. }) => {
@@ -317,7 +315,7 @@ fn rebase(
         };
         let builder = thread::Builder::new().name("rebase".to_owned()).stack_size(MAIN_STACK);
         let rebasing = builder.spawn_scoped(scope, rebase).context("cannot start a thread")?;
-        while ended.recv_timeout(TICK) == Err(mpsc::RecvTimeoutError::Timeout) {
+        while ended.recv_timeout(Deadline::TICK) == Err(mpsc::RecvTimeoutError::Timeout) {
             if deadline.has_passed() {
                 campaign.end();
             } else if !campaign.harnesses().is_empty() {

@@ -27,8 +27,8 @@ pub(super) enum ServerEvent {
     Client(ClientMessage),
     /// A request concerns this file. No answer depends on it.
     Looked(PathBuf),
-    /// A request begins, or has ended, that may generate a test.
-    Generating(bool),
+    /// A request begins, or has ended, that may compile and run code. The text describes its work.
+    Generating(&'static str, bool),
     /// The server has to end.
     Shutdown { reply: Reply<()> },
 
@@ -58,19 +58,19 @@ pub(super) enum ServerEvent {
 }
 
 /// Sends [`ServerEvent::Generating`] when it is made and when it is dropped.
-pub(super) struct Generating(Sender<ServerEvent>);
+pub(super) struct Generating(Sender<ServerEvent>, &'static str);
 
 impl Generating {
-    pub(super) fn begin(events: Sender<ServerEvent>) -> Self {
+    pub(super) fn begin(events: Sender<ServerEvent>, work: &'static str) -> Self {
         // Nobody listens any more when the server ends.
-        let _ = events.send(ServerEvent::Generating(true));
-        Self(events)
+        let _ = events.send(ServerEvent::Generating(work, true));
+        Self(events, work)
     }
 }
 
 impl Drop for Generating {
     fn drop(&mut self) {
-        let _ = self.0.send(ServerEvent::Generating(false));
+        let _ = self.0.send(ServerEvent::Generating(self.1, false));
     }
 }
 

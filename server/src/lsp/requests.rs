@@ -13,4 +13,5 @@ pub(super) mod hover;
 mod ignore;
 pub(super) mod inlay_hint;
 pub(super) mod regression_test;
+pub(super) mod suggestions;
 mod world_actions;

@@ -5,7 +5,12 @@
 
 use super::{
     attention::ActiveEditor,
-    client::{command::Control, coverage::FileCoverage, outbox::Outbox, test_item::TestItems},
+    client::{
+        command::{Control, SUGGEST},
+        coverage::FileCoverage,
+        outbox::Outbox,
+        test_item::TestItems,
+    },
     defects::Defects,
     event::{ClientMessage, Generating, Reply, ServerEvent},
     parent,
@@ -19,6 +24,7 @@ use super::{
         hover::hover,
         inlay_hint::inlay_hints,
         regression_test,
+        suggestions::{self, Interrupt},
     },
     test_items,
     uri::path_of,
@@ -42,6 +48,8 @@ use tower_lsp_server::{
         InitializedParams, InlayHint, InlayHintParams, Uri,
     },
 };
+
+const TESTING: &str = "Compiling and running the generated test";
 
 /// The protocol's side of the server.
 #[derive(Debug)]
@@ -99,14 +107,29 @@ impl Server {
         self.read(|view| test_items::of_projects(&view.projects, &view.documents)).await
     }
 
-    /// Like [`read`](Self::read), for an answer that may compile and run a generated test. The client shows progress meanwhile.
-    async fn generate<T: Send + 'static>(&self, answer: impl FnOnce(&View) -> T + Send + 'static) -> Result<T> {
-        let generating = Generating::begin(self.events.clone());
+    /// Like [`read`](Self::read), for an answer that may compile and run code. The client shows `work` as progress meanwhile.
+    async fn generate<T: Send + 'static>(
+        &self,
+        work: &'static str,
+        answer: impl FnOnce(&View) -> T + Send + 'static,
+    ) -> Result<T> {
+        let generating = Generating::begin(self.events.clone(), work);
         self.read(move |view| {
             let _generating = generating;
             answer(view)
         })
         .await
+    }
+
+    /// Inserts the suggestions by a later view than that of their search, since the user may type meanwhile.
+    async fn suggest(&self, arguments: Vec<Value>) -> Result<()> {
+        let interrupt = Interrupt::default();
+        let interrupted = interrupt.0.clone();
+        let search = move |view: &View| suggestions::search(view, arguments, interrupted);
+        let (build, found) = self.generate("Fuzzing for annotations", search).await?.map_err(Error::invalid_params)?;
+        let messages = self.read(move |view| suggestions::insert(view, &build, &found)).await?;
+        messages.into_iter().for_each(|message| self.outbox.send(message));
+        Ok(())
     }
 
     /// Sends a message of the client to the state.
@@ -214,7 +237,7 @@ impl LanguageServer for Server {
     }
 
     async fn code_action_resolve(&self, action: CodeAction) -> Result<CodeAction> {
-        self.generate(move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)
+        self.generate(TESTING, move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)
     }
 
     async fn code_lens(&self, params: CodeLensParams) -> Result<Option<Vec<CodeLens>>> {
@@ -231,7 +254,10 @@ impl LanguageServer for Server {
         if let Some(control) = Control::named(&params.command) {
             return self.ask(|reply| ClientMessage::Control { control, reply }).await;
         }
-        let outgoing = self.generate(move |view| execute_command(view, &params)).await?;
+        if params.command == SUGGEST {
+            return self.suggest(params.arguments).await.map(|()| None);
+        }
+        let outgoing = self.generate(TESTING, move |view| execute_command(view, &params)).await?;
         self.outbox.send(outgoing.map_err(Error::invalid_params)?);
         Ok(None)
     }

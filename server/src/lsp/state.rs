@@ -68,8 +68,8 @@ pub(super) struct GlobalState {
     tests: TestNews,
     /// When typing counts as paused, if it has not yet.
     pause: Option<Instant>,
-    /// The number of requests that may be generating a test.
-    generating: usize,
+    /// The work of the requests that may be compiling and running code.
+    generating: Vec<&'static str>,
 }
 
 impl GlobalState {
@@ -97,7 +97,7 @@ impl GlobalState {
             coverage: CoverageNews::default(),
             tests: TestNews::default(),
             pause: None,
-            generating: 0,
+            generating: Vec::new(),
         }
     }
 
@@ -118,8 +118,12 @@ impl GlobalState {
         match event {
             ServerEvent::Client(message) => self.hear(message),
             ServerEvent::Looked(path) => self.attention.notice(&path),
-            ServerEvent::Generating(true) => self.generating += 1,
-            ServerEvent::Generating(false) => self.generating -= 1,
+            ServerEvent::Generating(work, true) => self.generating.push(work),
+            ServerEvent::Generating(work, false) => {
+                if let Some(at) = self.generating.iter().position(|it| *it == work) {
+                    self.generating.remove(at);
+                }
+            }
             ServerEvent::Pulled(settings) => self.pulled(&settings),
             ServerEvent::ProgressAllowed { number, allowed } => self.progress.answered(number, allowed, &self.outbox),
             ServerEvent::TrustAnswered { workspace, answer } => self.trust_answered(&workspace, answer),
@@ -163,7 +167,7 @@ impl GlobalState {
             is_beside_hover: self.projects.settings().diagnostics_in_hover,
         };
         self.publisher.publish(&self.projects, context, &self.outbox);
-        let generating = (self.generating > 0).then_some("Compiling and running the generated test");
+        let generating = self.generating.first().copied();
         self.progress.update(generating.or_else(|| self.projects.work()), now, &self.outbox);
         if let Some(status) = self.status().and_then(|status| self.throttle.tell(now, status)) {
             self.outbox.send(Outgoing::Status(status));

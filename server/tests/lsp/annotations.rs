@@ -48,3 +48,36 @@ fn annotations_get_squiggles_lenses_and_completion() {
     );
     client.shut_down_while_fuzzing();
 }
+
+#[test]
+fn a_code_action_inserts_suggestions_into_the_edited_text() {
+    let source = "pragma solidity ^0.8.20;\n/** Counts points. */\ncontract Points {
+    mapping(address => uint256) private held;
+    uint256 private issued;
+    function earn(uint8 amount) external { held[msg.sender] += amount; issued += amount; }
+    function spend(uint8 amount) external { held[msg.sender] -= amount; issued -= amount; }\n}\n";
+    let project = Project::files(&[("src/Points.sol", source)]);
+    let (mut client, path) = (Client::open_folder(&project.root(), project.options()), project.path("src/Points.sol"));
+    client.open(&path);
+    client.status_with(|status| status["state"] == "quiet", "the end of fuzzing");
+    let range = |line| json!({ "start": { "line": line, "character": 0 }, "end": { "line": line, "character": 0 } });
+    client.change(&path, json!([{ "range": range(0), "text": "// A new line.\n" }]));
+
+    let mut actions = |line| {
+        let context = json!({ "diagnostics": [], "only": ["refactor"] });
+        let at = json!({ "textDocument": { "uri": uri(&path) }, "range": range(line), "context": context });
+        client.request("textDocument/codeAction", at)
+    };
+    assert_eq!(actions(4), json!([]));
+    let action = actions(3)[0].clone();
+    assert_eq!(action["title"], "Suggest annotations for Points");
+    let command = json!({ "command": action["command"]["command"], "arguments": action["command"]["arguments"] });
+    client.request("workspace/executeCommand", command);
+    let inserted = json!([{ "range": range(3), "newText": "//// #invariant sum(held) == issued;\n" }]);
+    assert_eq!(client.edit()["changes"][uri(&path)], inserted);
+
+    let unknown = json!({ "command": "bellwether.suggestAnnotations", "arguments": [uri(&path), "Gone"] });
+    let error = client.try_request("workspace/executeCommand", unknown).unwrap_err();
+    assert!(error["message"].as_str().unwrap().contains("no deployable contract Gone"), "{error}");
+    client.shut_down_while_fuzzing();
+}

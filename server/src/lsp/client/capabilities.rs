@@ -2,7 +2,7 @@
 //! offer ours. Nothing else reads the client's tree of options.
 
 use super::command::{
-    Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_TEST,
+    Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE, WRITE_TEST,
 };
 use crate::lsp::documents::position::Encoding;
 use tower_lsp_server::ls_types::{
@@ -116,7 +116,7 @@ impl Capabilities {
     pub(crate) fn commands(self) -> impl Iterator<Item = &'static str> {
         let write = self.actions_are_commands().then_some([WRITE_TEST, WRITE_IGNORE]).into_iter().flatten();
         let show = self.show_document.then_some([SHOW_TEST, SHOW_FINDING]).into_iter().flatten();
-        let changes = self.apply_edit.then_some([PIN_BEHAVIOUR, IGNORE_CHANGE]).into_iter().flatten();
+        let changes = self.apply_edit.then_some([PIN_BEHAVIOUR, IGNORE_CHANGE, SUGGEST]).into_iter().flatten();
         Control::ALL
             .map(Control::name)
             .into_iter()
@@ -145,7 +145,7 @@ impl Capabilities {
                 ..CompletionOptions::default()
             }),
             code_action_provider: Some(CodeActionProviderCapability::Options(CodeActionOptions {
-                code_action_kinds: Some(vec![CodeActionKind::QUICKFIX]),
+                code_action_kinds: Some(vec![CodeActionKind::QUICKFIX, CodeActionKind::REFACTOR_REWRITE]),
                 work_done_progress_options: WorkDoneProgressOptions::default(),
                 resolve_provider: self.resolve_edits.then_some(true),
             })),

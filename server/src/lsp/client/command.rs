@@ -23,6 +23,9 @@ pub(crate) const PIN_BEHAVIOUR: &str = "bellwether.pinBehaviour";
 /// The command that has the client write the comment that ignores the change whose id is the argument.
 pub(crate) const IGNORE_CHANGE: &str = "bellwether.ignoreChange";
 
+/// The command that has the client insert suggested annotations. Arguments: a file, and the name of a contract in it.
+pub(crate) const SUGGEST: &str = "bellwether.suggestAnnotations";
+
 /// A client's own command that shows the trace of the finding whose id is the argument.
 pub(crate) const OPEN_TRACE: &str = "bellwether.openTrace";
 

@@ -5,7 +5,7 @@ use super::{
     behaviour_actions,
     ignore::{WrittenIgnore, ignore},
     regression_test::{WrittenTest, draft_test, write_test},
-    world_actions,
+    suggestions, world_actions,
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
@@ -30,8 +30,13 @@ pub(crate) fn code_actions(
     context: &CodeActionContext,
 ) -> Option<CodeActionResponse> {
     let capabilities = view.capabilities;
-    if !(capabilities.code_action_literals || capabilities.actions_are_commands()) || !wants_quick_fixes(context) {
-        return None;
+    let may_suggest = capabilities.code_action_literals && capabilities.apply_edit;
+    let suggestions = (may_suggest && wants(context, &CodeActionKind::REFACTOR_REWRITE))
+        .then(|| suggestions::actions(view, path, range));
+    if !(capabilities.code_action_literals || capabilities.actions_are_commands())
+        || !wants(context, &CodeActionKind::QUICKFIX)
+    {
+        return suggestions;
     }
     let meant = |finding: &Finding| {
         context
@@ -59,13 +64,16 @@ pub(crate) fn code_actions(
         actions.extend(behaviour_actions::actions(view, results, path, range));
         actions.extend(world_actions::actions(view, results, path, range));
     }
+    actions.extend(suggestions.into_iter().flatten());
     Some(actions)
 }
 
-fn wants_quick_fixes(context: &CodeActionContext) -> bool {
+fn wants(context: &CodeActionContext, kind: &CodeActionKind) -> bool {
     let Some(only) = &context.only else { return true };
     // A kind stands for all kinds below it; the empty one for all.
-    only.iter().any(|kind| *kind == CodeActionKind::QUICKFIX || *kind == CodeActionKind::EMPTY)
+    only.iter().any(|it| {
+        *it == CodeActionKind::EMPTY || format!("{}.", kind.as_str()).starts_with(&format!("{}.", it.as_str()))
+    })
 }
 
 /// The action that writes the regression test. Where it cannot be written, or is already, the action says so.
@@ -168,6 +176,8 @@ mod tests {
     #[test]
     fn other_kinds_of_actions_are_not_ours() {
         let context = |only: Option<Vec<CodeActionKind>>| CodeActionContext { only, ..CodeActionContext::default() };
+        let wants_quick_fixes = |context: &CodeActionContext| wants(context, &CodeActionKind::QUICKFIX);
+        assert!(wants(&context(Some(vec![CodeActionKind::REFACTOR])), &CodeActionKind::REFACTOR_REWRITE));
         assert!(wants_quick_fixes(&context(None)));
         assert!(wants_quick_fixes(&context(Some(vec![CodeActionKind::EMPTY]))));
         assert!(wants_quick_fixes(&context(Some(vec![CodeActionKind::REFACTOR, CodeActionKind::QUICKFIX]))));
