@@ -39,8 +39,8 @@ groups:
       - msg: transfer moves tokens and returns `false`
         harm: The caller takes the payment for a failure, and may pay again.
         prop: >-
-          #if_succeeds ordinary && $returns_false && visible && balanceOf(to) > old(balanceOf(to))
-          ==> balanceOf(from) >= old(balanceOf(from));
+          #if_succeeds ordinary && $returns_false && visible
+          && balanceOf(to) > old(balanceOf(to)) && balanceOf(from) < old(balanceOf(from)) ==> $result == 1;
       - msg: transfer emits no `Transfer` event
         harm: Wallets and indexers show wrong balances.
         prop: "#if_succeeds ordinary && !$returns_false && from != to ==> emits(Transfer(from, to));"

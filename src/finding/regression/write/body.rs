@@ -10,6 +10,7 @@ use crate::{
     },
     input::print::amount,
     oracle::{Evidence, Expected},
+    world::STRANGERS_CONTRACT,
 };
 use alloy_primitives::U256;
 
@@ -27,6 +28,10 @@ impl Test {
         let instances = self.given.iter().flat_map(|given| &given.instances);
         for (name, expression) in instances.filter(|(name, _)| uses(&statements, name)) {
             head.line(&format!("address {name} = {expression};"));
+        }
+        if statements.to_lowercase().contains(&format!("{STRANGERS_CONTRACT:x}")) {
+            head.line("// A contract that accepts every call and returns nothing.");
+            head.line(&format!("vm.etch({STRANGERS_CONTRACT}, hex\"00\");"));
         }
         head.blank();
         head.text + &statements
