@@ -44,6 +44,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
             let law = match (&rule.demand, self.record.succeeded()) {
                 (Demand::IfSucceeds(condition), true) => self.counterexample(condition)?,
                 (Demand::SucceedsIf(condition), false) => self.holds(condition)?.then_some(Law::Succeeds)?,
+                (Demand::Hook(hook), false) => Law::CallsHook(self.event(hook)?),
                 _ => return None,
             };
             law.breach(self.runner, self.record).map(|breach| (rule, law, breach))
@@ -79,6 +80,12 @@ impl<'a, 'h> Conformance<'a, 'h> {
                 self.index = Some((name.clone(), at));
                 self.counterexample(body)
             }),
+            Expression::Call(callee, getter) if callee.name() == Some("answers") => {
+                let Term::After(query) = self.term(&getter[0])? else { return None };
+                self.runner.harness.interface().by_signature(query.signature)?;
+                let law = Law::Answers(query);
+                law.breach(self.runner, self.record).map(|_| law)
+            }
             _ if self.holds(condition)? => None,
             Expression::Call(callee, event) if callee.name() == Some("emits") => self.event(&event[0]).map(Law::Emits),
             // If the condition is about the arguments alone, the call must not succeed.
@@ -117,7 +124,11 @@ impl<'a, 'h> Conformance<'a, 'h> {
     }
 
     fn position(&self, parameter: &Expression) -> Option<usize> {
-        self.function.parameters.iter().position(|it| Some(it.as_str()) == parameter.name())
+        let at = self.function.parameters.iter().position(|it| Some(it.as_str()) == parameter.name())?;
+        let Some(mut types) = self.function.wildcard() else { return Some(at) };
+        let is_address = types.nth(at)? == "address";
+        let fits = |it: &Value| if is_address { matches!(it, Value::Address(_)) } else { it.as_uint().is_some() };
+        self.record.transaction.arguments.iter().position(fits)
     }
 
     fn list(&self, parameter: &Expression) -> Option<Vec<U256>> {

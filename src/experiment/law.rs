@@ -6,7 +6,7 @@ use super::{
     run::Record,
     runner::Runner,
 };
-use crate::input::print::Names;
+use crate::{input::print::Names, world::STRANGERS_CONTRACT};
 use alloy_primitives::{Address, B256, U256, keccak256};
 
 /// A number that a test can observe.
@@ -33,7 +33,17 @@ pub(crate) struct Query {
     pub(crate) arguments: Vec<Term>,
 }
 
-/// An event with its first arguments, each a number or an account.
+impl Query {
+    fn calldata(&self, runner: &mut Runner<'_>, call: &Record) -> Option<Vec<u8>> {
+        let mut data = keccak256(self.signature)[..4].to_vec();
+        for argument in &self.arguments {
+            data.extend(argument.value(runner, call)?.to_be_bytes::<32>());
+        }
+        Some(data)
+    }
+}
+
+/// An event or a call of a hook with its first arguments, each a number or an account.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Event {
     pub(crate) signature: &'static str,
@@ -43,16 +53,20 @@ pub(crate) struct Event {
 impl Event {
     /// Whether a call logs it. It does not matter which arguments are indexed, nor whether a proxy logs it.
     pub(super) fn is_in(&self, call: &Record) -> bool {
+        let start = [&keccak256(self.signature)[..], &self.words()].concat();
+        call.outcome.logs.iter().any(|log| {
+            let bytes = log.topics().iter().flat_map(|word| word.0).chain(log.data.data.iter().copied());
+            bytes.take(start.len()).eq(start.iter().copied())
+        })
+    }
+
+    fn words(&self) -> Vec<u8> {
         let words = self.arguments.iter().filter_map(|it| match it {
             Term::Number(number) => Some(B256::from(*number)),
             Term::Account(account) => Some(account.into_word()),
             _ => None,
         });
-        let start = Vec::from_iter([keccak256(self.signature)].into_iter().chain(words).flat_map(|word| word.0));
-        call.outcome.logs.iter().any(|log| {
-            let bytes = log.topics().iter().flat_map(|word| word.0).chain(log.data.data.iter().copied());
-            bytes.take(start.len()).eq(start.iter().copied())
-        })
+        words.flat_map(|word| word.0).collect()
     }
 
     fn text(&self, names: Names<'_>) -> String {
@@ -70,6 +84,10 @@ pub(crate) enum Law {
     /// It also succeeds after one wei was forced into this account.
     SurvivesGift(Address),
     Emits(Event),
+    /// Where it calls this hook of the contract without hooks, it passes these first arguments.
+    CallsHook(Event),
+    /// This getter does not revert after it.
+    Answers(Query),
     Equal(Term, Term),
     AtMost(Term, Term),
 }
@@ -101,10 +119,7 @@ impl Term {
                 terms.iter().try_fold(U256::ZERO, |sum, term| sum.checked_add(term.value(runner, call)?))
             }
             Self::Before(query) | Self::After(query) => {
-                let mut data = keccak256(query.signature)[..4].to_vec();
-                for argument in &query.arguments {
-                    data.extend(argument.value(runner, call)?.to_be_bytes::<32>());
-                }
+                let data = query.calldata(runner, call)?;
                 let state = if matches!(self, Self::Before(_)) { &call.before } else { &call.after };
                 runner.ask(state, call.after.moment(), query.contract, data)
             }
@@ -119,6 +134,8 @@ impl Term {
             format!("{}({})", it.signature.split('(').next().unwrap_or_default(), list(&it.arguments).join(", "))
         };
         match self {
+            // An interface id.
+            Self::Number(number) if (224..256).contains(&number.trailing_zeros()) => format!("{:#x}", *number >> 224),
             Self::Number(number) => number.to_string(),
             Self::Account(account) => name(account),
             Self::Returned => "result".to_owned(),
@@ -142,7 +159,20 @@ impl Law {
                 let run = runner.run(&call.scenario().with(&runner.harness.calls, &[gift]))?;
                 return Self::Succeeds.breach(runner, run.last());
             }
+            Self::CallsHook(hook) => {
+                let (run, selector) = (runner.run(&call.scenario())?, keccak256(hook.signature));
+                let calls = run.calls.iter().filter(|it| it.target == STRANGERS_CONTRACT);
+                let arguments = calls.filter_map(|it| it.input.strip_prefix(&selector[..4])).next()?;
+                let text = || hook.text(&|account| runner.harness.name_of(account));
+                return (!arguments.starts_with(&hook.words())).then(|| format!("The call must be `{}`.", text()));
+            }
             _ if !call.succeeded() => return None,
+            Self::Answers(query) => {
+                let data = query.calldata(runner, call)?;
+                let reverts = runner.reverts(&call.after, query.contract, data);
+                let text = || Term::After(query.clone()).text(&|account| runner.harness.name_of(account));
+                return reverts.then(|| format!("`{}` reverts after the call.", text()));
+            }
             Self::Emits(event) => {
                 let text = || event.text(&|account| runner.harness.name_of(account));
                 return (!event.is_in(call)).then(|| format!("The call does not emit `{}`.", text()));

@@ -8,7 +8,7 @@ use super::{
     stub,
 };
 use crate::{
-    evm::{CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS},
+    evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS},
     harness::{Action, Harness},
 };
 use alloy_primitives::{Address, B256, U256};
@@ -86,6 +86,13 @@ impl<'a> Runner<'a> {
     /// The one word that a getter returns.
     pub(super) fn ask(&mut self, state: &Snapshot, moment: Moment, contract: Address, data: Vec<u8>) -> Option<U256> {
         self.balances.ask(self.harness, (state, moment), TEST_ADDRESS, CallTarget::Account(contract, data.into()))
+    }
+
+    /// Whether a getter reverts.
+    pub(super) fn reverts(&mut self, state: &Snapshot, contract: Address, data: Vec<u8>) -> bool {
+        let (target, moment) = (CallTarget::Account(contract, data.into()), state.moment());
+        let call = Call { sender: TEST_ADDRESS, target, value: U256::ZERO, moment, scripted: None };
+        self.executor.run(state, &call).status == Status::Revert
     }
 
     /// The ledger of a whole run.

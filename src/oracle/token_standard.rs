@@ -15,7 +15,7 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    experiment::{Conformance, Intervention::Replace},
+    experiment::{Conformance, Intervention::Replace, Law},
     input::{CallId, CallTable, Function, FunctionKind, Interface, Transaction, Value},
     project::Level,
     spec::{FunctionRules, STANDARDS, Standard},
@@ -71,7 +71,7 @@ impl Oracle for TokenStandard {
             let digest = trial.runner.last_digest();
             let broken = |it: &Rules| Conformance::new(&mut trial.runner, *it, run.last(), digest).broken();
             let (rule, law, breach) = rules.iter().find_map(broken)?;
-            if !run.succeeded() {
+            if matches!(law, Law::Succeeds | Law::Answers(_)) {
                 trial
                     .lower(Level::Information, "a dependency or a setting of the generated world may cause the revert");
             }
@@ -79,7 +79,7 @@ impl Oracle for TokenStandard {
             Some(Exploit::new(trial.vary(&scenario, &[Replace(scenario.last(), calls)]), law, title, breach, harm))
         });
         let exploit = exploit.or_else(|| {
-            let run = trial.runner.run(&last)?;
+            let run = rules.iter().find(|it| it.1.wildcard().is_none()).and_then(|_| trial.runner.run(&last))?;
             [bypassed_lock, idle_pause].into_iter().find_map(|experiment| experiment(trial, &run))
         })?;
         Some(exploit.weight(trial))
@@ -91,7 +91,9 @@ fn rules_of<'a>(interface: &'a Interface, function: &'a Function) -> impl Iterat
     let has = |signature: &String| interface.by_signature(signature).is_some();
     let all = STANDARDS.iter().flat_map(|standard| standard.functions.iter().map(move |rules| (standard, rules)));
     all.filter(move |(standard, rules)| {
-        rules.signature == function.signature && standard.has.iter().all(has) && !standard.lacks.iter().any(has)
+        let is_other = || standard.functions.iter().all(|it| it.signature != function.signature);
+        let is_for_it = rules.signature == function.signature || rules.wildcard().is_some() && is_other();
+        is_for_it && standard.has.iter().all(has) && !standard.lacks.iter().any(has)
     })
 }
 
@@ -106,7 +108,9 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Optio
     }
     let approval = match &call.arguments[..] {
         [Value::Address(from), _, id] | [Value::Address(from), _, id, Value::Bytes(_)]
-            if is_actor(*from) && trial.harness.interface().by_signature("ownerOf(uint256)").is_some() =>
+            if is_actor(*from)
+                && rules.iter().any(|it| it.1.wildcard().is_none())
+                && trial.harness.interface().by_signature("ownerOf(uint256)").is_some() =>
         {
             let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);
             call_of(table, (*from, table.main().address), "approve(address,uint256)", vec![spender.into(), id.clone()])

@@ -1,4 +1,4 @@
-# The macros that every project can use. The rules follow the texts of ERC-20, ERC-173 and ERC-721.
+# The macros that every project can use. The rules follow the texts of ERC-20, ERC-173, ERC-721 and ERC-1155.
 erc20:
   variables:
     balances: mapping(address => uint256)
@@ -40,6 +40,22 @@ erc721:
     approve(approved, tokenId):
       - msg: only the owner or an operator approves
         prop: "#if_succeeds let owner := this.ownerOf(tokenId) in msg.sender == owner || this.isApprovedForAll(owner, msg.sender);"
+
+erc1155:
+  properties:
+    safeTransferFrom(from, to, id, value, data):
+      - msg: only the owner or an operator transfers, and to a real recipient
+        prop: "#if_succeeds to != address(0) && (msg.sender == from || old(this.isApprovedForAll(from, msg.sender)));"
+      # A recipient with code may pass the tokens on before the call returns.
+      - msg: the transfer moves its amount
+        prop: >-
+          #if_succeeds to != from && to.code.length == 0 ==> this.balanceOf(from, id) + value == old(this.balanceOf(from, id))
+          && this.balanceOf(to, id) == old(this.balanceOf(to, id)) + value;
+    safeBatchTransferFrom(from, to, ids, values, data):
+      - msg: only the owner or an operator transfers, and to a real recipient
+        prop: "#if_succeeds to != address(0) && (msg.sender == from || old(this.isApprovedForAll(from, msg.sender)));"
+      - msg: each id has an amount
+        prop: "#if_succeeds ids.length == values.length;"
 
 ownable:
   variables:

@@ -27,6 +27,7 @@ pub(crate) struct Standard {
     pub(crate) lacks: Vec<String>,
     getters: Vec<String>,
     events: Vec<String>,
+    hooks: Vec<String>,
     pub(crate) functions: Vec<FunctionRules>,
 }
 
@@ -53,6 +54,8 @@ pub(crate) enum Demand {
     IfSucceeds(Expression),
     /// The call succeeds if this holds.
     SucceedsIf(Expression),
+    /// If the call reaches this hook of `$non_receiver`, it passes these first arguments.
+    Hook(Expression),
 }
 
 impl Standard {
@@ -61,23 +64,28 @@ impl Standard {
         named(self.has.iter().chain(&self.getters), name)
     }
 
-    /// The signature of the event with this name.
+    /// The signature of the event or hook with this name.
     pub(crate) fn event(&self, name: &str) -> Option<&str> {
-        named(self.events.iter(), name)
+        named(self.events.iter().chain(&self.hooks), name)
     }
 
     fn read(text: &str) -> Result<Self, String> {
         let file = DocumentNode::from_yaml(text).map_err(|(line, why)| format!("line {line}: {why}"))?;
-        let [has, lacks, getters, events] =
-            ["has", "lacks", "getters", "events"].map(|key| texts(&file, key).map(str::to_owned).collect());
+        let [has, lacks, getters, events, hooks]: [Vec<String>; 5] =
+            ["has", "lacks", "getters", "events", "hooks"].map(|key| texts(&file, key).map(str::to_owned).collect());
         let groups = file.get("groups").map_or(&[][..], DocumentNode::items);
         let functions = groups.iter().flat_map(|group| texts(group, "functions").map(move |head| (group, head)));
         let functions = functions.map(|(group, head)| FunctionRules::read(&file, group, head));
-        Ok(Self { has, lacks, getters, events, functions: functions.collect::<Result<_, _>>()? })
+        Ok(Self { has, lacks, getters, events, hooks, functions: functions.collect::<Result<_, _>>()? })
     }
 }
 
 impl FunctionRules {
+    /// For the rules of every other function: the types of the parameters that they name. Each is the first one of its type.
+    pub(crate) fn wildcard(&self) -> Option<impl Iterator<Item = &str>> {
+        Some(self.signature.strip_prefix("$any(")?.split([',', ')']))
+    }
+
     fn read(file: &DocumentNode, group: &DocumentNode, head: &str) -> Result<Self, String> {
         let function = Function::parse(head).map_err(|error| error.to_string())?;
         let parameters = Vec::from_iter(function.inputs.iter().map(|it| it.name.clone()));
@@ -93,9 +101,10 @@ impl FunctionRules {
         let rule = |property: &DocumentNode| {
             let text =
                 |key| property.get(key).and_then(DocumentNode::text).ok_or_else(|| format!("{head}: no `{key}`"));
-            let demand = match text("succeeds_if") {
-                Ok(text) => Demand::SucceedsIf(resolved(&defined, &expression(text)?)),
-                Err(_) => Demand::IfSucceeds(resolved(&defined, &condition(text("prop")?)?)),
+            let demand = match (text("succeeds_if"), text("hook")) {
+                (Ok(text), _) => Demand::SucceedsIf(resolved(&defined, &expression(text)?)),
+                (_, Ok(text)) => Demand::Hook(resolved(&defined, &expression(text)?)),
+                _ => Demand::IfSucceeds(resolved(&defined, &condition(text("prop")?)?)),
             };
             Ok(Rule { title: text("msg")?.to_owned(), harm: text("harm")?.to_owned(), demand })
         };
@@ -131,7 +140,7 @@ mod tests {
     #[test]
     fn every_rule_parses_and_knows_its_names() {
         let built_in = "i this msg block $result $succeeds $returns_false $same_digest $non_receiver \
-            is_actor is_user has_code with emits logged sum sum_where";
+            is_actor is_user has_code with emits logged answers sum sum_where";
         for text in FILES {
             let standard = Standard::read(text).unwrap();
             for function in &standard.functions {
@@ -142,7 +151,7 @@ mod tests {
                         && !built_in.split_whitespace().any(|it| it == name)
                 };
                 let rules = function.rules.iter().map(|rule| match &rule.demand {
-                    Demand::IfSucceeds(it) | Demand::SucceedsIf(it) => it,
+                    Demand::IfSucceeds(it) | Demand::SucceedsIf(it) | Demand::Hook(it) => it,
                 });
                 for it in rules.chain(&function.tries) {
                     assert!(!it.any(&|part| part.name().is_some_and(is_unknown)), "{it}");

@@ -3,6 +3,7 @@
 use super::layout::{Data, Lines};
 use crate::experiment::{Law, Term};
 use crate::input::print::solidity_string;
+use crate::world::STRANGERS_CONTRACT;
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, B256, Bytes, Log, U256, hex, keccak256};
 
@@ -68,8 +69,21 @@ impl Pin {
                     after.line("if (!success) return;");
                     after.line(&format!("bytes32 topic = keccak256({});", solidity_string(event.signature)));
                     let arguments = event.arguments.iter().map(|it| term(it, &name, &mut before, &mut after));
-                    let arguments = Vec::from_iter(arguments).join(", ");
-                    after.require(&format!("_hasEmitted(abi.encode(topic, {arguments}))"), message);
+                    let arguments = String::from_iter(arguments.map(|it| format!(", {it}")));
+                    after.require(&format!("_hasEmitted(abi.encode(topic{arguments}))"), message);
+                }
+                Assertion::Obeys(Law::CallsHook(hook)) => {
+                    let data = calldata(hook.signature, &hook.arguments, &name, &mut before, &mut after);
+                    before.line("// The recipient accepts only the right arguments.");
+                    let answer = format!("abi.encode(bytes4(0x{}))", hex::encode(&keccak256(hook.signature)[..4]));
+                    before.call("vm.mockCall", &[name(STRANGERS_CONTRACT), data.expression(), answer], ";");
+                    after.require("success", message);
+                }
+                Assertion::Obeys(Law::Answers(query)) => {
+                    after.line("if (!success) return;");
+                    let data = calldata(query.signature, &query.arguments, &name, &mut before, &mut after);
+                    after.low_level_call("(success,) =", &format!("{}.staticcall", name(query.contract)), &data);
+                    after.require("success", message);
                 }
                 Assertion::Emits(logs) => {
                     before.line("_recordEvents();");
@@ -100,14 +114,7 @@ fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: 
         Term::Stored(account, slot) => format!("_wordAt({}, {slot})", name(*account)),
         Term::Sum(terms) => Vec::from_iter(terms.iter().map(|it| term(it, name, before, after))).join(" + "),
         Term::Before(query) | Term::After(query) => {
-            let arguments = query.arguments.iter().map(|it| match it {
-                Term::Account(account) => name(*account),
-                _ => term(it, name, before, after),
-            });
-            let data = Data::Encoded(
-                "abi.encodeWithSignature",
-                [solidity_string(query.signature)].into_iter().chain(arguments).collect(),
-            );
+            let data = calldata(query.signature, &query.arguments, name, before, after);
             let (lines, when) = if matches!(it, Term::Before(_)) { (before, "Before") } else { (after, "After") };
             let mut variable = format!("{}{when}", query.signature.split('(').next().unwrap_or_default());
             while lines.text.contains(&variable) {
@@ -117,6 +124,20 @@ fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: 
             variable
         }
     }
+}
+
+fn calldata(
+    signature: &str,
+    arguments: &[Term],
+    name: &dyn Fn(Address) -> String,
+    before: &mut Lines,
+    after: &mut Lines,
+) -> Data {
+    let arguments = arguments.iter().map(|it| match it {
+        Term::Account(account) => name(*account),
+        _ => term(it, name, before, after),
+    });
+    Data::Encoded("abi.encodeWithSignature", [solidity_string(signature)].into_iter().chain(arguments).collect())
 }
 
 /// Return or revert data as Solidity: readable if it is a revert string or a few words.

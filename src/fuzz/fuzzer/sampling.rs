@@ -2,7 +2,7 @@
 //! each gets a fixed share of the runs, split evenly between functions and their paths.
 
 use crate::{
-    evm::{FailureKind, Observation},
+    evm::{Executor, FailureKind},
     input::CallId,
     oracle::SAMPLED,
 };
@@ -24,11 +24,14 @@ type PerOracle<T> = [T; SAMPLED.len()];
 pub(super) struct SampleGroup(CallId, u64);
 
 impl SampleGroup {
-    pub(super) fn of(call: CallId, observation: &Observation) -> Self {
+    pub(super) fn of(call: CallId, executor: &Executor) -> Self {
+        let observation = executor.observation();
         // A call that pays its sender may take the same edges as the many that pay nothing, so it is sampled apart.
         let is_payout = |kind| matches!(kind, FailureKind::TokenMove { .. } | FailureKind::CallOut { pays: true, .. });
         let pays = observation.failures.iter().any(|it| is_payout(it.kind));
-        Self(call, (observation.edges ^ u64::from(pays)) % PATH_GROUPS)
+        // So is one that changes storage, beside the many that move an amount of zero.
+        let changes = observation.writes.iter().any(|it| it.value != executor.before().slot(it.address, it.slot));
+        Self(call, (observation.edges ^ u64::from(pays) ^ u64::from(changes) << 1) % PATH_GROUPS)
     }
 }
 

@@ -1,7 +1,10 @@
 # The rules of ERC-1155.
 has: ["isApprovedForAll(address,address)"]
-getters: ["balanceOf(address,uint256)"]
+getters: ["balanceOf(address,uint256)", "supportsInterface(bytes4)"]
 events: ["TransferSingle(address,address,address,uint256,uint256)", "TransferBatch(address,address,address,uint256[],uint256[])"]
+hooks:
+  - onERC1155Received(address,address,uint256,uint256,bytes)
+  - onERC1155BatchReceived(address,address,uint256[],uint256[],bytes)
 groups:
   - functions: ["safeTransferFrom(address from, address to, uint256 id, uint256 value, bytes data)"]
     define:
@@ -14,6 +17,17 @@ groups:
       - msg: transfer credits a wrong amount
         harm: Tokens appear or vanish.
         prop: "#if_succeeds is_actor(to) ==> balanceOf(to, id) == old(balanceOf(to, id)) + moved;"
+      - msg: the `TransferSingle` event has a wrong id or amount
+        harm: Wallets and indexers show wrong balances.
+        prop: >-
+          #if_succeeds is_actor(to) && logged(TransferSingle(msg.sender, from, to))
+          ==> emits(TransferSingle(msg.sender, from, to, id, value));
+      - msg: a safe transfer passes wrong arguments to the recipient
+        harm: The recipient credits the wrong account or token.
+        hook: onERC1155Received(msg.sender, from, id, value)
+      - msg: "`supportsInterface` denies ERC-1155"
+        harm: Wallets and marketplaces do not recognise the token.
+        prop: "#if_succeeds supportsInterface(0xd9b67a2600000000000000000000000000000000000000000000000000000000) == 1;"
 
   - functions: ["safeBatchTransferFrom(address from, address to, uint256[] ids, uint256[] values, bytes data)"]
     define:
@@ -29,6 +43,9 @@ groups:
       - msg: transfer credits a wrong amount
         harm: Tokens appear or vanish.
         prop: "#if_succeeds is_actor(to) ==> forall (uint256 i in ids) balanceOf(to, ids[i]) == old(balanceOf(to, ids[i])) + moved;"
+      - msg: a safe transfer passes wrong arguments to the recipient
+        harm: The recipient credits the wrong account or token.
+        hook: onERC1155BatchReceived(msg.sender, from)
 
   - functions:
       - safeTransferFrom(address from, address to, uint256 id, uint256 value, bytes data)
@@ -49,3 +66,13 @@ groups:
       - msg: a safe transfer does not ask the recipient
         harm: The tokens are stuck in a contract that cannot move them.
         prop: "#if_succeeds value > 0 && has_code(to) ==> to != $non_receiver;"
+
+  - functions: ["$any(uint256 id)", "$any(address account, uint256 id)"]
+    define:
+      account: msg.sender
+    properties:
+      - msg: minting or burning emits no `TransferSingle` or `TransferBatch` event
+        harm: Wallets and indexers show wrong balances.
+        prop: >-
+          #if_succeeds balanceOf(account, id) != old(balanceOf(account, id)) && !logged(TransferBatch())
+          ==> emits(TransferSingle());

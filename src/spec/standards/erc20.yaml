@@ -44,6 +44,11 @@ groups:
       - msg: transfer emits no `Transfer` event
         harm: Wallets and indexers show wrong balances.
         prop: "#if_succeeds ordinary && !$returns_false && from != to ==> emits(Transfer(from, to));"
+      - msg: the `Transfer` event has a wrong amount
+        harm: Wallets and indexers show wrong balances.
+        prop: >-
+          #if_succeeds moves && visible && balanceOf(to) == old(balanceOf(to)) + value
+          && balanceOf(from) + value == old(balanceOf(from)) ==> emits(Transfer(from, to, value));
       - msg: a transfer of zero reverts
         harm: A contract that pays a computed amount is blocked whenever it is zero.
         succeeds_if: ordinary && value == 0 && from != to && with(value == 1, $succeeds)

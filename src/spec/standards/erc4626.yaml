@@ -29,6 +29,18 @@ groups:
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
         prop: "#if_succeeds ordinary ==> old(convertToAssets(previewDeposit(amount))) <= amount;"
+      - msg: the `Deposit` event has wrong amounts
+        harm: Indexers show wrong positions.
+        prop: >-
+          #if_succeeds ordinary && logged(Deposit(msg.sender, receiver))
+          && asset().balanceOf(this) == old(asset().balanceOf(this)) + amount
+          ==> emits(Deposit(msg.sender, receiver, amount, $result));
+      - msg: a getter of the vault reverts
+        harm: A contract that reads the vault is blocked.
+        prop: >-
+          #if_succeeds ordinary ==> answers(totalAssets()) && answers(convertToShares(1)) && answers(convertToAssets(1))
+          && answers(maxDeposit(receiver)) && answers(maxMint(receiver))
+          && answers(maxWithdraw(receiver)) && answers(maxRedeem(receiver));
 
   - functions: ["mint(uint256 amount, address receiver)"]
     try: [amount == 1, amount == 1000003]
@@ -68,6 +80,12 @@ groups:
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
         prop: "#if_succeeds ordinary ==> old(convertToShares(previewRedeem(amount))) <= amount;"
+      - msg: the `Withdraw` event has wrong amounts
+        harm: Indexers show wrong positions.
+        prop: >-
+          #if_succeeds ordinary && logged(Withdraw(msg.sender, receiver, owner))
+          && asset().balanceOf(this) + $result == old(asset().balanceOf(this))
+          ==> emits(Withdraw(msg.sender, receiver, owner, $result, amount));
       - msg: "`redeem` rejects the amount of `maxRedeem`"
         harm: A caller that relies on the maximum cannot withdraw.
         succeeds_if: >-

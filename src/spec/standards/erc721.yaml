@@ -1,8 +1,9 @@
 # The rules of ERC-721.
 has: ["ownerOf(uint256)"]
 lacks: ["allowance(address,address)"]
-getters: ["balanceOf(address)", "getApproved(uint256)"]
+getters: ["balanceOf(address)", "getApproved(uint256)", "supportsInterface(bytes4)"]
 events: ["Transfer(address,address,uint256)", "Approval(address,address,uint256)"]
+hooks: ["onERC721Received(address,address,uint256,bytes)"]
 groups:
   - functions:
       - transferFrom(address from, address to, uint256 id)
@@ -42,6 +43,9 @@ groups:
       - msg: a safe transfer does not ask the recipient
         harm: The token is stuck in a contract that cannot move it.
         prop: "#if_succeeds has_code(to) ==> to != $non_receiver;"
+      - msg: a safe transfer passes wrong arguments to the recipient
+        harm: The recipient credits the wrong account or token.
+        hook: onERC721Received(msg.sender, from, id)
 
   - functions: ["approve(address approved, uint256 id)"]
     define:
@@ -53,3 +57,14 @@ groups:
       - msg: approval emits no `Approval` event
         harm: Wallets cannot list the approval, so the owner does not revoke it.
         prop: "#if_succeeds approves ==> emits(Approval(ownerOf(id), approved, id));"
+      - msg: "`supportsInterface` denies ERC-721"
+        harm: Wallets and marketplaces do not recognise the token.
+        prop: "#if_succeeds supportsInterface(0x80ac58cd00000000000000000000000000000000000000000000000000000000) == 1;"
+
+  - functions: ["$any()", "$any(address account)"]
+    define:
+      account: msg.sender
+    properties:
+      - msg: minting or burning emits no `Transfer` event
+        harm: Wallets and marketplaces show the wrong owner.
+        prop: "#if_succeeds balanceOf(account) != old(balanceOf(account)) ==> emits(Transfer());"
