@@ -381,6 +381,12 @@ impl Harness {
             && other.code.iter().all(|id| self.programs.agree_on(&other.programs, *id))
     }
 
+    /// Whether a transaction or its callback forces ether into an account.
+    pub(crate) fn forces_ether(&self, transaction: &crate::input::Transaction) -> bool {
+        let mut calls = std::iter::once(transaction).chain(transaction.callback_calls());
+        calls.any(|it| self.blueprint(it.call.target).forces_ether())
+    }
+
     /// An executor with the rules of the EVM version that the contract was compiled for.
     pub fn executor(&self) -> Executor {
         let mut executor = self.world.executor(&self.programs);

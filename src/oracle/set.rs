@@ -193,9 +193,10 @@ impl OracleSet {
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
         let mut trial = Trial::new(harness, executor, &mut judge, sequence, last, &made, &products);
         trial.may_search = may_search;
-        let weight = oracle
-            .weigh(violation, &mut trial)
-            .filter(|it| !has_consent(it.attack.as_ref().unwrap_or(&sequence.transactions)));
+        let weight = oracle.weigh(violation, &mut trial).filter(|it| {
+            let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
+            !has_consent(calls) && (is_stated(violation.oracle) || !calls.iter().any(|it| harness.forces_ether(it)))
+        });
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
         let weight = weight.filter(|_| is_stated(violation.oracle) || !trial.runner.is_exhausted());
         if let Some(weight) = weight

@@ -68,6 +68,11 @@ impl Blueprint {
         if let Self::StandIn(name) = self { Mock::of_type_name(name) } else { None }
     }
 
+    /// Whether it is the mock that forces ether into other accounts.
+    pub(crate) fn forces_ether(&self) -> bool {
+        self.mock() == Some(Mock::EtherForcer)
+    }
+
     /// The name and the ABI of its contract, if it is a built-in mock.
     pub(crate) fn built_in(&self) -> Option<(&'static str, &'static alloy_json_abi::JsonAbi)> {
         self.mock().map(Mock::contract)

@@ -1,4 +1,4 @@
-//! The built-in [`Mock`]s: standard tokens and a price feed. They are compiled ahead of time (`mocks.sol`, `mocks.json`), so they work
+//! The built-in [`Mock`]s: standard tokens, a price feed and a sender of ether. They are compiled ahead of time (`mocks.sol`, `mocks.json`), so they work
 //! with whichever compiler a project uses.
 
 use crate::input::Interface;
@@ -31,6 +31,8 @@ pub(super) enum Mock {
     FeeToken,
     /// An ERC-20 that calls the sender and the recipient. Only a configuration chooses it.
     CallbackToken,
+    /// Forces ether into any account.
+    EtherForcer,
 }
 
 /// A contract in the output of `solc --combined-json`.
@@ -56,7 +58,7 @@ impl Mock {
         (self.names().0, &self.artifact().abi)
     }
 
-    pub(super) const ALL: [Self; 8] = [
+    pub(super) const ALL: [Self; 9] = [
         Self::Erc20,
         Self::Usdc,
         Self::Weth,
@@ -65,6 +67,7 @@ impl Mock {
         Self::PriceFeed,
         Self::FeeToken,
         Self::CallbackToken,
+        Self::EtherForcer,
     ];
 
     /// The mock that implements a contract type.
@@ -93,7 +96,7 @@ impl Mock {
             // Many vaults also have `deposit()` and `withdraw(uint256)`.
             Self::Weth => ["weth", "wrapped", "native"].iter().any(|word| name.contains(word)),
             Self::Erc721 | Self::Erc1155 | Self::PriceFeed => true,
-            Self::FeeToken | Self::CallbackToken => false,
+            Self::FeeToken | Self::CallbackToken | Self::EtherForcer => false,
         };
         Self::ALL.into_iter().filter(is_meant).find(fits)
     }
@@ -106,6 +109,7 @@ impl Mock {
             Self::Erc721 => &["ownerOf", "transferFrom", "safeTransferFrom"],
             Self::Erc1155 => &["safeTransferFrom", "safeBatchTransferFrom"],
             Self::PriceFeed => &["latestRoundData", "latestAnswer"],
+            Self::EtherForcer => &[],
         }
     }
 
@@ -119,6 +123,7 @@ impl Mock {
                 function.starts_with("safe") || matches!(function, "transferFrom" | "setApprovalForAll" | "mint")
             }
             Self::PriceFeed => function == "setPrice",
+            Self::EtherForcer => true,
         }
     }
 
@@ -133,6 +138,7 @@ impl Mock {
             Self::PriceFeed => ("BuiltinPriceFeed", "mockFeed"),
             Self::FeeToken => ("BuiltinFeeToken", "mockFeeToken"),
             Self::CallbackToken => ("BuiltinCallbackToken", "mockCallbackToken"),
+            Self::EtherForcer => ("BuiltinEtherForcer", "forcer"),
         }
     }
 

@@ -287,3 +287,11 @@ contract BuiltinPriceFeed {
         latestAnswer = int256(uint256(price));
     }
 }
+
+// Sends ether by a `selfdestruct`, which no recipient can refuse.
+contract BuiltinEtherForcer {
+    function forceEther(address to) external payable {
+        bytes memory code = abi.encodePacked(hex"73", to, hex"ff"); // PUSH20 to, SELFDESTRUCT
+        assembly { pop(create(callvalue(), add(code, 32), mload(code))) }
+    }
+}

@@ -3,7 +3,7 @@
 use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
 
 /// Each contract with its bug and the fix.
-const CASES: [(&str, &str, &str); 4] = [
+const CASES: [(&str, &str, &str); 5] = [
     (
         "/// #invariant sum(positions.held) == issued;
         contract A { struct Position { uint64 since; uint128 held; } mapping(address => Position) positions; uint256 issued;
@@ -25,6 +25,12 @@ const CASES: [(&str, &str, &str); 4] = [
             function pay() external payable { credit[msg.sender] += 2 * msg.value; } }",
         "2 * ",
         "",
+    ),
+    (
+        "/// #invariant address(this).balance == booked;
+        contract A { uint256 booked; function pay() external payable { booked += msg.value; } }",
+        "+= msg.value",
+        "= address(this).balance",
     ),
     (
         "contract A {

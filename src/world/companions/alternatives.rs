@@ -6,13 +6,16 @@
 
 use super::{Choice, Companions, candidates, counted, interface};
 use crate::{
+    code::Stage,
     compile::{ContractId, TRANSFERRED_TOKEN},
     input::{Function, InstanceId},
+    spec::hook,
     world::{
         blueprint::Blueprint, inference::infer_types, initializer::is_called_initializer, mocks::Mock,
         wanted_type::ANYTHING,
     },
 };
+use revm::bytecode::opcode::{BALANCE, SELFBALANCE};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -80,6 +83,9 @@ impl Alternatives {
             let options =
                 runners_up(&name, choice).map(|contract| vec![Blueprint::Contract(contract); count]).collect();
             this.add_swap(vec![name], options, declared.blueprints.len(), choice);
+        }
+        if may_depend_on_forced_ether(choice) {
+            this.all.add(Blueprint::of_mock(Mock::EtherForcer), choice);
         }
         this
     }
@@ -166,6 +172,13 @@ impl Alternatives {
             words.any(|word| ids.iter().any(|id| instances[usize::from(id.0)].name == word))
         })
     }
+}
+
+/// Whether the main contract has annotations, and it or they read a balance of ether.
+fn may_depend_on_forced_ether(Choice { build, programs, configured: (main, _), .. }: Choice<'_>) -> bool {
+    let program = programs.get(programs.id(main, Stage::Runtime));
+    let mut instructions = program.instructions[..program.mapped_instructions()].iter();
+    hook::is_in(&build.contract(main).runtime.code) && instructions.any(|it| matches!(it.opcode, BALANCE | SELFBALANCE))
 }
 
 /// For each standard, the types that belong to it and the most instances that one function takes.
