@@ -104,6 +104,12 @@ impl Expression {
         if let Self::Name(name) = self { Some(name) } else { None }
     }
 
+    /// Whether it is an elementary type, so that a call of it only converts.
+    pub(crate) fn is_conversion(&self) -> bool {
+        let name = self.name().unwrap_or_default().trim_end_matches(|it: char| it.is_ascii_digit());
+        ["address", "payable", "uint", "int", "bytes", "type"].contains(&name)
+    }
+
     /// The argument of `sum` or `unchecked_sum`.
     pub(crate) fn summed(&self) -> Option<&Self> {
         let Self::Call(callee, arguments) = self else { return None };

@@ -256,6 +256,38 @@ capped:
 }
 
 #[test]
+fn ether_is_forced_into_a_contract_that_reads_its_balance() {
+    let findings = check(
+        "/// #invariant address(this).balance == booked; => broken
+        /// #invariant address(this).balance >= booked; => holds
+        contract A { uint256 booked; function pay() external payable { booked += msg.value; } }",
+    );
+    assert!(findings[0].contains("forceEther"), "{findings:?}");
+}
+
+#[test]
+fn an_invariant_on_more_than_storage_is_checked_after_a_call_that_stores_nothing() {
+    check(
+        "/// #invariant block.timestamp < start + 1 hours; => broken
+        contract A { uint256 start = block.timestamp; function poke() external {} }",
+    );
+}
+
+#[test]
+fn the_erc1155_macro_checks_both_transfers() {
+    let findings = check(
+        "/// #macro erc1155(); => broken
+        contract A { mapping(address => mapping(uint256 => uint256)) public balanceOf;
+            mapping(address => mapping(address => bool)) public isApprovedForAll;
+            function safeTransferFrom(address from, address to, uint256 id, uint256 n, bytes calldata) external {
+                require(from == msg.sender && to != address(0)); balanceOf[from][id] -= n; balanceOf[to][id] += n; }
+            function safeBatchTransferFrom(address from, address to, uint256[] calldata ids, uint256[] calldata ns, bytes calldata) external {
+                require(from == msg.sender && to != address(0)); balanceOf[to][ids.length] += ns.length; } }",
+    );
+    assert!(matches!(&findings[..], [only] if only.contains("each id has an amount")), "{findings:?}");
+}
+
+#[test]
 fn tests_check_annotations_but_cheatcodes_do_not_break_invariants() {
     let test = "//- foundry.toml\n//- test/A.t.sol
         pragma solidity ^0.8.20; import '../src/A.sol';

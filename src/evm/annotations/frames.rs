@@ -141,7 +141,9 @@ impl Steering<'_, '_> {
 
     /// The frame has returned. After a constructor, the entries run in the code that it returned.
     fn queue_after(&mut self, action: InterpreterAction) {
-        self.queue_entries();
+        if self.frame.is_creation || self.needs_entries() {
+            self.queue_entries();
+        }
         if let InterpreterAction::Return(result) = &action
             && self.frame.is_creation
             && !self.call().entries.is_empty()
@@ -149,6 +151,16 @@ impl Steering<'_, '_> {
             self.frame.interpreter.bytecode = ExtBytecode::new(Bytecode::new_legacy(result.output.clone()));
         }
         self.call().ending = Some(action);
+    }
+
+    /// Whether the call can have changed what the entries read.
+    fn needs_entries(&mut self) -> bool {
+        let (program, account, journal) = (self.call().program, self.call().account, &self.machine.journaled_state);
+        let Some(entries) = program.and_then(|id| self.machine.chain.recorder.programs.entries(id)) else {
+            return false;
+        };
+        let mut slots = journal.state.get(&account).into_iter().flat_map(|it| &it.storage);
+        !entries.read_only_storage || slots.any(|(_, slot)| slot.is_changed())
     }
 
     fn queue_entries(&mut self) {

@@ -79,7 +79,7 @@ fn atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMut(&'a 
     let has_call = || expression.any(&|it| matches!(it, Expression::Call(..) | Expression::Old(_)));
     let is_atom = match expression {
         Expression::Name(name) => name != "this",
-        Expression::Call(callee, _) => !callee.name().is_some_and(is_conversion),
+        Expression::Call(callee, _) => !callee.is_conversion(),
         Expression::Member(base, _) => !matches!(&**base, Expression::Call(callee, _) if callee.name() == Some("type")),
         Expression::Index(_) | Expression::Old(_) => true,
         _ => false,
@@ -105,11 +105,6 @@ fn inner_atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMu
         }
         _ => expression.parts().into_iter().for_each(|part| atoms(part, role, visit)),
     }
-}
-
-fn is_conversion(callee: &str) -> bool {
-    ["address", "payable", "uint", "int", "bytes", "type"]
-        .contains(&callee.trim_end_matches(|it: char| it.is_ascii_digit()))
 }
 
 /// A value as a `uint256`.
