@@ -19,6 +19,7 @@ mod plants;
 #[path = "../latency/process.rs"]
 mod process;
 mod sites;
+mod suggestions;
 mod table;
 mod verdicts;
 
@@ -50,6 +51,9 @@ struct Arguments {
     /// With `--mutants`: count the check marks on mutated functions once the tests have run, in place of the behaviour diff.
     #[arg(long, requires = "mutants")]
     verdicts: bool,
+    /// With `--mutants`: measure the annotations that `bellwether suggest` finds in this many seconds, in place of the behaviour diff.
+    #[arg(long, requires = "mutants", value_name = "SECONDS")]
+    suggestions: Option<u64>,
     /// Before a plant is saved, pause typing for as long as a build of its file takes.
     #[arg(long)]
     pause: bool,
@@ -95,7 +99,11 @@ fn main() {
     if let Some(count) = arguments.mutants {
         drop(compiler);
         let all = mutants::mutants(&build, &sites::sites(&copy.project(), &build), seed);
-        let run = if arguments.verdicts { verdicts::run } else { behaviour::run };
+        let run = match arguments {
+            Arguments { suggestions: Some(_), .. } => suggestions::run,
+            Arguments { verdicts: true, .. } => verdicts::run,
+            _ => behaviour::run,
+        };
         return run(&arguments, &copy, &work, &all, count);
     }
 
