@@ -6,7 +6,7 @@ use super::{
     change::{Change, ChangeKind},
     effects::gains,
     lockstep::{Lockstep, Prefixes, Step},
-    risk,
+    risk, rules,
 };
 use crate::{
     finding::{ignored_change, summarise},
@@ -84,8 +84,13 @@ fn callee(harness: &Harness, action: Action<'_>) -> (InstanceId, String) {
     }
 }
 
-/// The change, if a replay shows it.
-pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Sequence) -> Option<Change> {
+/// The change, if a replay shows it. With `others`, which show what else the baseline does, it names a rule that it breaks.
+pub(super) fn confirm(
+    lockstep: &mut Lockstep<'_>,
+    group: &Group,
+    sequence: &Sequence,
+    others: &[Sequence],
+) -> Option<Change> {
     let harness = lockstep.harness;
     lockstep.name_slots(true);
     let steps = lockstep.run(sequence, &mut Prefixes::default());
@@ -93,6 +98,9 @@ pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Seq
     let at = group.shown_by(lockstep, sequence, &steps)?;
     let last = if sequence.transactions.is_empty() { &steps[at] } else { steps.last()? };
     let cause = if group.function.is_none() { differing_call(lockstep, last) } else { None };
+    let rule =
+        group.function.as_ref().filter(|_| !others.is_empty()).and_then(|_| rules::broken(lockstep, &steps, others));
+    let breaks = rule.map(|rule| format!("; this breaks `{rule}`, which held before")).unwrap_or_default();
     let comparison = lockstep.comparison(&last.call, last.sides.each_ref());
     let mut described: Vec<[Vec<String>; 2]> = last.kinds.iter().map(|kind| comparison.describe(*kind)).collect();
     if group.kind == ChangeKind::AssetGain {
@@ -113,7 +121,7 @@ pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Seq
         id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
         kind: group.kind,
         level: if is_risky && ignored.is_none() { Level::Warning } else { Level::Hint },
-        message: format!("`{function}` {}{because}", message(group.kind, before.first()?, after.first()?)),
+        message: format!("`{function}` {}{because}{breaks}", message(group.kind, before.first()?, after.first()?)),
         contract: harness.calls.instance(instance).contract.clone(),
         story: summarise(harness, sequence),
         sequence: sequence.clone(),

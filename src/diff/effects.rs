@@ -23,7 +23,7 @@ pub(super) struct Effects {
     pub(super) after: Snapshot,
     pub(super) outcome: Outcome,
     writes: Vec<SlotWrite>,
-    preimages: Vec<Preimage>,
+    pub(super) preimages: Vec<Preimage>,
 }
 
 impl Effects {

@@ -14,6 +14,7 @@ mod lockstep;
 mod ordinary;
 mod report;
 mod risk;
+mod rules;
 mod search;
 mod storage;
 mod substitution;

@@ -15,9 +15,10 @@ use crate::{
     evm::Branch,
     finding::Shrinker,
     harness::{Harness, HarnessKind},
-    input::{Deed, Field, Generator, Reaction, Sequence, Transaction},
+    input::{Deed, Field, Generator, InstanceId, Reaction, Sequence, Transaction, Value},
     world::users,
 };
+use alloy_primitives::U256;
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
 use std::{
@@ -245,7 +246,7 @@ impl DiffSearch {
             return;
         }
         *attempts += 1;
-        if let Some(change) = confirm(lockstep, &group, &sequence) {
+        if let Some(change) = confirm(lockstep, &group, &sequence, &[]) {
             self.diff.publish(group.clone(), change);
             self.stale_turns = 0;
             if !sequence.transactions.is_empty() {
@@ -278,10 +279,31 @@ impl DiffSearch {
             catch(|| shows(&mut self.separate) && (is_gain || shows(&mut self.realigned))).ok()
         });
         check();
-        if is_done && let Some(change) = confirm(lockstep, group, shrinker.best()) {
+        if is_done && let Some(change) = confirm(lockstep, group, shrinker.best(), &self.others(shrinker.best())) {
             self.diff.publish(group.clone(), change);
         }
         is_done
+    }
+
+    /// Sequences that show what else the contract does: this one followed by a small call of each function, and those of the corpus.
+    fn others(&self, sequence: &Sequence) -> Vec<Sequence> {
+        let (rng, calls) = (&mut self.rng.clone(), &self.harness.calls);
+        let own = calls.state_changing().iter().filter(|call| call.target == InstanceId::MAIN);
+        let followed = own.filter_map(|call| {
+            let sender = sequence.transactions.last()?.sender;
+            let mut next = Transaction { sender, ..self.generator.transaction(rng, *call) };
+            for argument in &mut next.arguments {
+                match argument {
+                    Value::Uint(number, _) => *number = U256::ONE,
+                    Value::Address(account) => *account = sender,
+                    _ => {}
+                }
+            }
+            let mut longer = sequence.clone();
+            longer.transactions.push(next);
+            Some(longer)
+        });
+        followed.chain(self.starts.iter().rev().cloned()).collect()
     }
 
     fn mutate(&mut self, mut sequence: Sequence) -> Option<Sequence> {

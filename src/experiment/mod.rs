@@ -1,6 +1,7 @@
 //! An [`Experiment`] runs a call sequence twice, as it is and after some interventions, and checks a relation between
 //! observables of the two runs. This layer does not know which oracle asks, or whether a divergence is a bug.
 
+mod accounting;
 mod balances;
 mod conformance;
 mod intervention;
@@ -13,6 +14,7 @@ mod runner;
 mod stub;
 
 pub(crate) use self::{
+    accounting::{Books, Movement, Rule},
     balances::Balances,
     conformance::Conformance,
     intervention::{Amounts, Intervention, Override, Scenario, Select, map_accounts, map_amounts},

@@ -183,7 +183,8 @@ impl Report {
         let before = self.executions();
         self.elapsed += elapsed;
         let progress = campaign.progress();
-        self.errors.extend(campaign.remarks().into_iter().map(|remark| Problem::of_remark(project, remark)));
+        let remarks = campaign.remarks().into_iter().chain(campaign.hints());
+        self.errors.extend(remarks.map(|remark| Problem::of_remark(project, remark)));
         self.replayed += progress.iter().map(|progress| progress.rerun).sum::<u64>();
         self.notes.extend(support::note(project, products, &progress));
         let tests = campaign.tests();

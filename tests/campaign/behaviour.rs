@@ -95,6 +95,19 @@ fn a_removed_condition_is_solved_on_the_baseline() {
 }
 
 #[test]
+fn a_change_names_the_rule_that_it_breaks() {
+    let source = "pragma solidity ^0.8.20; contract Points { mapping(address => uint) held; uint issued; uint earned;
+        function earn(uint8 n) external { held[msg.sender] += n + 2; earned += n + 2; issued += n + 2; }
+        function spend(uint8 n) external { held[msg.sender] -= n; issued -= n; } }";
+    let message = |dropped| diff_in("", source, &[(dropped, "")]).1.changes[0].message.clone();
+    let broken = message("issued -= n;");
+    assert!(broken.ends_with("; this breaks `sum(held) == issued`, which held before"), "{broken}");
+    // `spend` refutes `sum(held) == earned` on the baseline.
+    let plain = message("earned += n + 2;");
+    assert!(!plain.contains("breaks"), "{plain}");
+}
+
+#[test]
 fn refactorings_show_no_difference() {
     for edits in [
         &[("cap = to", "most = to"), ("uint cap;", "uint most;")][..],

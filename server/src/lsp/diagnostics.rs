@@ -16,7 +16,7 @@ use super::{
 use bellwether::{
     compile::{self, Severity, SourceId, Span},
     finding::{BEHAVIOUR, Finding, Pattern, Step, TurningPoint},
-    fuzz::{IdleIgnore, Remark},
+    fuzz::IdleIgnore,
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
 };
 use serde_json::Value;
@@ -72,7 +72,7 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
     }
     files.extend(results.behaviour.iter().flat_map(|it| &it.1.edits).map(|it| it.edit.source.path.clone()));
     files.extend(results.idle_ignores().map(|idle| idle.path.clone()));
-    files.extend(results.remarks().map(|remark| remark.path.clone()));
+    files.extend(results.remarks().map(|(remark, _)| remark.path.clone()));
     files.extend(results.not_fuzzed().map(|contract| contract.source().path.clone()));
     files.extend(project.shown_targets().into_iter().flat_map(|targets| targets.files().cloned()));
     files.extend(results.failure.as_deref().and_then(place_of_failure).map(|(file, _)| file.to_owned()));
@@ -129,12 +129,10 @@ impl DiagnosticsContext<'_> {
                 self.on_line(compiled, path, Some(idle.line as usize), DiagnosticSeverity::HINT, idle.to_string())
             };
             diagnostics.extend(idle.filter_map(hint));
-            let remarks = results.remarks().filter(|remark| remark.path == path);
-            let information = |remark: &Remark| {
-                let severity = DiagnosticSeverity::INFORMATION;
-                self.on_line(compiled, path, Some(remark.line as usize), severity, remark.message.clone())
-            };
-            diagnostics.extend(remarks.filter_map(information));
+            let remarks = results.remarks().filter(|(remark, _)| remark.path == path);
+            diagnostics.extend(remarks.filter_map(|(remark, level)| {
+                self.on_line(compiled, path, Some(remark.line as usize), severity_of(*level), remark.message.clone())
+            }));
         }
         if let Some(failure) = results.failure.as_deref()
             && let Some((file, line)) = place_of_failure(failure)
@@ -195,12 +193,7 @@ impl DiagnosticsContext<'_> {
         let details = finding.comparison.told().into_iter().chain(finding.fix().map(|fix| format!("Fix: {fix}")));
         let details = details.filter(|_| self.is_beside_hover).map(|line| format!("\n{}", line.replace('`', "")));
         Some(Diagnostic {
-            severity: Some(match finding.level {
-                Level::Error => DiagnosticSeverity::ERROR,
-                Level::Warning => DiagnosticSeverity::WARNING,
-                Level::Information => DiagnosticSeverity::INFORMATION,
-                Level::Hint | Level::Off => DiagnosticSeverity::HINT,
-            }),
+            severity: Some(severity_of(finding.level)),
             message: message + &String::from_iter(details),
             related_information: self.capabilities.related_information.then(related),
             ..shared
@@ -333,6 +326,15 @@ impl DiagnosticsContext<'_> {
             message: said.message.clone(),
             ..Diagnostic::default()
         })
+    }
+}
+
+fn severity_of(level: Level) -> DiagnosticSeverity {
+    match level {
+        Level::Error => DiagnosticSeverity::ERROR,
+        Level::Warning => DiagnosticSeverity::WARNING,
+        Level::Information => DiagnosticSeverity::INFORMATION,
+        Level::Hint | Level::Off => DiagnosticSeverity::HINT,
     }
 }
 

@@ -22,6 +22,7 @@ use bellwether::{
     diff::DiffReport,
     finding::Finding,
     fuzz::{Campaign, Event as Fuzzed, Focus},
+    project::Level,
     project::{Config, Run},
 };
 use build::{BuildFailure, BuildOrder, Built, Compiled, Extent, Success};
@@ -430,7 +431,10 @@ impl FuzzedProject {
     /// Updates the ignores that match nothing, and what there is to say beside findings. Returns whether they are others than before.
     fn update_remarks(&mut self) -> bool {
         let idle = self.campaign.as_ref().map(|campaign| campaign.idle_ignores()).unwrap_or_default();
-        let remarks = self.campaign.as_ref().map(|campaign| campaign.remarks()).unwrap_or_default();
+        let remarks = Vec::from_iter(self.campaign.iter().flat_map(|campaign| {
+            let hints = campaign.hints().into_iter().map(|hint| (hint, Level::Hint));
+            campaign.remarks().into_iter().map(|remark| (remark, Level::Information)).chain(hints)
+        }));
         let are_others = self.results_mut().set_remarks(remarks);
         self.results_mut().set_idle_ignores(idle) || are_others
     }

@@ -248,6 +248,16 @@ impl Campaign {
         sessions.iter().flat_map(|session| session.remarks()).chain(scripts).collect()
     }
 
+    /// For each function that alone breaks a rule about sums or assets, one such rule.
+    #[doc(hidden)]
+    pub fn hints(&self) -> Vec<Remark> {
+        let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
+        let mut hints = Vec::from_iter(sessions.iter().flat_map(|session| session.hints()));
+        hints.sort_by(|one, other| (&one.file, one.line).cmp(&(&other.file, other.line)));
+        hints.dedup_by(|one, other| (&one.file, one.line) == (&other.file, other.line));
+        hints
+    }
+
     /// The tests, invariants and properties of the project, with their results.
     #[doc(hidden)]
     pub fn tests(&self) -> Tests {

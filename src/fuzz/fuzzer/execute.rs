@@ -144,15 +144,14 @@ impl Context {
 
         let path = executor.observation().path;
         let is_sampled = outcome.status == Status::Success && !session.is_support();
-        let group = is_sampled.then(|| SampleGroup::of(transaction.call, executor.observation()));
+        let group = is_sampled.then(|| SampleGroup::of(transaction.call, executor));
         let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
         for violation in self.oracles.judge_without(skipped, executor, &outcome) {
             // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
-            let mut calls = state.ancestors().filter_map(|state| state.from.as_ref());
-            if session.harness.suite().is_some()
-                && !is_stated(violation.oracle)
-                && calls.any(|(_, it)| session.harness.is_test_call(it.call))
-            {
+            // So would they with ether that was forced in.
+            let mut calls = state.ancestors().filter_map(|state| Some(&state.from.as_ref()?.1)).chain([transaction]);
+            let is_test = |it: &Transaction| session.harness.suite().is_some() && session.harness.is_test_call(it.call);
+            if !is_stated(violation.oracle) && calls.any(|it| is_test(it) || session.harness.forces_ether(it)) {
                 continue;
             }
             if !session.harness.calls.allows(transaction) {
@@ -233,6 +232,10 @@ impl Context {
             let sender = transaction.sender;
             let balances = || [state.snapshot.balance(sender), executor.balance_after(sender)];
             self.withdrawals.note(&transaction, executor.observation(), new_path, &harness.calls, balances);
+        }
+        let is_change = |it: &SlotWrite| it.value != state.snapshot.slot(it.address, it.slot);
+        if stores && executor.observation().writes.iter().any(is_change) {
+            session.keep_books(state, &transaction, new_path);
         }
         let mut keys = Keys::default();
         if covers_more {

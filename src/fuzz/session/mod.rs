@@ -1,5 +1,6 @@
 //! What the fuzzers of one contract share: its corpus, findings, seeds and store.
 
+mod bookkeeping;
 pub(super) mod call_records;
 pub(crate) mod callers;
 mod confirm;

@@ -2,7 +2,10 @@
 //! still to be replayed, and counters. It belongs to code, not to a build: as long as the code stays the same, the sessions of
 //! all builds share it.
 
-use super::{call_records::CallRecords, reach_index::ReachIndex, successes::Successes, tallies::Tallies};
+use super::{
+    bookkeeping::Bookkeeping, call_records::CallRecords, reach_index::ReachIndex, successes::Successes,
+    tallies::Tallies,
+};
 use crate::{
     code::{BlockId, ProgramId},
     corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus},
@@ -55,6 +58,7 @@ pub(crate) struct SessionShared {
     pub(crate) succeeded_functions: Mutex<BTreeSet<(ProgramId, [u8; 4])>>,
     successes: Mutex<Successes>,
     tallies: Mutex<Tallies>,
+    bookkeeping: Mutex<Bookkeeping>,
     /// Whether all that can be run was run: nothing of it can be chosen.
     finished: AtomicBool,
     /// Whether the proofs for `unreachable` were started.
@@ -86,6 +90,7 @@ impl SessionShared {
             succeeded_functions: Mutex::default(),
             successes: Mutex::default(),
             tallies: Mutex::default(),
+            bookkeeping: Mutex::default(),
             finished: AtomicBool::new(false),
             proving: AtomicBool::new(false),
             unreachable: OnceLock::new(),
@@ -106,6 +111,11 @@ impl SessionShared {
     /// How the checks of annotations ended.
     pub(crate) fn tallies(&self) -> MutexGuard<'_, Tallies> {
         self.tallies.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// What functions add to the contract's sums and assets.
+    pub(super) fn bookkeeping(&self) -> MutexGuard<'_, Bookkeeping> {
+        self.bookkeeping.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Counts new fuzzers, and returns the number of those before.

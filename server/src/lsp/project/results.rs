@@ -17,6 +17,7 @@ use bellwether::{
     fuzz::{IdleIgnore, Remark, Survey},
     harness::Harness,
     project::FileRole,
+    project::Level,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -41,7 +42,7 @@ pub(crate) struct Results {
     /// Ignores that matched nothing when nothing new was found any more.
     idle_ignores: Arc<[IdleIgnore]>,
     /// What there is to say of contracts beside their findings.
-    remarks: Arc<[Remark]>,
+    remarks: Arc<[(Remark, Level)]>,
     /// The last measurement.
     measured: Arc<Measured>,
     /// For each file that has no code in the last build, the last measurement from before.
@@ -155,7 +156,7 @@ impl Results {
     }
 
     /// Sets what there is to say of contracts beside their findings. Returns whether it is something else than before.
-    pub(crate) fn set_remarks(&mut self, remarks: Vec<Remark>) -> bool {
+    pub(crate) fn set_remarks(&mut self, remarks: Vec<(Remark, Level)>) -> bool {
         let changed = *self.remarks != *remarks;
         self.remarks = remarks.into();
         changed
@@ -200,7 +201,7 @@ impl Results {
     }
 
     /// What there is to say of contracts beside their findings.
-    pub(crate) fn remarks(&self) -> impl Iterator<Item = &Remark> {
+    pub(crate) fn remarks(&self) -> impl Iterator<Item = &(Remark, Level)> {
         self.remarks.iter()
     }
 

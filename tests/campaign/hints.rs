@@ -1,0 +1,38 @@
+//! The hint about a rule that every function but one keeps.
+
+use crate::support::{running::Running, sandbox::Sandbox};
+
+const BANK: &str = "contract Bank {
+    struct Position { uint64 since; uint128 held; }
+    mapping(address => Position) positions; uint64 epoch; uint128 booked;
+    function put() external payable { require(msg.value < 1e24); positions[msg.sender].held += uint128(msg.value); booked += uint128(msg.value); }
+    function take(uint128 n) external { positions[msg.sender].held -= n; booked -= n; payable(msg.sender).transfer(n); }
+    function give(address to, uint128 n) external { positions[msg.sender].held -= n; positions[to].held += n; }
+    function quit() external { uint128 n = positions[msg.sender].held; booked -= n; delete positions[msg.sender]; payable(msg.sender).transfer(n); }
+}";
+
+fn hints(source: &str) -> Vec<String> {
+    let running = Running::at_rest(1, &mut Sandbox::single(&format!("pragma solidity ^0.8.20;\n{source}")));
+    running.campaign.hints().into_iter().map(|it| it.message).collect()
+}
+
+#[test]
+fn the_one_function_that_breaks_a_sum_gets_a_hint() {
+    let found = hints(&BANK.replace("held; booked -= n;", "held;"));
+    let start = "`sum(positions.held) == booked` is kept by `put`, `take`, and only `quit` breaks it: put";
+    assert!(matches!(&found[..], [only] if only.starts_with(start)), "{found:?}");
+}
+
+#[test]
+fn the_one_function_that_breaks_solvency_gets_a_hint() {
+    let found =
+        hints(&BANK.replace("payable(msg.sender).transfer(n); }\n}", "payable(msg.sender).transfer(n + n / 2); }\n}"));
+    let is_it = |it: &str| it.starts_with("`address(this).balance >= ") && it.contains("only `quit`");
+    assert!(matches!(&found[..], [only] if is_it(only)), "{found:?}");
+}
+
+#[test]
+fn a_rule_that_all_keep_or_two_break_gets_none() {
+    assert_eq!(hints(BANK), [""; 0]);
+    assert_eq!(hints(&BANK.replace("booked -= n;", "")), [""; 0]);
+}
