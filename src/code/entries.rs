@@ -1,6 +1,6 @@
 //! The [`Entries`] of a contract: the generated functions that check its invariants and its other annotations on whole calls.
 
-use super::{Lineage, layout::Layout};
+use super::layout::{Layout, Lineage};
 use crate::{
     compile::{Build, ContractId, Span},
     spec::{Expression, Kind},

@@ -1,0 +1,81 @@
+//! Reads a session's calls into its bookkeeping, and words the hint about a rule that every function but one keeps.
+
+use super::{bookkeeping::Example, model::Session, remarks::Remark};
+use crate::{
+    corpus::State,
+    experiment::{Balances, Movement},
+    finding::tell,
+    harness::{Action, Step},
+    input::{CallId, InstanceId, Sequence, Transaction},
+};
+
+/// The most calls that an example is tried without. Heuristic.
+const MAX_DROPS: usize = 12;
+
+impl Session {
+    /// Reads a call that has changed storage, unless its function was read often enough.
+    pub(crate) fn keep_books(&self, state: &State, transaction: &Transaction, is_new_path: bool) -> Option<()> {
+        let harness = &*self.harness;
+        let is_plain = transaction.call.target == InstanceId::MAIN && transaction.reaction.is_none();
+        (is_plain && !self.is_support()).then_some(())?;
+        let books = self.shared.bookkeeping().sample(harness, (transaction.call, is_new_path))?;
+
+        let (mut executor, mut balances) = (harness.executor(), Balances::default());
+        executor.set_detailed(true);
+        let mut read = |step: &Step<'_>| {
+            let ledger = balances.ledger(harness, step.before, step.after, &step.outcome.logs);
+            books.movement(harness, [step.before, step.after], &step.executor.observation().preimages, &ledger)
+        };
+        let (action, before) = (Action::Call(transaction), &state.snapshot);
+        let outcome = &executor.run(before, &harness.call(action, before.moment()));
+        let step = Step { action, outcome, before, after: executor.after(), executor: &executor, left: 0 };
+        let (movement, is_complete) = read(&step);
+        (is_complete && !movement.is_empty()).then_some(())?;
+
+        let (key, rule, sequence) = {
+            let mut all = self.shared.bookkeeping();
+            let example = || Example { sequence: state.sequence_with(transaction), values: None };
+            all.examples.entry((transaction.call, movement.shape())).or_insert_with(example);
+            let (key, rule, _) = all.suspects().into_iter().find(|it| all.examples[it.0].values.is_none())?;
+            (key.clone(), rule, all.examples[key].sequence.clone())
+        };
+        let mut replay = |sequence: Sequence| {
+            let mut values = <[Movement; 2]>::default();
+            harness.run(&mut executor, &sequence, |step| {
+                values[0] = values[1].clone();
+                values[1].merge(&read(step).0);
+            });
+            Example { sequence, values: Some(values) }
+        };
+        let mut best = replay(sequence);
+        for at in (0..best.sequence.transactions.len() - 1).rev().take(MAX_DROPS) {
+            let mut shorter = best.sequence.clone();
+            shorter.transactions.remove(at);
+            best = Some(replay(shorter)).filter(|it| it.breaks(&rule)).unwrap_or(best);
+        }
+        self.shared.bookkeeping().examples.insert(key, best);
+        Some(())
+    }
+
+    /// A hint for each function that alone makes a rule false, unless the rule is already an annotation.
+    pub(crate) fn hints(&self) -> Vec<Remark> {
+        let (harness, all) = (&*self.harness, self.shared.bookkeeping());
+        let without_spaces = |text: &str| String::from_iter(text.split_whitespace());
+        let name = |call: &CallId| format!("`{}`", harness.calls.function(*call).name);
+        let hints = all.suspects().into_iter().filter_map(|(key, rule, keepers)| {
+            let sequence = &all.examples.get(key).filter(|it| it.breaks(&rule))?.sequence;
+            let (source, span) = harness.definition(key.0)?;
+            let source = Some(harness.build.source(source)).filter(|it| !it.foreign)?;
+            let message = format!(
+                "`{rule}` is kept by {}, and only {} breaks it: {}. If it must hold, state it as an `#invariant`",
+                Vec::from_iter(keepers.iter().map(name)).join(", "),
+                name(&key.0),
+                tell(harness, sequence).calls(", "),
+            );
+            let (path, file, line) = (source.path.clone(), source.name.clone(), source.lines.line(span.start));
+            let is_stated = without_spaces(&source.text).contains(&without_spaces(&format!("{rule};")));
+            (!is_stated).then_some(Remark { path, file, line, message })
+        });
+        hints.collect()
+    }
+}
