@@ -77,7 +77,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     for same in by_place.chunk_by(|one, next| (&one.file, one.line) == (&next.file, next.line)) {
         let function = same[0].function.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
         output::line(&format!("{}:{}: above {}{function}", same[0].file, same[0].line, same[0].contract));
-        same.iter().for_each(|it| output::line(&format!("    {}", it.comment)));
+        same.iter().flat_map(|it| it.comment.lines()).for_each(|line| output::line(&format!("    {line}")));
     }
     notes.iter().for_each(|note| output::line(&format!("note: {note}")));
     output::line(&match suggestions.len() {
@@ -107,9 +107,11 @@ fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &A
     };
     let build = search.build();
 
+    let products = search.project.config.products();
     let is_wanted = |id: &ContractId| {
-        let source = build.source(build.contract(*id).source);
-        !source.foreign && file.as_ref().is_none_or(|file| *file == source.path)
+        let (contract, source) = (build.contract(*id), build.source(build.contract(*id).source));
+        let is_product = || products.support(&source.name, &contract.name).is_none();
+        !source.foreign && file.as_ref().map_or_else(is_product, |file| *file == source.path)
     };
     let contracts = Vec::from_iter(Options::default().contracts_of(&build).into_iter().filter(is_wanted));
     if contracts.is_empty() && build.failed.is_empty() {

@@ -19,5 +19,6 @@ pub use completion::annotation_completions;
 pub(crate) use expression::Expression;
 pub(crate) use instrument::{AFTER, BEFORE, Instrumenter, Location, Operand, Rewritten, Role, SourceFile};
 pub(crate) use macros::Macros;
+pub(crate) use parser::parse_expression;
 pub(crate) use standard::{Demand, FunctionRules, Rule, STANDARDS, Standard};
 pub(crate) use types::Class;

@@ -43,6 +43,16 @@ pub(super) fn parse(text: &str, start: usize) -> Result<Parsed> {
     parser.annotation()
 }
 
+/// The condition of an annotation.
+pub(super) fn parse_condition(annotation: &str) -> std::result::Result<Expression, String> {
+    let parsed = parse(annotation, 0).map_err(|error| format!("{annotation}: {}", error.message))?;
+    parsed.kind.condition().cloned().ok_or_else(|| format!("{annotation}: it states no condition"))
+}
+
+pub(crate) fn parse_expression(text: &str) -> std::result::Result<Expression, String> {
+    parse_condition(&format!("#assert {text};"))
+}
+
 struct Parser<'a> {
     tokens: Vec<Token<'a>>,
     at: usize,

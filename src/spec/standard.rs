@@ -1,7 +1,10 @@
 //! A [`Standard`] is a token standard as a file of annotations on external functions. Its expressions read getters, arguments and
 //! events only, so they apply to any contract with that ABI. `docs/oracles/token-standard.md` describes the format.
 
-use super::{expression::Expression, parser::parse};
+use super::{
+    expression::Expression,
+    parser::{parse_condition, parse_expression},
+};
 use crate::project::DocumentNode;
 use alloy_json_abi::Function;
 use std::sync::LazyLock;
@@ -46,6 +49,8 @@ pub(crate) struct Rule {
     pub(crate) title: String,
     pub(crate) harm: String,
     pub(crate) demand: Demand,
+    /// Whether breaking it is only `information`.
+    pub(crate) is_minor: bool,
 }
 
 #[derive(Debug)]
@@ -96,21 +101,22 @@ impl FunctionRules {
         };
         let definitions = [group, file].into_iter().filter_map(|it| it.get("define")).flat_map(DocumentNode::entries);
         for (name, value) in definitions.filter(|(name, _)| !parameters.contains(name)) {
-            defined.push((name, resolved(&defined, &expression(value.text().unwrap_or_default())?)));
+            defined.push((name, resolved(&defined, &parse_expression(value.text().unwrap_or_default())?)));
         }
         let rule = |property: &DocumentNode| {
             let text =
                 |key| property.get(key).and_then(DocumentNode::text).ok_or_else(|| format!("{head}: no `{key}`"));
             let demand = match (text("succeeds_if"), text("hook")) {
-                (Ok(text), _) => Demand::SucceedsIf(resolved(&defined, &expression(text)?)),
-                (_, Ok(text)) => Demand::Hook(resolved(&defined, &expression(text)?)),
-                _ => Demand::IfSucceeds(resolved(&defined, &condition(text("prop")?)?)),
+                (Ok(text), _) => Demand::SucceedsIf(resolved(&defined, &parse_expression(text)?)),
+                (_, Ok(text)) => Demand::Hook(resolved(&defined, &parse_expression(text)?)),
+                _ => Demand::IfSucceeds(resolved(&defined, &parse_condition(text("prop")?)?)),
             };
-            Ok(Rule { title: text("msg")?.to_owned(), harm: text("harm")?.to_owned(), demand })
+            let is_minor = text("level").is_ok_and(|it| it == "information");
+            Ok(Rule { title: text("msg")?.to_owned(), harm: text("harm")?.to_owned(), demand, is_minor })
         };
         let properties = group.get("properties").map_or(&[][..], DocumentNode::items);
         let rules = properties.iter().map(rule).collect::<Result<_, String>>()?;
-        let tries = texts(group, "try").map(|text| Ok(resolved(&defined, &expression(text)?)));
+        let tries = texts(group, "try").map(|text| Ok(resolved(&defined, &parse_expression(text)?)));
         Ok(Self { signature: function.signature(), tries: tries.collect::<Result<_, String>>()?, parameters, rules })
     }
 }
@@ -123,15 +129,6 @@ fn texts<'a>(node: &'a DocumentNode, key: &str) -> impl Iterator<Item = &'a str>
     node.get(key).map_or(&[][..], DocumentNode::items).iter().filter_map(DocumentNode::text)
 }
 
-fn condition(annotation: &str) -> Result<Expression, String> {
-    let parsed = parse(annotation, 0).map_err(|error| format!("{annotation}: {}", error.message))?;
-    parsed.kind.condition().cloned().ok_or_else(|| format!("{annotation}: it states no condition"))
-}
-
-fn expression(text: &str) -> Result<Expression, String> {
-    condition(&format!("#assert {text};"))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -140,7 +137,7 @@ mod tests {
     #[test]
     fn every_rule_parses_and_knows_its_names() {
         let built_in = "i this msg block $result $succeeds $returns_false $same_digest $non_receiver \
-            is_actor is_user has_code with emits logged answers sum sum_where";
+            is_actor is_user has_code with emits logged answers exists sum sum_where";
         for text in FILES {
             let standard = Standard::read(text).unwrap();
             for function in &standard.functions {

@@ -2,7 +2,7 @@
 
 use super::{
     terms::{Sort, Term, Terms},
-    trial::{Results, Tried},
+    trial::{Place, Results, Tried},
 };
 use std::collections::BTreeSet;
 
@@ -11,13 +11,14 @@ const SETTINGS: &[Sort] = &[Sort::Account, Sort::Setting];
 /// The most terms whose sums in pairs are compared with an asset. Heuristic.
 const MAX_PAIRED: usize = 4;
 
-/// In the order in which they are offered.
+/// Of two equally useful suggestions, the one of the earlier kind is offered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Kind {
     Sum,
     Solvency,
     Quote,
     Access,
+    Function,
     Bound,
     Monotonic,
 }
@@ -29,6 +30,7 @@ impl Kind {
             Self::Solvency => "solvency",
             Self::Quote => "quote",
             Self::Access => "access",
+            Self::Function => "function",
             Self::Bound => "bound",
             Self::Monotonic => "monotonic",
         }
@@ -62,7 +64,6 @@ pub(super) fn candidates(terms: &Terms, movement: &Results) -> Vec<Candidate> {
     let mut builder = Builder { terms, movement, all: Vec::new() };
     builder.sums();
     builder.solvency();
-    builder.quotes();
     builder.access();
     builder.bounds();
     builder.monotonic();
@@ -85,10 +86,14 @@ impl<'a> Builder<'a> {
         self.terms.of_sorts(sorts).filter(|term| self.counts(term) != [0; 2]).collect()
     }
 
-    fn invariant(&mut self, kind: Kind, terms: &[&Term], condition: &str, witness: Option<String>) {
+    fn relation(&mut self, kind: Kind, terms: &[&Term], tried: impl Fn(&Place) -> Tried, witness: Option<String>) {
         let Some(place) = self.terms.home(terms) else { return };
-        let (tried, witness) = (Tried::invariant(place, condition), witness.map(|it| Tried::probe(place, &it)));
-        self.all.push(Candidate { kind, subject: terms[0].text.clone(), tried, witness });
+        let witness = witness.map(|it| Tried::probe(place, &it));
+        self.all.push(Candidate { kind, subject: terms[0].text.clone(), tried: tried(place), witness });
+    }
+
+    fn invariant(&mut self, kind: Kind, terms: &[&Term], condition: &str, witness: Option<String>) {
+        self.relation(kind, terms, |place| Tried::invariant(place, condition), witness);
     }
 
     /// Terms that changed equally often are taken for one subject, as a variable and its getter are.
@@ -129,18 +134,20 @@ impl<'a> Builder<'a> {
                 let debt = Vec::from_iter(parts.iter().map(|it| it.text.as_str())).join(" + ");
                 let are_real = String::from_iter(parts.iter().map(|it| format!("{} > 1 && ", it.text)));
                 let (terms, witness) = ([&[asset], &parts[..]].concat(), format!("{are_real}{} == {debt}", asset.text));
-                self.invariant(Kind::Solvency, &terms, &format!("{} >= {debt}", asset.text), Some(witness));
+                let covered = format!("{} >= {debt}", asset.text);
+                // Stronger: no call changes the surplus. `old` sees the ether of the call as already paid.
+                let less = String::from_iter(parts.iter().map(|it| format!(" - {}", it.text)));
+                let paid = if asset.text.ends_with(".balance") { " - msg.value" } else { "" };
+                let kept = format!("{covered} && {0}{less} == old({0}{paid}{less})", asset.text);
+                self.relation(
+                    Kind::Solvency,
+                    &terms,
+                    |place| Tried::postcondition(place, &kept),
+                    Some(witness.clone()),
+                );
+                self.invariant(Kind::Solvency, &terms, &covered, Some(witness));
             }
         }
-    }
-
-    fn quotes(&mut self) {
-        self.all.extend(self.terms.quotes.iter().map(|quote| Candidate {
-            kind: Kind::Quote,
-            subject: format!("{:?}", quote.action.range),
-            tried: Tried::postcondition(&quote.action, &format!("$result == old({})", quote.call)),
-            witness: Some(Tried::probe(&quote.action, "$result > 1")),
-        }));
     }
 
     fn access(&mut self) {

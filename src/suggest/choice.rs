@@ -1,12 +1,28 @@
-//! Chooses the [`Suggestions`] among the candidates that held.
+//! Chooses the [`Suggestions`] among the candidates and clauses that held.
 
-use super::{candidates::Candidate, trial::Results};
-use crate::compile::Build;
+use super::{
+    candidates::{Candidate, Kind},
+    clauses::Clause,
+    facts::{Claim, Fact},
+    trial::{Results, Tried},
+};
+use crate::{
+    compile::{Build, SourceRange},
+    spec::Expression,
+    syntax::tokens::tokens,
+};
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 /// The most suggestions for one contract.
 const MAX_SUGGESTIONS: usize = 5;
+/// The most clauses in the postcondition of a function. Heuristic: somebody reads it.
+const MAX_CLAUSES: usize = 6;
+/// A longer annotation gets a line for each clause.
+const MAX_LINE: usize = 100;
 
 /// The result of [`suggest`](super::suggest).
 #[derive(Debug, Default, Serialize)]
@@ -28,11 +44,12 @@ pub struct Suggestion {
     pub contract: String,
     /// The function that it goes above, if it is not for the whole contract.
     pub function: Option<String>,
-    /// `sum`, `solvency`, `quote`, `access`, `bound` or `monotonic`.
+    /// `sum`, `solvency`, `quote`, `access`, `function`, `bound` or `monotonic`.
     pub kind: &'static str,
     /// The annotation from its `#` to its `;`.
     pub annotation: String,
-    /// The annotation as a comment. Below other documentation it has four slashes, so that solc reads that as before.
+    /// The annotation as a comment of one or more lines. Below other documentation they have four slashes, so that solc reads that as
+    /// before.
     pub comment: String,
     /// The byte offset of the declaration that it goes before.
     #[serde(skip)]
@@ -41,43 +58,128 @@ pub struct Suggestion {
     pub checks: u64,
 }
 
-/// Leaves out what is implied or already written. Each kind gets its first suggestion before any gets its second.
-pub(super) fn choose(build: &Build, held: &[Candidate], results: &Results) -> Vec<Suggestion> {
-    let mut by_contract = BTreeMap::<_, Vec<&Candidate>>::new();
-    for candidate in held {
-        let place = &candidate.tried.place;
-        by_contract.entry((place.range.0, &place.contract)).or_default().push(candidate);
+/// A possible suggestion.
+struct Offer {
+    kind: Kind,
+    tried: Tried,
+    /// The statements whose results it constrains.
+    statements: BTreeSet<SourceRange>,
+    checks: u64,
+}
+
+/// Leaves out what is implied or already written. Each next suggestion constrains the most statements that none before it does.
+pub(super) fn choose(
+    build: &Build,
+    (candidates, clauses): (&[Candidate], &[Clause]),
+    facts: &[Fact],
+    results: &Results,
+) -> Vec<Suggestion> {
+    let offers =
+        of_contracts(build, candidates, facts, results).into_iter().chain(of_functions(build, clauses, results));
+    let mut by_contract = BTreeMap::<_, Vec<Offer>>::new();
+    for offer in offers {
+        by_contract.entry((offer.tried.place.range.0, offer.tried.place.contract.clone())).or_default().push(offer);
     }
-    let chosen = by_contract.into_iter().flat_map(|((source, _), candidates)| {
-        let written = String::from_iter(build.source(source).text.split_whitespace());
-        let is_new = |it: &&Candidate| !written.contains(&String::from_iter(it.tried.text.split_whitespace().skip(1)));
-        let (mut subjects, mut texts, mut turns) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
-        let distinct =
-            candidates.into_iter().filter(|it| subjects.insert((it.kind, &it.subject)) & texts.insert(&it.tried));
-        let mut ranked = Vec::from_iter(distinct.filter(is_new).map(|it| {
-            let turn: &mut usize = turns.entry(it.kind).or_default();
-            *turn += 1;
-            ((*turn, it.kind), it)
-        }));
-        ranked.sort_by_key(|(rank, _)| *rank);
-        ranked.into_iter().take(MAX_SUGGESTIONS).map(|(_, candidate)| candidate)
+    let chosen = by_contract.into_values().flat_map(|mut offers| {
+        let mut constrained = BTreeSet::new();
+        let next = move || {
+            // A rule of the whole contract also constrains the code that is yet to be written.
+            let gain = |it: &Offer| {
+                it.statements.difference(&constrained).count() + usize::from(it.tried.place.function.is_none())
+            };
+            let best = (0..offers.len()).min_by_key(|at| (Reverse(gain(&offers[*at])), offers[*at].kind))?;
+            let best = (gain(&offers[best]) > 0).then(|| offers.remove(best))?;
+            constrained.extend(best.statements.iter().copied());
+            Some(best)
+        };
+        std::iter::from_fn(next).take(MAX_SUGGESTIONS)
     });
-    let describe = |Candidate { kind, tried, .. }: &Candidate| {
-        let source = build.source(tried.place.range.0);
-        let offset = tried.place.range.1.start;
-        let above = source.text[..offset as usize].trim_end().lines().next_back().unwrap_or_default().trim_start();
-        let slashes = if above.starts_with("///") || above.ends_with("*/") { "////" } else { "///" };
-        Suggestion {
-            file: source.name.clone(),
-            line: source.lines.line(offset),
-            contract: tried.place.contract.clone(),
-            function: tried.place.function.clone(),
-            kind: kind.name(),
-            annotation: tried.text.clone(),
-            comment: format!("{slashes} {}", tried.text),
-            offset,
-            checks: results.count(tried),
-        }
+    chosen.map(|offer| describe(build, offer)).collect()
+}
+
+fn of_contracts(build: &Build, held: &[Candidate], facts: &[Fact], results: &Results) -> Vec<Offer> {
+    let (mut subjects, mut texts, written) = (BTreeSet::new(), BTreeSet::new(), build.annotations());
+    let distinct = held.iter().filter(|it| {
+        subjects.insert((&it.tried.place, it.kind, &it.subject)) & texts.insert(&it.tried)
+            && !written.state(it.tried.place.range, it.tried.condition())
+    });
+    let offer = |Candidate { kind, tried, .. }: &Candidate| {
+        let words = tokens(&tried.text);
+        let is_named = |it: &Expression| {
+            it.name().is_some_and(|name| {
+                !matches!(name, "msg" | "address" | "this") && words.iter().any(|it| it.text == name)
+            })
+        };
+        let is_constrained = |fact: &&Fact| match (&fact.claim, kind) {
+            (Claim::Writes(target, ..), Kind::Sum | Kind::Solvency | Kind::Access) => is_named(root(target)),
+            (Claim::Requires(condition), Kind::Access | Kind::Bound) => condition.any(&is_named),
+            _ => false,
+        };
+        let statements = facts.iter().filter(is_constrained).map(|it| it.statement).collect();
+        Offer { kind: *kind, tried: tried.clone(), statements, checks: results.count(tried) }
     };
-    chosen.map(describe).collect()
+    distinct.map(offer).collect()
+}
+
+/// The state variable that a target is a part of.
+fn root(target: &Expression) -> &Expression {
+    target.parts().first().map_or(target, |base| root(base))
+}
+
+fn of_functions(build: &Build, held: &[Clause], results: &Results) -> Vec<Offer> {
+    let (mut by_function, mut subjects, written) =
+        (BTreeMap::<_, Vec<&Clause>>::new(), BTreeSet::new(), build.annotations());
+    for clause in held.iter().filter(|it| subjects.insert((&it.function, &it.subject))) {
+        if !written.state(clause.function.range, &clause.expression().to_string()) {
+            by_function.entry(&clause.function).or_default().push(clause);
+        }
+    }
+    let offers = by_function.into_iter().map(|(function, mut clauses)| {
+        clauses.truncate(MAX_CLAUSES);
+        let texts = Vec::from_iter(clauses.iter().map(|it| match it.expression() {
+            weak @ (Expression::Binary("==>" | "||", _) | Expression::Conditional(_)) if clauses.len() > 1 => {
+                format!("({weak})")
+            }
+            strong => strong.to_string(),
+        }));
+        let tried = Tried::postcondition(function, &texts.join(" && "));
+        Offer {
+            kind: if clauses.iter().all(|it| it.statement.is_none()) { Kind::Quote } else { Kind::Function },
+
+            statements: clauses.iter().map(|it| it.statement.unwrap_or(function.range)).collect(),
+            checks: clauses.iter().map(|it| results.count(&it.support())).min().unwrap_or_default(),
+            tried,
+        }
+    });
+    offers.collect()
+}
+
+fn describe(build: &Build, Offer { kind, tried, checks, .. }: Offer) -> Suggestion {
+    let (source, offset) = (build.source(tried.place.range.0), tried.place.range.1.start);
+    let above = source.text[..offset as usize].trim_end().lines().next_back().unwrap_or_default().trim_start();
+    let slashes = if above.starts_with("///") || above.ends_with("*/") { "////" } else { "///" };
+    Suggestion {
+        file: source.name.clone(),
+        line: source.lines.line(offset),
+        contract: tried.place.contract,
+        function: tried.place.function,
+        kind: kind.name(),
+        comment: comment(slashes, &tried.text),
+        annotation: tried.text,
+        offset,
+        checks,
+    }
+}
+
+fn comment(slashes: &str, annotation: &str) -> String {
+    let (mut text, mut depth) = (format!("{slashes} "), 0);
+    for (at, part) in annotation.split(" && ").enumerate() {
+        text += &match at {
+            0 => part.to_owned(),
+            _ if depth == 0 && annotation.len() > MAX_LINE => format!("\n{slashes}     && {part}"),
+            _ => format!(" && {part}"),
+        };
+        depth += part.matches('(').count() as isize - part.matches(')').count() as isize;
+    }
+    text
 }

@@ -1,8 +1,10 @@
-//! Suggests annotations. Candidates are built from a contract's types, compiled into a copy of its source, and fuzzed together with
+//! Suggests annotations. Candidates are built from a contract's types and statements, compiled into a copy of its source, and fuzzed together with
 //! the project's tests. Those that were neither refuted nor trivial are offered.
 
 mod candidates;
 mod choice;
+mod clauses;
+mod facts;
 mod rounds;
 mod terms;
 mod trial;

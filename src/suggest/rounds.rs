@@ -1,8 +1,10 @@
-//! The three rounds of [`suggest`]: find the terms that change, try the candidates among them, and fuzz the survivors alone.
+//! The three rounds of [`suggest`]: find the terms that change, try the candidates among them, and fuzz the survivors alone. The
+//! clauses of functions are tried in all three.
 
 use super::{
     candidates::{Candidate, candidates, movement_probes},
     choice::{Suggestions, choose},
+    clauses::{Clause, clauses},
     terms::Terms,
     trial::{Results, Trial, Tried},
 };
@@ -49,6 +51,16 @@ pub fn suggest<E>(
         Ok(trial.results(last.insert(fuzz(Round { number, quarters, texts: &trial.texts })?)))
     };
     let terms = Vec::from_iter(contracts.iter().map(|id| Terms::of(build, *id)));
+    let (of_functions, facts): (Vec<_>, Vec<_>) =
+        contracts.iter().zip(&terms).map(|(id, terms)| clauses(build, *id, terms)).unzip();
+    let (mut clauses, facts) = (of_functions.concat(), Vec::from_iter(facts.into_iter().flatten()));
+    let mut run = |number, quarters, mut tried: BTreeSet<Tried>| {
+        tried.extend(clauses.iter().map(Clause::refutation));
+        tried.extend(clauses.iter().filter(|_| number == 3).map(Clause::support));
+        let results = run(number, quarters, tried)?;
+        clauses.retain(|it| !results.has_failed(&it.refutation()) && results.count(&it.refutation()) == 0);
+        Ok(results)
+    };
     let movement = run(1, 1, terms.iter().flat_map(movement_probes).collect())?;
 
     let mut left = Vec::from_iter(terms.iter().flat_map(|terms| candidates(terms, &movement)));
@@ -58,13 +70,14 @@ pub fn suggest<E>(
 
     let second = run(3, 2, left.iter().map(|it| it.tried.clone()).collect())?;
     left.retain(|it| !second.has_failed(&it.tried) && second.count(&it.tried) >= MIN_CHECKS);
+    clauses.retain(|it| second.count(&it.support()) >= MIN_CHECKS);
 
     let notes = contracts.iter().filter_map(|id| {
         let is_it =
             |it: &&ContractSurvey| it.harness.build.qualified_name(it.harness.contract) == build.qualified_name(*id);
         Some(format!("{}: {}", build.contract(*id).name, doubt(last.as_ref()?.contracts.iter().find(is_it))?))
     });
-    Ok(Suggestions { suggestions: choose(build, &left, &second), notes: notes.collect() })
+    Ok(Suggestions { suggestions: choose(build, (&left, &clauses), &facts, &second), notes: notes.collect() })
 }
 
 /// Why a contract's suggestions may be missing or wrong.

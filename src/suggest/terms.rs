@@ -156,10 +156,17 @@ impl Reader<'_> {
     fn of_view(&self, function: &Function) -> Option<Term> {
         let [output] = &function.outputs[..] else { return None };
         let home = self.definitions(function).next().map_or(self.last_home(), |(home, _)| home);
-        let call = |argument: &str| format!("this.{}({argument})", function.name);
+        // The getter of a constant or an immutable.
+        let is_fixed = self.definitions(function).any(|(_, (source, span))| {
+            self.build.source(source).ast.function_at(span).is_some_and(|it| it.kind == NodeKind::Getter)
+        });
+        let call = |argument: &str| match is_fixed {
+            true => function.name.clone(),
+            false => format!("this.{}({argument})", function.name),
+        };
         let (sort, text) = match (&function.inputs[..], &output.internal_type) {
             _ if function.state_mutability != StateMutability::View => return None,
-            ([], _) if is_number(output) => (Sort::View, call("")),
+            ([], _) if is_number(output) && !is_fixed => (Sort::View, call("")),
             ([input], _) if is_number(output) && input.ty == "uint256" => (Sort::View, call(UNIT)),
             ([], Some(InternalType::Contract(ty))) if self.is_token(ty) => {
                 (Sort::Asset, format!("{}.balanceOf(address(this))", call("")))
@@ -230,7 +237,7 @@ fn is_unsigned(ty: &Type) -> bool {
 }
 
 /// Neither an enum nor a user-defined type.
-fn is_number(parameter: &Param) -> bool {
+pub(super) fn is_number(parameter: &Param) -> bool {
     let is_plain = parameter.internal_type.as_ref().is_none_or(|it| it.to_string() == parameter.ty);
     parameter.ty.starts_with("uint") && !parameter.ty.ends_with(']') && is_plain
 }

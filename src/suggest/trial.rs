@@ -45,6 +45,10 @@ impl Tried {
         Self { place: place.clone(), text: format!("#if_succeeds {condition};") }
     }
 
+    pub(super) fn condition(&self) -> &str {
+        self.text.split_once(' ').map_or("", |(_, rest)| rest.trim_end_matches(';'))
+    }
+
     /// An annotation that cannot fail, and whose checks count the calls after which a condition was true.
     pub(super) fn probe(place: &Place, condition: &str) -> Self {
         Self::postcondition(place, &format!("{condition} ==> true"))

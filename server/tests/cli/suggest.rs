@@ -46,15 +46,25 @@ fn what_holds_is_suggested_once_and_catches_a_slip() {
         Vec::from_iter(found.iter().map(|(line, text)| (*line, text.as_str()))),
         [
             (2, "#invariant sum(held) == booked;"),
-            (2, "#invariant address(this).balance >= booked;"),
-            (14, "#if_succeeds $result == old(this.quote(n));"),
             (2, "#if_succeeds fee != old(fee) ==> msg.sender == old(boss);"),
-            (2, "#invariant fee <= MOST;"),
+            (14, "#if_succeeds $result == old(this.quote(n)) && unused == 0;"),
+            (
+                2,
+                "#if_succeeds address(this).balance >= booked \
+                 && address(this).balance - booked == old(address(this).balance - msg.value - booked);"
+            ),
+            (
+                11,
+                "#if_succeeds held[msg.sender] == old(held[msg.sender]) - amount && booked == old(booked) - amount \
+                 && address(this).balance == old(address(this).balance) - amount;"
+            ),
         ]
     );
     let above = |line| found.iter().filter(move |it| it.0 == line).map(|it| format!("/// {}\n", it.1));
     let accepted = String::from_iter((1..).zip(BANK.lines()).flat_map(|(at, it)| above(at).chain([format!("{it}\n")])));
-    assert_eq!(suggested(folder.path(), &accepted), []);
+    let next = suggested(folder.path(), &accepted);
+    assert!(next.iter().all(|(_, text)| !accepted.contains(text)), "{next:?}");
+    assert!(next.iter().any(|(_, text)| text.contains("<= MOST")), "{next:?}");
 
     fs::write(folder.path().join("Bank.sol"), accepted.replace("booked -= amount;", "")).unwrap();
     let (code, text) = run(folder.path(), &["fuzz"]);
@@ -68,7 +78,12 @@ fn what_a_function_breaks_is_not_suggested() {
         BANK.replace("booked -= amount;", "").replace("msg.sender == boss && next <= MOST", "next <= MOST + 1");
     let found = Vec::from_iter(suggested(folder.path(), &broken).into_iter().map(|it| it.1)).join("\n");
     assert!(found.contains("sum(held) <= booked") && found.contains("balance >= sum(held)"), "{found}");
-    assert!(["== booked", ">= booked", "boss", "MOST", "unused"].iter().all(|it| !found.contains(it)), "{found}");
+    assert!(
+        ["== booked", ">= booked", "boss", "<= MOST;", "<= MOST &&", "old(unused)"]
+            .iter()
+            .all(|it| !found.contains(it)),
+        "{found}"
+    );
 }
 
 #[test]

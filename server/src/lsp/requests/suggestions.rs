@@ -133,6 +133,6 @@ fn insertion(view: &View, build: &Build, suggestion: &Suggestion) -> Option<(Uri
     let line = source.text[..suggestion.offset as usize].rsplit('\n').next()?;
     let indent = &line[..line.len() - line.trim_start().len()];
     let end = if source.text.contains("\r\n") { "\r\n" } else { "\n" };
-    let edit = TextEdit::new(Range::new(at, at), format!("{}{end}{indent}", suggestion.comment));
+    let edit = TextEdit::new(Range::new(at, at), suggestion.comment.lines().flat_map(|it| [it, end, indent]).collect());
     Some((view.documents.uri(&source.path)?, edit))
 }
