@@ -61,6 +61,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
                 (Value::Uint(number, _), value) => *number = value,
                 (Value::Address(account), value) => *account = Address::from_word(value.into()),
                 (Value::Array(items), value) => items.fill(Value::Uint(value, 256)),
+                (Value::Bytes(bytes), value) => *bytes = value.to_be_bytes_trimmed_vec(),
                 _ => return None,
             }
         }
@@ -218,6 +219,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
                 let state = if self.is_old { &self.record.before } else { &self.record.after };
                 Some(truth(state.has_code(self.account(account)?)))
             }
+            (Some("exists"), [getter]) => Some(truth(self.holds(getter) == Some(true))),
             (Some("sum"), [list]) => total(self.list(list)?),
             (Some("sum_where"), [list, keys, key]) => {
                 let (key, pairs) = (self.number(key)?, self.list(list)?.into_iter().zip(self.list(keys)?));
@@ -249,9 +251,14 @@ impl<'a, 'h> Conformance<'a, 'h> {
         let Expression::Call(name, arguments) = event else { return None };
         let signature = self.standard.event(name.name()?)?;
         let types = signature.split(['(', ',']).skip(1);
-        let word = |(it, ty): (_, &str)| match ty.starts_with("address") {
-            true => self.account(it).map(Term::Account),
-            false => self.number(it).map(Term::Number),
+        let word = |(it, ty): (_, &str)| match ty.trim_end_matches(')') {
+            "address" => self.account(it).map(Term::Account),
+            "uint256[]" => self.list(it).map(Term::List),
+            "bytes" => match self.position(it).map(|at| &self.record.transaction.arguments[at]) {
+                Some(Value::Bytes(bytes)) => Some(Term::Bytes(bytes.clone())),
+                _ => Some(Term::Bytes(Vec::new())),
+            },
+            _ => self.number(it).map(Term::Number),
         };
         Some(Event { signature, arguments: arguments.iter().zip(types).map(word).collect::<Option<_>>()? })
     }

@@ -7,7 +7,8 @@ use super::{
     runner::Runner,
 };
 use crate::{input::print::Names, world::STRANGERS_CONTRACT};
-use alloy_primitives::{Address, B256, U256, keccak256};
+use alloy_dyn_abi::{DynSolType, DynSolValue};
+use alloy_primitives::{Address, U256, hex, keccak256};
 
 /// A number that a test can observe.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,6 +24,10 @@ pub(crate) enum Term {
     Before(Query),
     After(Query),
     Sum(Vec<Term>),
+    /// An array as an argument of an event or a hook.
+    List(Vec<U256>),
+    /// The same for `bytes`.
+    Bytes(Vec<u8>),
 }
 
 /// A call of a getter that returns one word.
@@ -43,7 +48,7 @@ impl Query {
     }
 }
 
-/// An event or a call of a hook with its first arguments, each a number or an account.
+/// An event or a call of a hook with its first arguments, none of which needs a getter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Event {
     pub(crate) signature: &'static str,
@@ -53,20 +58,17 @@ pub(crate) struct Event {
 impl Event {
     /// Whether a call logs it. It does not matter which arguments are indexed, nor whether a proxy logs it.
     pub(super) fn is_in(&self, call: &Record) -> bool {
-        let start = [&keccak256(self.signature)[..], &self.words()].concat();
+        let (topics, data) = self.topics_and_data();
+        let start = [keccak256(self.signature).to_vec(), encoded(topics), encoded(data)].concat();
         call.outcome.logs.iter().any(|log| {
             let bytes = log.topics().iter().flat_map(|word| word.0).chain(log.data.data.iter().copied());
             bytes.take(start.len()).eq(start.iter().copied())
         })
     }
 
-    fn words(&self) -> Vec<u8> {
-        let words = self.arguments.iter().filter_map(|it| match it {
-            Term::Number(number) => Some(B256::from(*number)),
-            Term::Account(account) => Some(account.into_word()),
-            _ => None,
-        });
-        words.flat_map(|word| word.0).collect()
+    /// Its arguments before the first array, and the others, whose offsets count from there in a log.
+    pub(crate) fn topics_and_data(&self) -> (&[Term], &[Term]) {
+        self.arguments.split_at(self.arguments.iter().take_while(|it| !matches!(it, Term::List(_))).count())
     }
 
     fn text(&self, names: Names<'_>) -> String {
@@ -74,6 +76,23 @@ impl Event {
         arguments.extend((arguments.len() < self.signature.split(',').count()).then(|| "…".to_owned()));
         format!("{}({})", self.signature.split('(').next().unwrap_or_default(), arguments.join(", "))
     }
+}
+
+fn encoded(arguments: &[Term]) -> Vec<u8> {
+    let values = arguments.iter().filter_map(|it| match it {
+        Term::Number(number) => Some(DynSolValue::from(*number)),
+        Term::Account(account) => Some(DynSolValue::Address(*account)),
+        Term::List(items) => Some(DynSolValue::Array(items.iter().copied().map(DynSolValue::from).collect())),
+        Term::Bytes(bytes) => Some(DynSolValue::Bytes(bytes.clone())),
+        _ => None,
+    });
+    DynSolValue::Tuple(values.collect()).abi_encode_params()
+}
+
+/// Arguments as Solidity encodes them. Assembly may lay them out otherwise, or leave out the last padding.
+fn canonical(signature: &str, arguments: &[u8]) -> Option<Vec<u8>> {
+    let types = DynSolType::parse(&signature[signature.find('(')?..]).ok()?;
+    Some(types.abi_decode_params(&[arguments, &[0; 31]].concat()).ok()?.abi_encode_params())
 }
 
 /// What must hold of the last call of a sequence. A comparison holds if the call reverts.
@@ -115,6 +134,7 @@ impl Term {
             Self::Returned => call.outcome.output.get(..32).map(U256::from_be_slice),
             Self::Ether(account) => Some(call.after.balance(*account)),
             Self::Stored(account, slot) => Some(call.after.slot(*account, *slot)),
+            Self::List(_) | Self::Bytes(_) => None,
             Self::Sum(terms) => {
                 terms.iter().try_fold(U256::ZERO, |sum, term| sum.checked_add(term.value(runner, call)?))
             }
@@ -142,6 +162,8 @@ impl Term {
             Self::Ether(account) => format!("{}.balance", name(account)),
             Self::Stored(account, slot) => format!("slot {slot} of {}", name(account)),
             Self::Sum(terms) => list(terms).join(" + "),
+            Self::List(items) => format!("{items:?}"),
+            Self::Bytes(bytes) => hex::encode_prefixed(bytes),
             Self::Before(query) => format!("old({})", call(query)),
             Self::After(query) => call(query),
         }
@@ -163,8 +185,10 @@ impl Law {
                 let (run, selector) = (runner.run(&call.scenario())?, keccak256(hook.signature));
                 let calls = run.calls.iter().filter(|it| it.target == STRANGERS_CONTRACT);
                 let arguments = calls.filter_map(|it| it.input.strip_prefix(&selector[..4])).next()?;
+                let arguments = canonical(hook.signature, arguments).unwrap_or_default();
                 let text = || hook.text(&|account| runner.harness.name_of(account));
-                return (!arguments.starts_with(&hook.words())).then(|| format!("The call must be `{}`.", text()));
+                return (!arguments.starts_with(&encoded(&hook.arguments)))
+                    .then(|| format!("The call must be `{}`.", text()));
             }
             _ if !call.succeeded() => return None,
             Self::Answers(query) => {
@@ -186,5 +210,16 @@ impl Law {
             let [a, b] = [a, b].map(|it| names(Address::from_word(it.into())).unwrap_or_else(|| it.to_string()));
             format!("`{} {operator} {}` is false: the sides are {a} and {b}.", left.text(&names), right.text(&names))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn arguments_without_padding_are_the_same() {
+        let padded = encoded(&[Term::Number(U256::ONE), Term::Bytes(vec![7])]);
+        assert_eq!(canonical("hook(uint256,bytes)", &padded[..padded.len() - 31]), Some(padded));
     }
 }

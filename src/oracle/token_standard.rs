@@ -2,7 +2,7 @@
 
 use super::{
     execution::Execution,
-    exploit::{Exploit, called, function_place},
+    exploit::{Exploit, dispatched, function_place},
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     triage::{
@@ -50,7 +50,7 @@ impl Oracle for TokenStandard {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        if let Some((harness, function)) = called(execution)
+        if let Some((harness, function)) = dispatched(execution)
             && execution.call.scripted.is_none()
             && rules_of(harness.interface(), function).next().is_some()
         {
@@ -75,11 +75,15 @@ impl Oracle for TokenStandard {
                 trial
                     .lower(Level::Information, "a dependency or a setting of the generated world may cause the revert");
             }
+            if rule.is_minor {
+                trial.lower(Level::Information, "no tokens are at risk in this contract");
+            }
             let (title, harm) = (&rule.title, &rule.harm);
             Some(Exploit::new(trial.vary(&scenario, &[Replace(scenario.last(), calls)]), law, title, breach, harm))
         });
         let exploit = exploit.or_else(|| {
-            let run = rules.iter().find(|it| it.1.wildcard().is_none()).and_then(|_| trial.runner.run(&last))?;
+            let is_action = table.function(last.calls[0].call).can_change_state();
+            let run = (is_action && names_function(&rules)).then(|| trial.runner.run(&last))??;
             [bypassed_lock, idle_pause].into_iter().find_map(|experiment| experiment(trial, &run))
         })?;
         Some(exploit.weight(trial))
@@ -91,10 +95,16 @@ fn rules_of<'a>(interface: &'a Interface, function: &'a Function) -> impl Iterat
     let has = |signature: &String| interface.by_signature(signature).is_some();
     let all = STANDARDS.iter().flat_map(|standard| standard.functions.iter().map(move |rules| (standard, rules)));
     all.filter(move |(standard, rules)| {
-        let is_other = || standard.functions.iter().all(|it| it.signature != function.signature);
+        let is_other =
+            || function.can_change_state() && standard.functions.iter().all(|it| it.signature != function.signature);
         let is_for_it = rules.signature == function.signature || rules.wildcard().is_some() && is_other();
         is_for_it && standard.has.iter().all(has) && !standard.lacks.iter().any(has)
     })
+}
+
+/// Whether a standard has this function, and not only rules for all others.
+fn names_function(rules: &[Rules]) -> bool {
+    rules.iter().any(|it| it.1.wildcard().is_none())
 }
 
 /// The call, then the same with the arguments that the rules try, and for an NFT after an approval.
@@ -109,7 +119,7 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Optio
     let approval = match &call.arguments[..] {
         [Value::Address(from), _, id] | [Value::Address(from), _, id, Value::Bytes(_)]
             if is_actor(*from)
-                && rules.iter().any(|it| it.1.wildcard().is_none())
+                && names_function(rules)
                 && trial.harness.interface().by_signature("ownerOf(uint256)").is_some() =>
         {
             let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);

@@ -68,9 +68,14 @@ impl Pin {
                     before.line("_recordEvents();");
                     after.line("if (!success) return;");
                     after.line(&format!("bytes32 topic = keccak256({});", solidity_string(event.signature)));
-                    let arguments = event.arguments.iter().map(|it| term(it, &name, &mut before, &mut after));
-                    let arguments = String::from_iter(arguments.map(|it| format!(", {it}")));
-                    after.require(&format!("_hasEmitted(abi.encode(topic{arguments}))"), message);
+                    let [topics, data] = <[_; 2]>::from(event.topics_and_data())
+                        .map(|terms| Vec::from_iter(terms.iter().map(|it| term(it, &name, &mut before, &mut after))));
+                    let start = format!("abi.encode({})", [vec!["topic".to_owned()], topics].concat().join(", "));
+                    let start = match data.is_empty() {
+                        true => start,
+                        false => format!("abi.encodePacked({start}, abi.encode({}))", data.join(", ")),
+                    };
+                    after.require(&format!("_hasEmitted({start})"), message);
                 }
                 Assertion::Obeys(Law::CallsHook(hook)) => {
                     let data = calldata(hook.signature, &hook.arguments, &name, &mut before, &mut after);
@@ -104,7 +109,7 @@ impl Pin {
     }
 }
 
-/// A term as an expression of type `uint256`. Each getter result gets a variable before or after the call.
+/// A term as an expression, of type `uint256` if it is a number. Each getter result gets a variable before or after the call.
 fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: &mut Lines) -> String {
     match it {
         Term::Number(number) => format!("uint256({number})"),
@@ -113,6 +118,13 @@ fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: 
         Term::Ether(account) => format!("{}.balance", name(*account)),
         Term::Stored(account, slot) => format!("_wordAt({}, {slot})", name(*account)),
         Term::Sum(terms) => Vec::from_iter(terms.iter().map(|it| term(it, name, before, after))).join(" + "),
+        Term::Bytes(bytes) => format!("hex\"{}\"", hex::encode(bytes)),
+        Term::List(items) => {
+            let variable = format!("list{}", before.text.matches("= new uint256[]").count() + 1);
+            before.line(&format!("uint256[] memory {variable} = new uint256[]({});", items.len()));
+            items.iter().enumerate().for_each(|(at, item)| before.line(&format!("{variable}[{at}] = {item};")));
+            variable
+        }
         Term::Before(query) | Term::After(query) => {
             let data = calldata(query.signature, &query.arguments, name, before, after);
             let (lines, when) = if matches!(it, Term::Before(_)) { (before, "Before") } else { (after, "After") };

@@ -9,7 +9,7 @@ groups:
   - functions: ["safeTransferFrom(address from, address to, uint256 id, uint256 value, bytes data)"]
     define:
       moved: "from == to ? 0 : value"
-    try: [value == 1, to == from && value == 1]
+    try: [value == 1, to == from && value == 1, to == $non_receiver && data == 7]
     properties:
       - msg: transfer debits a wrong amount
         harm: Tokens appear or vanish.
@@ -24,7 +24,7 @@ groups:
           ==> emits(TransferSingle(msg.sender, from, to, id, value));
       - msg: a safe transfer passes wrong arguments to the recipient
         harm: The recipient credits the wrong account or token.
-        hook: onERC1155Received(msg.sender, from, id, value)
+        hook: onERC1155Received(msg.sender, from, id, value, data)
       - msg: "`supportsInterface` denies ERC-1155"
         harm: Wallets and marketplaces do not recognise the token.
         prop: "#if_succeeds supportsInterface(0xd9b67a2600000000000000000000000000000000000000000000000000000000) == 1;"
@@ -32,7 +32,7 @@ groups:
   - functions: ["safeBatchTransferFrom(address from, address to, uint256[] ids, uint256[] values, bytes data)"]
     define:
       moved: "from == to ? 0 : sum_where(values, ids, ids[i])"
-    try: [to == from, values == 1, to == from && values == 1]
+    try: [to == from, values == 1, to == from && values == 1, to == $non_receiver && data == 7]
     properties:
       - msg: a batch accepts lists of different lengths
         harm: A part of the batch is dropped without notice.
@@ -45,7 +45,12 @@ groups:
         prop: "#if_succeeds is_actor(to) ==> forall (uint256 i in ids) balanceOf(to, ids[i]) == old(balanceOf(to, ids[i])) + moved;"
       - msg: a safe transfer passes wrong arguments to the recipient
         harm: The recipient credits the wrong account or token.
-        hook: onERC1155BatchReceived(msg.sender, from)
+        hook: onERC1155BatchReceived(msg.sender, from, ids, values, data)
+      - msg: the `TransferBatch` event has wrong ids or amounts
+        harm: Wallets and indexers show wrong balances.
+        prop: >-
+          #if_succeeds is_actor(to) && logged(TransferBatch(msg.sender, from, to)) && !logged(TransferSingle())
+          ==> emits(TransferBatch(msg.sender, from, to, ids, values));
 
   - functions:
       - safeTransferFrom(address from, address to, uint256 id, uint256 value, bytes data)

@@ -51,6 +51,12 @@ groups:
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
         prop: "#if_succeeds ordinary ==> $result >= 1 && amount <= old(convertToShares(previewMint(amount)));"
+      - msg: the `Deposit` event has wrong amounts
+        harm: Indexers show wrong positions.
+        prop: >-
+          #if_succeeds ordinary && logged(Deposit(msg.sender, receiver))
+          && asset().balanceOf(this) == old(asset().balanceOf(this)) + $result
+          ==> emits(Deposit(msg.sender, receiver, $result, amount));
 
   - functions: ["withdraw(uint256 amount, address receiver, address owner)"]
     try:
@@ -64,6 +70,12 @@ groups:
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
         prop: "#if_succeeds ordinary ==> $result >= 1 && amount <= old(convertToAssets(previewWithdraw(amount)));"
+      - msg: the `Withdraw` event has wrong amounts
+        harm: Indexers show wrong positions.
+        prop: >-
+          #if_succeeds ordinary && logged(Withdraw(msg.sender, receiver, owner))
+          && asset().balanceOf(this) + amount == old(asset().balanceOf(this))
+          ==> emits(Withdraw(msg.sender, receiver, owner, amount, $result));
       - msg: "`withdraw` rejects the amount of `maxWithdraw`"
         harm: A caller that relies on the maximum cannot withdraw.
         succeeds_if: ordinary && receiver == msg.sender && owner == msg.sender && amount == old(maxWithdraw(owner))

@@ -38,14 +38,16 @@ groups:
   - functions:
       - safeTransferFrom(address from, address to, uint256 id)
       - safeTransferFrom(address from, address to, uint256 id, bytes data)
-    try: [to == $non_receiver]
+    define:
+      data: "0"
+    try: [to == $non_receiver, to == $non_receiver && data == 7]
     properties:
       - msg: a safe transfer does not ask the recipient
         harm: The token is stuck in a contract that cannot move it.
         prop: "#if_succeeds has_code(to) ==> to != $non_receiver;"
       - msg: a safe transfer passes wrong arguments to the recipient
         harm: The recipient credits the wrong account or token.
-        hook: onERC721Received(msg.sender, from, id)
+        hook: onERC721Received(msg.sender, from, id, data)
 
   - functions: ["approve(address approved, uint256 id)"]
     define:
@@ -68,3 +70,31 @@ groups:
       - msg: minting or burning emits no `Transfer` event
         harm: Wallets and marketplaces show the wrong owner.
         prop: "#if_succeeds balanceOf(account) != old(balanceOf(account)) ==> emits(Transfer());"
+
+  - functions: ["$any(uint256 id)"]
+    define:
+      existed: old(exists(ownerOf(id)))
+    properties:
+      - msg: the `Transfer` event of a mint does not come from the zero address
+        harm: Indexers miss the new token, and debit an account that never had it.
+        prop: "#if_succeeds !existed && exists(ownerOf(id)) && logged(Transfer()) ==> emits(Transfer(0));"
+      - msg: the `Transfer` event of a burn has wrong arguments
+        harm: Wallets and marketplaces still show the token.
+        prop: >-
+          #if_succeeds existed && !exists(ownerOf(id)) && logged(Transfer(old(ownerOf(id)), 0))
+          ==> emits(Transfer(old(ownerOf(id)), 0, id));
+
+  - functions: ["ownerOf(uint256 id)"]
+    properties:
+      - msg: "`ownerOf` does not revert for a token without an owner"
+        harm: A contract that relies on the revert takes any id for a token.
+        level: information
+        prop: "#if_succeeds $result != 0;"
+
+  - functions: ["balanceOf(address owner)"]
+    try: [owner == 0]
+    properties:
+      - msg: "`balanceOf` does not revert for the zero address"
+        harm: A contract that relies on the revert accepts the zero address as a holder.
+        level: information
+        prop: "#if_succeeds owner != 0;"
