@@ -9,7 +9,7 @@ use super::{
     risk, rules,
 };
 use crate::{
-    finding::{ignored_change, summarise},
+    finding::{BEHAVIOUR, ignored_at, summarise},
     harness::{Action, Harness, HarnessKind},
     input::{InstanceId, Sequence},
     project::Level,
@@ -114,7 +114,7 @@ pub(super) fn confirm(
     let [before, after] = [0, 1].map(|side| described.iter().flat_map(|it| it[side].clone()).collect::<Vec<_>>());
     let (instance, function) = callee(harness, action(sequence, at));
     let edit = lockstep.builds.edits[group.edit].clone();
-    let ignored = ignored_change(&edit.source, edit.changed);
+    let ignored = ignored_at(&edit.source, edit.changed, BEHAVIOUR);
     // A wrapper has no access control.
     let is_risky = group.kind <= ChangeKind::AssetGain && !harness.build.is_wrapper(harness.contract);
     Some(Change {

@@ -132,10 +132,13 @@ pub(super) fn ignored(build: &Build, violation: &Violation, rules: &[IgnoreRule]
 /// Stands in an ignore comment, in place of an oracle, for the warnings of the behaviour diff.
 pub const BEHAVIOUR: &str = "behaviour";
 
-/// The reason of the comment that ignores changes of behaviour at a span, if there is one.
-pub(crate) fn ignored_change(source: &Source, span: Span) -> Option<String> {
+/// The same for the hint about a rule that every function but one keeps.
+pub(crate) const HINT: &str = "hint";
+
+/// The reason of the comment that ignores [`BEHAVIOUR`] or [`HINT`] at a span, if there is one.
+pub(crate) fn ignored_at(source: &Source, span: Span, name: &'static str) -> Option<String> {
     let is_it = |comment: &IgnoreComment| {
-        comment.oracles.contains(&BEHAVIOUR) && comment.lines(source).contains(&source.lines.line(span.start))
+        comment.oracles.contains(&name) && comment.lines(source).contains(&source.lines.line(span.start))
     };
     ignore_comments(source).0.into_iter().find(is_it).map(|comment| comment.reason)
 }
@@ -227,7 +230,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
     let (names, reason) = written.split_once(':').unwrap_or((written, ""));
     let mut oracles = Vec::new();
     for name in names.split([',', ' ', '\t']).filter(|name| !name.is_empty()) {
-        let Some(id) = OracleMeta::ids().chain([BEHAVIOUR]).find(|id| *id == name) else {
+        let Some(id) = OracleMeta::ids().chain([BEHAVIOUR, HINT]).find(|id| *id == name) else {
             // Words before a colon that is missing are none of oracles.
             if !oracles.is_empty() && !written.contains(':') {
                 break;

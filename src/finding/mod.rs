@@ -37,7 +37,7 @@ mod wrapped;
 mod wrapper;
 
 pub(crate) use self::{
-    ignore::ignored_change,
+    ignore::{HINT, ignored_at},
     regression::{Assertion, pinning_test, test_path, verify_pin},
     signatures::Signatures,
     slots::Slots,

@@ -36,3 +36,9 @@ fn a_rule_that_all_keep_or_two_break_gets_none() {
     assert_eq!(hints(BANK), [""; 0]);
     assert_eq!(hints(&BANK.replace("booked -= n;", "")), [""; 0]);
 }
+
+#[test]
+fn a_comment_silences_the_hint() {
+    let ignored = BANK.replace("function quit", "// bellwether-ignore hint: it counts all deposits\nfunction quit");
+    assert_eq!(hints(&ignored.replace("held; booked -= n;", "held;")), [""; 0]);
+}

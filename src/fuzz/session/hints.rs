@@ -4,7 +4,7 @@ use super::{bookkeeping::Example, model::Session, remarks::Remark};
 use crate::{
     corpus::State,
     experiment::{Balances, Movement},
-    finding::tell,
+    finding::{HINT, ignored_at, tell},
     harness::{Action, Step},
     input::{CallId, InstanceId, Sequence, Transaction},
 };
@@ -65,9 +65,11 @@ impl Session {
         let hints = all.suspects().into_iter().filter_map(|(key, rule, keepers)| {
             let sequence = &all.examples.get(key).filter(|it| it.breaks(&rule))?.sequence;
             let (source, span) = harness.definition(key.0)?;
-            let source = Some(harness.build.source(source)).filter(|it| !it.foreign)?;
+            let source =
+                Some(harness.build.source(source)).filter(|it| !it.foreign && ignored_at(it, span, HINT).is_none())?;
             let message = format!(
-                "`{rule}` is kept by {}, and only {} breaks it: {}. If it must hold, state it as an `#invariant`",
+                "`{rule}` is kept by {}, and only {} breaks it: {}. If it must hold, state it as an `#invariant`; \
+                 if not, write `// bellwether-ignore {HINT}: why` above the function",
                 Vec::from_iter(keepers.iter().map(name)).join(", "),
                 name(&key.0),
                 tell(harness, sequence).calls(", "),
