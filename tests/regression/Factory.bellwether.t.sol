@@ -11,9 +11,6 @@ contract FactoryBellwetherTest is BellwetherTest {
 
     // Finding b10bc62cc1d4fb08: assertion can fail, src/Pair.sol:108.
     function test_regression_assertion_swap() public {
-        bool success;
-        bytes memory result;
-
         vm.prank(owner);
         Token token = new Token("\"T\"", "\"T\"");
 
@@ -24,10 +21,7 @@ contract FactoryBellwetherTest is BellwetherTest {
         Factory factory = new Factory();
 
         vm.prank(alice);
-        (success, result) =
-            address(factory).call(abi.encodeWithSelector(factory.createPair.selector, address(token), address(token2)));
-        require(success, "a preparing call reverted");
-        pair = abi.decode(result, (address));
+        pair = address(factory.createPair(address(token), address(token2)));
 
         vm.prank(owner);
         token.mint(pair, 2);

@@ -40,6 +40,8 @@ pub(super) struct TypedCall {
     pub(super) receiver: String,
     pub(super) function: String,
     pub(super) arguments: Vec<String>,
+    /// Whether its result may be of a contract type, and is needed as an `address`.
+    pub(super) converts: bool,
 }
 
 /// The declarations that the expressions of one test need.
@@ -94,7 +96,7 @@ impl Abi {
         if creates || !functions.contains_key(&function.signature) {
             functions.insert(function.signature.clone(), declaration);
         }
-        Some(TypedCall { receiver, function: function.name.clone(), arguments })
+        Some(TypedCall { receiver, function: function.name.clone(), arguments, converts: false })
     }
 
     /// Expressions with explicit types, for `abi.encode`; `None` if the values have to be written as bytes.

@@ -166,16 +166,28 @@ impl<'a> Writer<'a> {
             return None;
         }
         let address = self.callee(transaction);
-        if self.types.is_some() && creates {
+        if self.types.is_some() && creates && !self.returns_one_address(transaction) {
             return None;
         }
         let imported = self.with_types(|types, names| types.call(transaction, &address, names));
-        let imported =
-            imported.map(|(receiver, arguments)| TypedCall { receiver, function: function.name.clone(), arguments });
+        let imported = imported.map(|(receiver, arguments)| TypedCall {
+            receiver,
+            function: function.name.clone(),
+            arguments,
+            converts: creates,
+        });
         let names = |address| self.name(address);
         let declared =
             || self.abi.borrow_mut().call((instance, function), &transaction.arguments, (&address, creates), &names);
         imported.or_else(declared).map(Form::Typed)
+    }
+
+    fn returns_one_address(&self, call: &Transaction) -> bool {
+        let function = self.harness.calls.function(call.call);
+        let contract = self.harness.contract_of(call.call.target).map(|id| self.harness.build.contract(id));
+        let declared = contract.into_iter().flat_map(|it| it.abi.functions());
+        let mut declared = declared.filter(|it| Some(it.selector().0) == function.selector);
+        declared.any(|it| matches!(&it.outputs[..], [only] if only.ty == "address"))
     }
 
     /// The expression for the address that a transaction calls.

@@ -25,12 +25,20 @@ fn deploy(
     let code = match may_create.then(|| writer.create(deployment)).flatten() {
         Some(code) => code,
         None => {
-            let untyped = untyped(writer);
+            let untyped = from_support_file(writer, deployment).unwrap_or_else(|| untyped(writer));
             writer.deployed(deployment.instance);
             untyped
         }
     };
     Creation { sender, value: deployment.value, code }
+}
+
+/// The creation code of a mock, a stand-in or a proxy, by its name in the support file.
+fn from_support_file(writer: &Writer<'_>, deployment: &Deployment) -> Option<Code> {
+    let id = Some(deployment.instance).filter(|id| writer.harness.deployed_contract(*id).is_none())?;
+    let (name, arguments) = writer.with_types(|types, names| types.creation(id, &deployment.arguments, names))?;
+    let arguments = if arguments.is_empty() { Data::Raw(Vec::new()) } else { Data::Encoded("abi.encode", arguments) };
+    Some(Code::Bytes { creation: format!("type({name}).creationCode"), arguments })
 }
 
 /// The deployment of another instance. Each has the same address as in the world, so that instances that refer to each other

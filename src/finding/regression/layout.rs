@@ -130,6 +130,17 @@ impl Lines {
         }
     }
 
+    /// `variable = address(callee(arguments));`.
+    pub(super) fn converted(&mut self, variable: &str, callee: &str, arguments: &[String]) {
+        let (head, call) = (format!("{variable} = address"), format!("{callee}({})", arguments.join(", ")));
+        if width(12, &call) <= WIDTH {
+            return self.call(&head, &[call], ";");
+        }
+        self.line(&format!("{head}("));
+        wrapped(12, callee, arguments, "").iter().for_each(|line| self.line(&format!("    {line}")));
+        self.line(");");
+    }
+
     pub(super) fn low_level_call(&mut self, results: &str, callee: &str, data: &Data) {
         let expression = data.expression();
         let one_line = format!("{callee}({expression});");

@@ -5,7 +5,7 @@ use super::{
     abi::{integer, is_identifier},
     artifacts::compiles_with,
     reserved::RESERVED,
-    support_file::STAND_IN,
+    support_file::{PROXY, STAND_IN},
 };
 use crate::{
     compile::{ContractId, SourceId},
@@ -96,6 +96,11 @@ impl<'a> SourceTypes<'a> {
             Origin::StandIn => {
                 self.imports.insert(STAND_IN.to_owned(), Provider::SupportFile);
                 Some((STAND_IN.to_owned(), Vec::new()))
+            }
+            Origin::Proxy(implementation) if self.harness.deployed_contract(id).is_none() => {
+                let address = names(self.harness.calls.instance(implementation).address)?;
+                self.imports.insert(PROXY.to_owned(), Provider::SupportFile);
+                Some((PROXY.to_owned(), vec![address]))
             }
             Origin::Deployed => self.attempt(|types| {
                 let contract = types.type_of(id)?;

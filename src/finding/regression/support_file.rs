@@ -21,6 +21,8 @@ pub(super) const HELPERS: &str = "BellwetherHelpers";
 pub(super) const OWN_VM: &str = "bw";
 /// The contract that stands in for a missing dependency.
 pub(super) const STAND_IN: &str = "StandIn";
+/// The proxy in front of an upgradeable contract, where the project has none.
+pub(super) const PROXY: &str = "BuiltinProxy";
 
 /// The support file for the test file at `test`.
 pub(super) fn path(test: &Path, project: &Project) -> PathBuf {
@@ -68,6 +70,7 @@ pub(super) fn with_imported<'a>(mut text: String, names: impl Iterator<Item = &'
     for name in names {
         let source = match name {
             _ if tokens(&text).iter().any(|token| token.text == name) => continue,
+            PROXY => include_str!("support/proxy.sol"),
             STAND_IN => definitions(include_str!("../../world/stand_in.sol"), "// Stands in"),
             _ => definitions(include_str!("../../world/mocks.sol"), "abstract contract"),
         };
@@ -97,9 +100,9 @@ mod tests {
 
     #[test]
     fn the_attacker_and_the_mocks_are_source_code() {
-        let text = with_imported(text(true, ""), ["BuiltinERC20", "BuiltinUSDC", STAND_IN].into_iter());
+        let text = with_imported(text(true, ""), ["BuiltinERC20", "BuiltinUSDC", STAND_IN, PROXY].into_iter());
         assert!(tokens(&text).iter().all(|token| token.text.len() < 120), "{text}");
-        for contract in ["Attacker", "BuiltinUSDC", STAND_IN] {
+        for contract in ["Attacker", "BuiltinUSDC", STAND_IN, PROXY] {
             assert_eq!(text.matches(&format!("\ncontract {contract} ")).count(), 1, "{contract}");
         }
     }

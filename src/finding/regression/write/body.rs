@@ -199,8 +199,11 @@ impl Test {
         let options = options(call.value, (call.expect == Expect::Finding(Evidence::Burns)).then_some(GAS.0));
         let (method, data) = match &call.form {
             Form::Internal(function, arguments) => return body.call(function, arguments, ";"),
-            Form::Typed(TypedCall { receiver, function, arguments }) => {
+            Form::Typed(TypedCall { receiver, function, arguments, converts }) => {
                 self.prank(&call.sender, body);
+                if let Some(created) = call.creates.as_ref().filter(|_| *converts) {
+                    return body.converted(created, &format!("{receiver}.{function}{options}"), arguments);
+                }
                 let (head, tail) = match (&call.creates, call.expect) {
                     (Some(created), _) => (format!("{created} = "), ";"),
                     (None, Expect::Success) => (String::new(), ";"),

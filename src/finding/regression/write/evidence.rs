@@ -236,8 +236,8 @@ impl Test {
     /// Compares what is stored with what must not be there.
     fn loads(&self, comment: &str, (name, stored): (&str, StoredWord), body: &mut Lines) {
         body.line(comment);
-        body.line(&format!("bytes32 slot = {:#066x};", stored.slot));
-        body.line(&format!("bytes32 {name} = {:#066x};", stored.word));
+        body.line(&format!("bytes32 slot = {};", bytes32(stored.slot)));
+        body.line(&format!("bytes32 {name} = {};", bytes32(stored.word)));
         body.require(&format!("_load({}, slot) != {name}", self.subject), &self.message);
     }
 
@@ -260,4 +260,13 @@ fn store(slot: U256, word: U256, body: &mut Lines) {
 /// A word as Solidity writes it.
 fn literal(word: U256) -> String {
     if word < U256::from(1_000_000_000_u64) { word.to_string() } else { format!("{word:#066x}") }
+}
+
+/// The same as a `bytes32`.
+fn bytes32(word: U256) -> String {
+    match literal(word) {
+        _ if word == U256::MAX => "bytes32(type(uint256).max)".to_owned(),
+        hex if hex.starts_with("0x") => hex,
+        small => format!("bytes32(uint256({small}))"),
+    }
 }
