@@ -1,12 +1,13 @@
 //! The [`Entries`] of a contract: the generated functions that check its invariants and its other annotations on whole calls.
 
-use super::layout::{Layout, Lineage};
+use super::layout::{Field, Layout, Lineage};
 use crate::{
     compile::{Build, ContractId, Span},
     spec::{Expression, Kind},
 };
 use alloy_json_abi::StateMutability::{Pure, View};
-use std::collections::BTreeSet;
+use alloy_primitives::{U256, U512};
+use std::{collections::BTreeSet, ops::RangeInclusive};
 
 #[derive(Debug)]
 pub(crate) struct Entries {
@@ -17,8 +18,9 @@ pub(crate) struct Entries {
     pub(crate) views: BTreeSet<[u8; 4]>,
     /// An upgradeable contract is not checked after its constructor, which does not initialize it.
     pub(crate) is_upgradeable: bool,
-    /// Whether they check only invariants over its own storage. A call that changes none of that needs no check.
-    pub(crate) read_only_storage: bool,
+    /// If they check only invariants over its own storage: the slots of the variables that those name. A call that changes none of
+    /// these variables needs no check.
+    pub(crate) variables: Option<Vec<RangeInclusive<U256>>>,
 }
 
 impl Entries {
@@ -28,15 +30,25 @@ impl Entries {
         let compiled = build.contract(contract);
         let sources = Lineage::of(build, compiled.source, &compiled.name).sources;
         let annotations = build.annotations();
-        let mut annotations = annotations.all.values().filter(|it| sources.contains(&it.source));
-        let read_only_storage = annotations.all(|it| match (&it.written.kind, it.written.anchor) {
+        let own = annotations.all.values().filter(|it| sources.contains(&it.source));
+        let read_only_storage = own.clone().all(|it| match (&it.written.kind, it.written.anchor) {
             (Kind::Invariant(condition), _) => !condition.any(&reads_more_than_storage),
             (Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_), at) => {
                 it.written.member.is_some() || build.source(it.source).ast.function_at(Span::new(at, at + 1)).is_some()
             }
             _ => true,
         });
-        Self { before, after, views, is_upgradeable: Layout::is_upgradeable(build, contract), read_only_storage }
+        let is_named = |field: &&Field| {
+            own.clone().any(|it| matches!(&it.written.kind, Kind::Invariant(condition) if condition.any(&|it| it.name() == Some(&field.name))))
+        };
+        let slots = |field: &Field| {
+            (field.begin >> 5_usize).saturating_to()..=(field.end.saturating_sub(U512::ONE) >> 5_usize).saturating_to()
+        };
+        let variables = read_only_storage.then(|| match Layout::of(build, contract) {
+            Some(layout) => layout.fields.iter().filter(is_named).map(slots).collect(),
+            None => vec![U256::ZERO..=U256::MAX],
+        });
+        Self { before, after, views, is_upgradeable: Layout::is_upgradeable(build, contract), variables }
     }
 }
 

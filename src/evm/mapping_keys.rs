@@ -100,6 +100,12 @@ impl Keys {
     }
 }
 
+/// The slot of the state variable that a slot belongs to, if the hashes of the transaction show it.
+pub(super) fn root_of(keys: Option<&Keys>, slot: U256) -> Option<U256> {
+    let parent = |slot: &U256| Some(U256::from_be_bytes(*below(&keys?.preimages, *slot)?.last_chunk::<32>()?));
+    std::iter::successors(Some(slot), parent).take(MAX_DEPTH).find(|slot| !is_hashed(*slot))
+}
+
 fn is_hashed(slot: U256) -> bool {
     slot.bit_len() > 2 * OFFSET_BITS
 }

@@ -274,6 +274,22 @@ fn an_invariant_on_more_than_storage_is_checked_after_a_call_that_stores_nothing
 }
 
 #[test]
+fn an_invariant_is_checked_after_a_write_to_any_part_of_its_variables() {
+    check(
+        "/// #invariant sum(deep) < 9; => broken
+        /// #invariant pair.second < 9; => broken
+        /// #invariant list.length == 0 || list[0] < 9; => broken
+        /// #invariant flat[7] < 9; => broken
+        contract A { struct Pair { uint first; uint second; }
+            uint other; Pair pair; mapping(uint => mapping(address => uint)) deep; uint[] list; mapping(uint => uint) flat;
+            constructor() { list.push(); }
+            function a(uint n) external { other = n; } function b(uint n) external { pair.second = n; }
+            function c(uint key, uint8 n) external { deep[key][msg.sender] = n; }
+            function d(uint n) external { list[0] = n; } function e(uint n) external { flat[7] = n; } }",
+    );
+}
+
+#[test]
 fn the_erc1155_macro_checks_both_transfers() {
     let findings = check(
         "/// #macro erc1155(); => broken

@@ -8,6 +8,7 @@ use crate::{
         checker::{Call, Check, CheckResult, Checker, Evaluation, EvaluationError, Fork, Saved},
         frame::selector_of,
         hooks::Machine,
+        mapping_keys::root_of,
         observation::SlotWrite,
     },
     spec::hook::{FORKED, Hook, Operation},
@@ -160,7 +161,12 @@ impl Steering<'_, '_> {
             return false;
         };
         let mut slots = journal.state.get(&account).into_iter().flat_map(|it| &it.storage);
-        !entries.read_only_storage || slots.any(|(_, slot)| slot.is_changed())
+        let Some(variables) = &entries.variables else { return true };
+        let is_read = |slot: U256| {
+            let root = root_of(self.checker.keys.as_ref(), slot);
+            root.is_none_or(|root| variables.iter().any(|it| it.contains(&root)))
+        };
+        slots.any(|(slot, word)| word.is_changed() && is_read(*slot))
     }
 
     fn queue_entries(&mut self) {
