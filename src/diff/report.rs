@@ -167,11 +167,12 @@ impl Diff {
         let doubt = doubt(id, &unreached, tally);
         let (count, reach) =
             (counted(sequences, "sequence"), if edit.lines.is_empty() { "" } else { "; all changed lines reached" });
-        let summary = match (&changes[..], sequences) {
-            ([change], _) => format!("behaviour changed: {}", change.message),
-            ([change, more @ ..], _) => format!("behaviour changed: {} (and {} more)", change.message, more.len()),
-            ([], 0) => format!("not compared: {}", self.why_not_compared(&edit, has_code)),
-            ([], _) => match &doubt {
+        let shown = changes.iter().find(|change| change.function == edit.function).or(changes.first());
+        let summary = match (shown, sequences) {
+            (Some(change), _) if changes.len() == 1 => format!("behaviour changed: {}", change.message),
+            (Some(change), _) => format!("behaviour changed: {} (and {} more)", change.message, changes.len() - 1),
+            (None, 0) => format!("not compared: {}", self.why_not_compared(&edit, has_code)),
+            (None, _) => match &doubt {
                 Some(doubt) => format!("inconclusive after {count}: {doubt}"),
                 None => format!("no difference in {count}{reach}"),
             },

@@ -15,23 +15,19 @@ pub(super) fn because(harness: &Harness, difference: &Difference) -> String {
     let Difference { wrap, arrival, .. } = difference;
     let ty = type_name(wrap.ty);
     let nearest = number(Exact::of(wrap.saturated(), wrap.ty));
-    let instead = format!("with {nearest}, the {ty} that is nearest to it,");
+    let instead = format!("the result capped at {nearest},");
     let then = match *arrival {
-        Arrival::Refused => {
-            format!(
-                "With {nearest}, the {ty} that is nearest to it, the same call is refused: only the wrong result lets it through."
-            )
-        }
+        Arrival::Refused => format!("With {instead} the call reverts: only the wrong result lets it through."),
         Arrival::AlwaysHolds => {
             format!("It is compared with 0, and no {ty} is below that: the condition holds, whatever is subtracted.")
         }
         Arrival::Stored { address, slot, wrapped, exact } => {
             let (name, exact, wrapped) = variable(harness, &difference.preimages, address, slot, [exact, wrapped]);
-            format!("`{name}` becomes {wrapped}; {instead} the same call makes it {exact}.")
+            format!("`{name}` becomes {wrapped}; with {instead} it becomes {exact}.")
         }
-        Arrival::Paid => format!("Run again {instead} the same call pays another amount."),
-        Arrival::Logged => format!("Run again {instead} the same call logs something else."),
-        Arrival::Passed => format!("Run again {instead} the same call passes something else to another contract."),
+        Arrival::Paid => format!("With {instead} the call pays another amount."),
+        Arrival::Logged => format!("With {instead} the call logs something else."),
+        Arrival::Passed => format!("With {instead} the call passes something else to another contract."),
     };
     format!("{} {then}", computed(wrap))
 }

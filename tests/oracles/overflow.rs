@@ -26,7 +26,7 @@ fn a_price_that_is_cut_lets_many_be_had_for_nothing() {
             function leave(uint256 amount) external { gems[msg.sender] -= amount; payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: craft(2^81)
-              ≈2.417e39 does not fit into uint96, and 0 is left of it. With 2^96 − 1, the uint96 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              ≈2.417e39 does not fit into uint96, and 0 is left of it. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
             error[ether-theft] 7: anyone can take ether: craft{value: 1 wei}(2^81), craft(2^81), leave(1)
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
@@ -45,9 +45,9 @@ fn a_product_of_what_is_passed_lets_a_payment_through() {
             information[frozen-ether] 2: ether is frozen: buy{value: 1 ether}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             error[overflow] 4: product can wrap around: buy(2^238)
-              2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With the result capped at 2^256 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
             error[overflow] 5: sum can wrap around: buy(2^255), buy(2^255)
-              2^255 + 2^255 is 2^256, which wraps to 0 in uint256. `sold[alice]` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Every user can do it.
+              2^255 + 2^255 is 2^256, which wraps to 0 in uint256. `sold[alice]` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Every user can do it.
         "#]],
     );
 }
@@ -60,7 +60,7 @@ fn a_difference_is_stored() {
                 unchecked { balances[msg.sender] -= amount; } } }",
         expect![[r#"
             error[overflow] 4: difference can wrap around: take(1)
-              0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with 0, the uint256 that is nearest to it, the same call makes it 0. Every user can do it.
+              0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
 }
@@ -73,7 +73,7 @@ fn a_count_in_eight_bits_goes_around() {
                 unchecked { count += more; } } }",
         expect![[r#"
             error[overflow] 4: sum can wrap around: add(1), add(255)
-              1 + 255 is 256, which wraps to 0 in uint8. `count` becomes 0; with 255, the uint8 that is nearest to it, the same call makes it 255. Every user can do it.
+              1 + 255 is 256, which wraps to 0 in uint8. `count` becomes 0; with the result capped at 255, it becomes 255. Every user can do it.
         "#]],
     );
 }
@@ -86,7 +86,7 @@ fn a_number_is_cut_before_it_is_stored() {
                 until = uint64(block.timestamp + time); } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: wait(18446744072009551616)
-              18446744073709551616 does not fit into uint64, and 0 is left of it. `until` becomes 0; with 18446744073709551615, the uint64 that is nearest to it, the same call makes it 18446744073709551615. Every user can do it.
+              18446744073709551616 does not fit into uint64, and 0 is left of it. `until` becomes 0; with the result capped at 18446744073709551615, it becomes 18446744073709551615. Every user can do it.
         "#]],
     );
 }
@@ -104,7 +104,7 @@ fn a_number_is_cut_before_it_becomes_a_member_of_a_structure() {
                         uint64(price), false, until, uint32(kind))); } }",
             expect![[r#"
                 warning[overflow] 7: conversion can lose digits: offer(18446744073709551616, 8, 0)
-                  18446744073709551616 does not fit into uint64, and 0 is left of it. `lots[0].price` becomes 0; with 18446744073709551615, the uint64 that is nearest to it, the same call makes it 18446744073709551615. Every user can do it.
+                  18446744073709551616 does not fit into uint64, and 0 is left of it. `lots[0].price` becomes 0; with the result capped at 18446744073709551615, it becomes 18446744073709551615. Every user can do it.
             "#]],
         );
     }
@@ -122,7 +122,7 @@ fn two_members_are_cut_to_the_same_type() {
                     to: uint128(to) }); } }",
         expect![[r#"
             warning[overflow] 8: conversion can lose digits: set(0, 2^128)
-              2^128 does not fit into uint128, and 0 is left of it. `ranges[1].to` becomes 0; with 2^128 − 1, the uint128 that is nearest to it, the same call makes it 2^128 − 1. Every user can do it.
+              2^128 does not fit into uint128, and 0 is left of it. `ranges[1].to` becomes 0; with the result capped at 2^128 − 1, it becomes 2^128 − 1. Every user can do it.
         "#]],
     );
 }
@@ -169,7 +169,7 @@ fn a_sum_of_assembly_is_stored() {
                 sstore(total.slot, sum) } } }",
         expect![[r#"
             error[overflow] 4: sum can wrap around: add(1), add(2^256 − 1)
-              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Every user can do it.
+              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Every user can do it.
         "#]],
     );
 }
@@ -194,7 +194,7 @@ fn only_what_is_logged_goes_around() {
                 unchecked { emit Told(number + 1); } } }",
         expect![[r#"
             warning[overflow] 4: sum can wrap around: tell(2^256 − 1)
-              (2^256 − 1) + 1 is 2^256, which wraps to 0 in uint256. Run again with 2^256 − 1, the uint256 that is nearest to it, the same call logs something else. Every user can do it.
+              (2^256 − 1) + 1 is 2^256, which wraps to 0 in uint256. With the result capped at 2^256 − 1, the call logs something else. Every user can do it.
         "#]],
     );
 }
@@ -254,7 +254,7 @@ fn only_the_owner_adds() {
                 unchecked { total += amount; } } }",
         expect![[r#"
             information[overflow] 5: arithmetic can overflow in a privileged call: add(1e77), add(1e77)
-              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: only a privileged account can trigger it.
+              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Reported as information: only a privileged account can trigger it.
         "#]],
     );
 }
@@ -271,7 +271,7 @@ fn only_the_owner_hands_out_more_than_anybody_has() {
                 unchecked { balances[to] += amount; } } }",
         expect![[r#"
             information[overflow] 8: sum can wrap around: set(2^255), claim(), claim(), give(owner, 2^255)
-              2^255 + 2^255 is 2^256, which wraps to 0 in uint256. `balances[owner]` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: it needs an amount above 2^112 from a privileged account.
+              2^255 + 2^255 is 2^256, which wraps to 0 in uint256. `balances[owner]` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Reported as information: it needs an amount above 2^112 from a privileged account.
         "#]],
     );
 }
@@ -408,9 +408,9 @@ fn counters_of_which_only_differences_count() {
             } } }",
         expect![[r#"
             information[overflow] 6: difference can wrap around: elapsed(0, 1), elapsed(0, 0)
-              0 - 1 is -1, which wraps to 4294967295 in uint32. `total` becomes 4294967295; with 0, the uint32 that is nearest to it, the same call makes it 0. Reported as information: the operands' names suggest an accumulator or a clock that is meant to wrap.
+              0 - 1 is -1, which wraps to 4294967295 in uint32. `total` becomes 4294967295; with the result capped at 0, it becomes 0. Reported as information: the operands' names suggest an accumulator or a clock that is meant to wrap.
             information[overflow] 9: sum can wrap around: elapsed(0, 1), add(2^256 − 1)
-              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: a comment says that wrapping is intended.
+              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Reported as information: a comment says that wrapping is intended.
         "#]],
     );
 }
@@ -425,7 +425,7 @@ fn it_happens_in_a_call_without_data() {
             function poke() external { (bool ok,) = address(b).call(\"\"); require(ok); } }",
         expect![[r#"
             error[overflow] 4: difference can wrap around: fallback(0x)
-              0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `total` becomes 2^256 − 1; with 0, the uint256 that is nearest to it, the same call makes it 0. Every user can do it.
+              0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `total` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
 }
@@ -443,7 +443,7 @@ fn a_library_refuses_the_exact_result_by_an_assertion() {
                 balances[other] = each; } }",
         expect![[r#"
             error[overflow] 5: product can wrap around: hand(address(0), owner, 2^255)
-              2 * 2^255 is 2^256, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2 * 2^255 is 2^256, which wraps to 0 in uint256. With the result capped at 2^256 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
             information[assertion] 6: a library's guard can refuse this: hand(owner, owner, 1)
               The check only rejects invalid arguments: `hand(owner, owner, 0)` passes.
         "#]],
@@ -463,7 +463,7 @@ fn a_product_of_assembly_that_is_a_price() {
             function collect() external { payable(address(1)).transfer(address(this).balance); } }",
         expect![[r#"
             error[overflow] 5: product can wrap around: reserve(2^238)
-              2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With 2^256 − 1, the uint256 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With the result capped at 2^256 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -481,7 +481,7 @@ fn a_difference_of_assembly_that_is_an_amount() {
                 balances[to] += net; } }",
         expect![[r#"
             error[overflow] 7: difference can wrap around: give(alice, 0)
-              0 - 1000 is -1000, which wraps to 2^256 − 1000 in uint256. `balances[alice]` becomes 2^256 − 1000; with 0, the uint256 that is nearest to it, the same call makes it 0. Every user can do it.
+              0 - 1000 is -1000, which wraps to 2^256 − 1000 in uint256. `balances[alice]` becomes 2^256 − 1000; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
 }
@@ -498,7 +498,7 @@ fn a_difference_of_times_in_assembly_that_is_an_amount() {
                 left[msg.sender] = time; } }",
         expect![[r#"
             error[overflow] 7: difference can wrap around: open(), back()
-              1700000005 - 1700000006 is -1, which wraps to 2^256 − 1 in uint256. `left[alice]` becomes 2^256 − 1; with 0, the uint256 that is nearest to it, the same call makes it 0. Every user can do it.
+              1700000005 - 1700000006 is -1, which wraps to 2^256 − 1 in uint256. `left[alice]` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
 }
@@ -532,7 +532,7 @@ fn what_is_cut_is_a_side_of_arithmetic() {
             information[frozen-ether] 2: ether is frozen: pay{value: 1 wei}()
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 5: conversion can lose digits: leave(owner, 2^96)
-              2^96 does not fit into uint96, and 0 is left of it. With 2^96 − 1, the uint96 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2^96 does not fit into uint96, and 0 is left of it. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -554,9 +554,9 @@ fn what_is_cut_is_put_in_memory_or_taken_off_something_wider() {
                 frames[msg.sender] += count; } }",
         expect![[r#"
             warning[overflow] 7: conversion can lose digits: order(12884901888)
-              12884901888 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              12884901888 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
             warning[overflow] 11: conversion can lose digits: take(12884901888)
-              12884901888 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              12884901888 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -579,7 +579,7 @@ fn what_is_cut_is_passed_to_another_contract() {
             information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
-              4294967298 does not fit into uint32, and 2 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              4294967298 does not fit into uint32, and 2 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
     check_for(
@@ -589,7 +589,7 @@ fn what_is_cut_is_passed_to_another_contract() {
             information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
-              4294967298 does not fit into uint32, and 2 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              4294967298 does not fit into uint32, and 2 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -614,7 +614,7 @@ fn what_is_cut_is_passed_to_a_function_of_the_same_contract() {
         &airtime(""),
         expect![[r#"
             warning[overflow] 6: conversion can lose digits: buy(2e31)
-              2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2e31 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
     check_for(
@@ -622,7 +622,7 @@ fn what_is_cut_is_passed_to_a_function_of_the_same_contract() {
         &airtime(""),
         expect![[r#"
             warning[overflow] 6: conversion can lose digits: buy(2e31)
-              2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2e31 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -649,7 +649,7 @@ fn what_is_cut_in_a_function_that_others_come_to_as_well() {
             function leave(uint96 credits) external { free[msg.sender] -= credits; payable(msg.sender).transfer(credits); } }",
         expect![[r#"
             warning[overflow] 9: conversion can lose digits: bid(2^96)
-              2^96 does not fit into uint96, and 0 is left of it. With 2^96 − 1, the uint96 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2^96 does not fit into uint96, and 0 is left of it. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -663,7 +663,7 @@ fn what_is_cut_is_compared() {
                 sold += count; } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: buy(2e31)
-              2e31 does not fit into uint32, and 0 is left of it. With 4294967295, the uint32 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2e31 does not fit into uint32, and 0 is left of it. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -691,7 +691,7 @@ fn what_is_cut_is_a_price() {
             function collect() external { payable(address(1)).transfer(address(this).balance); } }",
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: buy(2e15)
-              2e15 does not fit into uint16, and 0 is left of it. With 65535, the uint16 that is nearest to it, the same call is refused: only the wrong result lets it through. Every user can do it.
+              2e15 does not fit into uint16, and 0 is left of it. With the result capped at 65535, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
 }
@@ -705,7 +705,7 @@ fn functions_that_say_so_go_around() {
             function add(uint256 amount) external { total = wrapAdd(total, amount); } }",
         expect![[r#"
             information[overflow] 3: sum can wrap around: add(1e77), add(1e77)
-              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with 2^256 − 1, the uint256 that is nearest to it, the same call makes it 2^256 − 1. Reported as information: the name `wrapAdd` suggests that wrapping is intended.
+              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Reported as information: the name `wrapAdd` suggests that wrapping is intended.
         "#]],
     );
 }

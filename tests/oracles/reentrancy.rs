@@ -45,7 +45,7 @@ fn the_books_are_written_after_the_payment_before_0_8() {
             error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
             error[overflow] 7: difference can wrap around: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
-              0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with 0, the uint256 that is nearest to it, the same call makes it 0. Every user can do it.
+              0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
 }

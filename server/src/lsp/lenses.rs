@@ -64,12 +64,18 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
     let edits = edits
         .map(|it| Lens::above(&it.edit.source, it.edit.head, it.summary.replace('`', ""), words::of_edit(&it.summary)));
-    let lenses = not_fuzzed(results, path).chain(edits).chain(fuzzed.flat_map(|contract| file.of_contract(contract)));
+    let lenses = not_fuzzed(results, path).chain(fuzzed.flat_map(|contract| file.of_contract(contract)));
     let tests = file.of_tests();
     let is_test = |lens: &Lens<'_>| tests.iter().any(|test| test.subject == lens.subject);
     let functions = Vec::from_iter(file.of_functions().into_iter().filter(|lens| !is_test(lens)));
     let lenses = lenses.chain(file.of_annotations());
-    lenses.chain(functions).chain(tests).map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens }).collect()
+    // The summary of an edit is long, and would push the verdict out of the window.
+    lenses
+        .chain(functions)
+        .chain(tests)
+        .chain(edits)
+        .map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens })
+        .collect()
 }
 
 /// The contracts of a file that are not fuzzed.
