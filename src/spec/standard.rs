@@ -9,10 +9,11 @@ use crate::project::DocumentNode;
 use alloy_json_abi::Function;
 use std::sync::LazyLock;
 
-const FILES: [&str; 6] = [
+const FILES: [&str; 7] = [
     include_str!("standards/erc20.yaml"),
     include_str!("standards/erc2612.yaml"),
     include_str!("standards/erc721.yaml"),
+    include_str!("standards/erc721_getters.yaml"),
     include_str!("standards/erc1155.yaml"),
     include_str!("standards/operators.yaml"),
     include_str!("standards/erc4626.yaml"),

@@ -83,18 +83,3 @@ groups:
         prop: >-
           #if_succeeds existed && !exists(ownerOf(id)) && logged(Transfer(old(ownerOf(id)), 0))
           ==> emits(Transfer(old(ownerOf(id)), 0, id));
-
-  - functions: ["ownerOf(uint256 id)"]
-    properties:
-      - msg: "`ownerOf` does not revert for a token without an owner"
-        harm: A contract that relies on the revert takes any id for a token.
-        level: information
-        prop: "#if_succeeds $result != 0;"
-
-  - functions: ["balanceOf(address owner)"]
-    try: [owner == 0]
-    properties:
-      - msg: "`balanceOf` does not revert for the zero address"
-        harm: A contract that relies on the revert accepts the zero address as a holder.
-        level: information
-        prop: "#if_succeeds owner != 0;"
