@@ -46,7 +46,7 @@ fn without_git_a_change_since_opening_is_shown_pinned_and_accepted() {
 
     let document = json!({ "uri": uri(&file) });
     let lenses = client.request("textDocument/codeLens", json!({ "textDocument": document }));
-    assert_eq!(lenses[0]["command"]["title"], MESSAGE);
+    assert_eq!(lenses.as_array().unwrap().last().unwrap()["command"]["title"], MESSAGE, "behind the verdicts");
     let hover = client.request("textDocument/hover", place(&file, &range["start"]));
     assert!(
         hover["contents"]["value"].as_str().unwrap().contains("before: reverts with \"not owner\"\n  after:  succeeds")
