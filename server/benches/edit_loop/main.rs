@@ -4,6 +4,7 @@
 mod behaviour;
 #[path = "../../tests/client/mod.rs"]
 mod client;
+mod command;
 mod copy;
 mod editor;
 #[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
@@ -14,11 +15,13 @@ mod forge;
 mod log;
 mod lookahead;
 mod mutants;
+mod oracles;
 mod plants;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../latency/process.rs"]
 mod process;
 mod sites;
+mod slips;
 mod suggestions;
 mod table;
 mod verdicts;
@@ -54,6 +57,12 @@ struct Arguments {
     /// With `--mutants`: measure the annotations that `bellwether suggest` finds in this many seconds, in place of the behaviour diff.
     #[arg(long, requires = "mutants", value_name = "SECONDS")]
     suggestions: Option<u64>,
+    /// With `--mutants`: plant security slips, and give the built-in oracles this many seconds for each.
+    #[arg(long, requires = "mutants", value_name = "SECONDS")]
+    slips: Option<u64>,
+    /// The build that `--slips` and `--suggestions` measure.
+    #[arg(long, default_value = env!("CARGO_BIN_EXE_bellwether"))]
+    executable: PathBuf,
     /// Before a plant is saved, pause typing for as long as a build of its file takes.
     #[arg(long)]
     pause: bool,
@@ -98,6 +107,9 @@ fn main() {
     }
     if let Some(count) = arguments.mutants {
         drop(compiler);
+        if arguments.slips.is_some() {
+            return oracles::run(&arguments, &copy, &work, &slips::slips(&copy.project(), &build, seed), count);
+        }
         let all = mutants::mutants(&build, &sites::sites(&copy.project(), &build), seed);
         let run = match arguments {
             Arguments { suggestions: Some(_), .. } => suggestions::run,

@@ -35,6 +35,10 @@ pub(crate) struct Mutant {
 }
 
 impl Mutant {
+    pub(crate) fn new(kind: &'static str, source: &Source, span: Span, replacement: String) -> Self {
+        Self { kind, file: source.name.clone(), line: source.lines.line(span.start), span, replacement }
+    }
+
     pub(crate) fn preserves(&self) -> bool {
         PRESERVING.contains(&self.kind)
     }
@@ -57,7 +61,10 @@ impl Mutant {
 /// All edits in a seeded order, in which the kinds take turns. Some do not compile.
 pub(crate) fn mutants(build: &Build, sites: &[Site], seed: u64) -> Vec<Mutant> {
     let source = |site: &Site| build.sources.iter().find(|source| source.name == site.file);
-    let mut all: Vec<Mutant> = sites.iter().filter_map(|site| of_site(source(site)?, site)).flatten().collect();
+    shuffled(sites.iter().filter_map(|site| of_site(source(site)?, site)).flatten().collect(), seed)
+}
+
+pub(crate) fn shuffled(mut all: Vec<Mutant>, seed: u64) -> Vec<Mutant> {
     all.sort();
     all.dedup();
     all.shuffle(&mut rand_chacha::ChaCha8Rng::seed_from_u64(seed));
@@ -72,9 +79,7 @@ fn of_site(source: &Source, site: &Site) -> Option<Vec<Mutant>> {
     let line = Span::new(line.start, line.start + code.len() as u32);
     let (function, contract) = (source.ast.function_at(line)?.span, source.ast.contract_at(line)?);
     let mut edits = Vec::new();
-    let mut add = |kind, span: Span, replacement| {
-        edits.push(Mutant { kind, file: site.file.clone(), line: source.lines.line(span.start), span, replacement });
-    };
+    let mut add = |kind, span, replacement| edits.push(Mutant::new(kind, source, span, replacement));
     let nodes =
         |kind, within: Span| source.ast.nodes.iter().filter(move |it| it.kind == kind && within.contains(it.span));
     // Revert strings are left alone.
@@ -142,7 +147,7 @@ fn is_boundary(letter: char) -> bool {
     !letter.is_alphanumeric() && letter != '_'
 }
 
-fn words(code: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn words(code: &str) -> impl Iterator<Item = &str> {
     code.split(is_boundary)
 }
 

@@ -1,7 +1,7 @@
 //! A [`Site`] is a line of production code that begins a statement, so that an assertion can be inserted before it.
 
 use bellwether::{
-    compile::{Build, NodeKind, Source, Span},
+    compile::{Build, Node, NodeKind, Source, Span},
     project::Project,
 };
 use serde::{Deserialize, Serialize};
@@ -18,14 +18,24 @@ pub(crate) struct Site {
 }
 
 pub(crate) fn sites(project: &Project, build: &Build) -> Vec<Site> {
+    let functions = production_code(project, build, &[NodeKind::Function]).into_iter();
+    functions.flat_map(|(source, node)| of_function(source, node.span, node.selector.is_some())).collect()
+}
+
+/// The nodes of these kinds outside of dependencies, tests and mocks.
+pub(crate) fn production_code<'a>(
+    project: &Project,
+    build: &'a Build,
+    kinds: &[NodeKind],
+) -> Vec<(&'a Source, &'a Node)> {
     let products = project.config.products();
     let sources = build.sources.iter().filter(|source| !source.foreign);
-    let functions = sources.flat_map(|source| source.ast.nodes.iter().map(move |node| (source, node)));
-    let functions = functions.filter(|(source, node)| {
-        let contract = source.ast.contract_at(node.span).map_or("", |contract| &contract.name);
-        node.kind == NodeKind::Function && products.support(&source.name, contract).is_none()
+    let nodes = sources.flat_map(|source| source.ast.nodes.iter().map(move |node| (&**source, node)));
+    let own = nodes.filter(|(source, node)| {
+        let contract = || source.ast.contract_at(node.span).map_or("", |contract| &contract.name);
+        kinds.contains(&node.kind) && products.support(&source.name, contract()).is_none()
     });
-    functions.flat_map(|(source, node)| of_function(source, node.span, node.selector.is_some())).collect()
+    own.collect()
 }
 
 fn of_function(source: &Source, span: Span, is_external: bool) -> Vec<Site> {

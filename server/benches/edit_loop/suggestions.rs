@@ -1,22 +1,25 @@
 //! `--mutants N --suggestions SECONDS`: how many suggested annotations survive a run ten times as long, and how many mutants they
 //! catch without the tests.
 
-use crate::{Arguments, behaviour::killed, copy::ProjectCopy, mutants::Mutant};
+use crate::{
+    Arguments,
+    behaviour::killed,
+    command::{Place, items, place, report},
+    copy::ProjectCopy,
+    mutants::Mutant,
+};
 use serde_json::Value;
-use std::{collections::BTreeSet, fs, io::Write, path::Path, process::Command};
-
-/// A file and a line.
-type Place = (String, u64);
+use std::{collections::BTreeSet, fs, io::Write, path::Path};
 
 pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, all: &[Mutant], count: usize) {
     let print = |line: String| writeln!(std::io::stdout().lock(), "{line}").unwrap();
     let (seconds, seed) = (arguments.suggestions.unwrap(), arguments.seed);
-    let suggested = report(copy, "suggest", seconds, seed);
+    let suggested = report(arguments, copy, "suggest", seconds, seed);
     let suggestions = Vec::from_iter(items(&suggested["suggestions"]));
     let files = BTreeSet::from_iter(suggestions.iter().map(|it| place(it).0));
     let originals = Vec::from_iter(files.iter().map(|file| (file, copy.read(file))));
     originals.iter().for_each(|(file, text)| copy.write(file, &annotated(file, text, &suggestions)));
-    let refuted = broken(&report(copy, "fuzz", 10 * seconds, seed + 10));
+    let refuted = broken(&report(arguments, copy, "fuzz", 10 * seconds, seed + 10));
     for (file, line) in &refuted {
         print(format!("refuted: {file}: {}", copy.read(file).lines().nth(*line as usize - 1).unwrap().trim()));
     }
@@ -27,14 +30,14 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, all: &
     let killed = killed(&forge, work, &mutants);
     copy.test_files().into_iter().for_each(|file| fs::remove_file(file).unwrap());
     // What the fuzzer refutes without a mutant catches nothing.
-    let refuted = &refuted | &broken(&report(copy, "fuzz", seconds, seed));
+    let refuted = &refuted | &broken(&report(arguments, copy, "fuzz", seconds, seed));
     let caught = mutants.iter().filter_map(|mutant| {
         let (original, current) = (forge.read(&mutant.file), copy.read(&mutant.file));
         let label = Some(mutant.label(&original)).filter(|label| killed[label] == Some(true))?;
         // Without a suggestion there is nothing to catch it.
         let is_caught = !suggestions.is_empty() && {
             copy.write(&mutant.file, &annotated(&mutant.file, &mutant.apply(&original), &suggestions));
-            !broken(&report(copy, "fuzz", seconds, seed)).is_subset(&refuted)
+            !broken(&report(arguments, copy, "fuzz", seconds, seed)).is_subset(&refuted)
         };
         copy.write(&mutant.file, &current);
         print(format!("{}: {label}", if is_caught { "caught" } else { "missed" }));
@@ -53,22 +56,7 @@ fn annotated(file: &str, text: &str, suggestions: &[&Value]) -> String {
     lines.collect()
 }
 
-fn report(copy: &ProjectCopy, subcommand: &str, seconds: u64, seed: u64) -> Value {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
-    command.current_dir(&copy.root).args([subcommand, "--workers=1", "--format=json"]);
-    let output = command.args([format!("--seconds={seconds}"), format!("--seed={seed}")]).output().unwrap();
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)))
-}
-
 fn broken(report: &Value) -> BTreeSet<Place> {
     let annotations = items(&report["contracts"]).flat_map(|contract| items(&contract["annotations"]));
     annotations.filter(|it| it["status"] == "broken").map(place).collect()
-}
-
-fn place(item: &Value) -> Place {
-    (item["file"].as_str().unwrap().to_owned(), item["line"].as_u64().unwrap())
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
 }
