@@ -192,6 +192,7 @@ impl<'a, 'h> Conformance<'a, 'h> {
     fn binary(&mut self, operator: &str, [left, right]: &[Expression; 2]) -> Option<Term> {
         Some(match operator {
             "+" => Term::Sum(vec![self.term(left)?, self.term(right)?]),
+            "-" => Term::Number(self.number(left)?.checked_sub(self.number(right)?)?),
             "**" => Term::Number(self.number(left)?.checked_pow(self.number(right)?)?),
             "&&" => truth(self.holds(left)? && self.holds(right)?),
             "||" => truth(self.holds(left)? || self.holds(right)?),
@@ -226,6 +227,10 @@ impl<'a, 'h> Conformance<'a, 'h> {
                 total(pairs.filter(|(_, it)| *it == key).map(|(number, _)| number).collect())
             }
             (Some("logged"), [event]) => Some(truth(self.event(event)?.is_in(self.record))),
+            (Some("argument"), [event, at]) => {
+                let (event, at) = (self.event(event)?, self.number(at)?.saturating_to());
+                event.argument(self.record, self.runner.harness.calls.main().address, at).map(Term::Number)
+            }
             (Some("emits"), [event]) => {
                 let event = self.event(event)?;
                 let mut declared = self.runner.harness.compiled().abi.events();

@@ -66,6 +66,15 @@ impl Event {
         })
     }
 
+    /// A word of its arguments, if a contract logs it exactly once in a call.
+    pub(super) fn argument(&self, call: &Record, contract: Address, at: usize) -> Option<U256> {
+        let topic = keccak256(self.signature);
+        let logs = call.outcome.logs.iter().filter(|it| it.address == contract && it.topics().first() == Some(&topic));
+        let [log] = Vec::from_iter(logs)[..] else { return None };
+        let mut words = log.topics()[1..].iter().map(|it| &it[..]).chain(log.data.data.chunks_exact(32));
+        words.nth(at).map(U256::from_be_slice)
+    }
+
     /// Its arguments before the first array, and the others, whose offsets count from there in a log.
     pub(crate) fn topics_and_data(&self) -> (&[Term], &[Term]) {
         self.arguments.split_at(self.arguments.iter().take_while(|it| !matches!(it, Term::List(_))).count())

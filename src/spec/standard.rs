@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn every_rule_parses_and_knows_its_names() {
         let built_in = "i this msg block $result $succeeds $returns_false $same_digest $non_receiver \
-            is_actor is_user has_code with emits logged answers exists sum sum_where";
+            is_actor is_user has_code with emits logged argument answers exists sum sum_where";
         for text in FILES {
             let standard = Standard::read(text).unwrap();
             for function in &standard.functions {

@@ -75,9 +75,27 @@ groups:
   - functions: ["$any(uint256 id)", "$any(address account, uint256 id)"]
     define:
       account: msg.sender
+      had: old(balanceOf(account, id))
+      has: balanceOf(account, id)
+      operator: argument(TransferSingle(), 0)
+      from: argument(TransferSingle(), 1)
+      to: argument(TransferSingle(), 2)
+      # It is a mint or a burn unless the balance of the other party changes too.
+      debited: "from != 0 && balanceOf(from, id) < old(balanceOf(from, id)) ? from : 0"
+      credited: "to != 0 && balanceOf(to, id) > old(balanceOf(to, id)) ? to : 0"
     properties:
       - msg: minting or burning emits no `TransferSingle` or `TransferBatch` event
         harm: Wallets and indexers show wrong balances.
         prop: >-
           #if_succeeds balanceOf(account, id) != old(balanceOf(account, id)) && !logged(TransferBatch())
           ==> emits(TransferSingle());
+      - msg: the `TransferSingle` event of a mint has wrong arguments
+        harm: Wallets and indexers show wrong balances.
+        prop: >-
+          #if_succeeds is_actor(account) && has > had && !logged(TransferBatch())
+          ==> emits(TransferSingle(operator, debited, account, id, has - had));
+      - msg: the `TransferSingle` event of a burn has wrong arguments
+        harm: Wallets and indexers show wrong balances.
+        prop: >-
+          #if_succeeds is_actor(account) && has < had && !logged(TransferBatch())
+          ==> emits(TransferSingle(operator, account, credited, id, had - has));
