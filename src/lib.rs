@@ -1,6 +1,7 @@
 //! The engine of Bellwether: a fuzzer for Solidity that knows no editor. Its modules form layers, and each imports only
 //! from lower ones (see `ARCHITECTURE.md`). `examples/fuzz_project.rs` compiles and fuzzes a project.
 
+mod attack;
 mod budget;
 pub mod code;
 pub mod compile;
@@ -13,6 +14,7 @@ pub mod finding;
 pub mod fuzz;
 pub mod harness;
 pub mod input;
+mod judge;
 pub mod lookahead;
 pub mod oracle;
 pub mod project;

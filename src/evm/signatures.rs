@@ -14,6 +14,8 @@ const MARK: &[u8; 30] = b"bellwether signature r, signer";
 pub(crate) const PLACEHOLDER_S: B256 = B256::new(*b"bellwether signature placeholder");
 /// A placeholder's `v`.
 pub(crate) const PLACEHOLDER_V: u8 = 27;
+/// The serial number of a placeholder that stands for `(r, n - s)`, which `ecrecover` also accepts.
+const MIRRORED: u8 = u8::MAX;
 /// Signatures in one transaction at most. Heuristic.
 const MAX_SIGNATURES: usize = 8;
 
@@ -53,6 +55,15 @@ pub(crate) fn placeholder_r(signer: u8, serial: u8) -> B256 {
     B256::from_slice(&[&MARK[..], &[serial, signer]].concat())
 }
 
+/// Makes the placeholder that these bytes start with stand for the other `s` of its signature.
+pub(crate) fn mirror(placeholder: &mut [u8]) {
+    placeholder[MARK.len()] = MIRRORED;
+}
+
+pub(crate) fn is_mirrored(placeholder: &[u8]) -> bool {
+    placeholder.strip_prefix(MARK).is_some_and(|rest| rest.first() == Some(&MIRRORED))
+}
+
 pub(crate) fn has_placeholder(data: &[u8]) -> bool {
     static FINDER: LazyLock<memchr::memmem::Finder<'static>> = LazyLock::new(|| memchr::memmem::Finder::new(MARK));
     data.len() >= 64 && FINDER.find(data).is_some()
@@ -67,8 +78,22 @@ pub(crate) struct Signature {
     pub(crate) s_at: usize,
     /// The offset of `v`; `None` for a compact signature (EIP-2098).
     pub(crate) v_at: Option<usize>,
+    /// Whether its `s` is in the upper half of the curve order.
+    pub(crate) is_mirrored: bool,
     /// The input of `ecrecover` that yields the signer.
     input: Vec<u8>,
+}
+
+impl Signature {
+    /// Writes it over its placeholder.
+    pub(crate) fn write(&self, calldata: &mut [u8]) {
+        calldata[self.r_at..][..32].copy_from_slice(&self.input[64..96]);
+        calldata[self.s_at..][..32].copy_from_slice(&self.input[96..]);
+        match (self.v_at, self.input[63]) {
+            (Some(at), v) => calldata[at] = v,
+            (None, v) => calldata[self.s_at] |= (v - PLACEHOLDER_V) << 7,
+        }
+    }
 }
 
 /// The signatures of the running transaction.
@@ -108,18 +133,17 @@ impl Signatures {
         for (placeholder, digest) in captured {
             let Some(signer) = Signer::of_placeholder(&placeholder[..]) else { continue };
             let Ok(Signed { is_odd, r, s }) = Signed::of(&signer.key, digest) else { continue };
+            let is_mirrored = is_mirrored(&placeholder[..]);
+            let order = U256::from_be_slice(&(-k256::Scalar::ONE).to_bytes()) + U256::ONE;
+            let (is_odd, s) = if is_mirrored { (!is_odd, order - s) } else { (is_odd, s) };
             let v = PLACEHOLDER_V + u8::from(is_odd);
             let input = [digest, B256::with_last_byte(v), r.into(), s.into()].map(|word| word.0).concat();
             for r_at in memchr::memmem::find_iter(calldata, &placeholder) {
                 let Some(stride) = stride(calldata, r_at) else { continue };
                 let (s_at, v_at) = (r_at + stride, find_v(calldata, r_at, stride));
-                data[r_at..r_at + 32].copy_from_slice(&input[64..96]);
-                data[s_at..s_at + 32].copy_from_slice(&input[96..]);
-                match v_at {
-                    Some(at) => data[at] = v,
-                    None => data[s_at] |= u8::from(is_odd) << 7,
-                }
-                self.made.push(Signature { signer, digest, r_at, s_at, v_at, input: input.clone() });
+                let signature = Signature { signer, digest, r_at, s_at, v_at, is_mirrored, input: input.clone() };
+                signature.write(&mut data);
+                self.made.push(signature);
             }
         }
         Some(data)
@@ -149,12 +173,13 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_real_precompile_recovers_the_signer(digest: [u8; 32], index in 0..3_u8) {
-            let packed = [&placeholder_r(index, 0)[..], &PLACEHOLDER_S[..], &[PLACEHOLDER_V]].concat();
+        fn the_real_precompile_recovers_the_signer(digest: [u8; 32], index in 0..3_u8, is_mirrored: bool) {
+            let packed = [&placeholder_r(index, MIRRORED * u8::from(is_mirrored))[..], &PLACEHOLDER_S[..], &[PLACEHOLDER_V]].concat();
             let mut signatures = Signatures::capturing();
             let signer = signatures.recover(&[&digest[..], &[0; 32], &packed[..64]].concat()).unwrap();
             let data = signatures.sign(&packed).unwrap();
             let recovered = ecrecover(data[..64].try_into().unwrap(), data[64] - 27, &digest.into()).unwrap();
+            prop_assert_eq!(data[32] >= 0x80, is_mirrored);
             prop_assert_eq!(recovered, signer.into_word());
         }
     }

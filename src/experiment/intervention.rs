@@ -91,6 +91,15 @@ impl Scenario {
         changed
     }
 
+    /// Drops each call before the last one if `holds` is true without it.
+    pub(crate) fn minimized(self, mut holds: impl FnMut(&Self) -> bool) -> Self {
+        (0..self.last()).rev().fold(self, |scenario, at| {
+            let mut shorter = scenario.clone();
+            shorter.calls.remove(at);
+            if holds(&shorter) { shorter } else { scenario }
+        })
+    }
+
     fn apply(&mut self, table: &CallTable, intervention: &Intervention) {
         match intervention {
             Intervention::Impersonate(select, from, to) => {

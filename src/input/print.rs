@@ -2,7 +2,7 @@
 //! test files are written elsewhere.
 
 use super::raw_string;
-use crate::evm::signatures::{PLACEHOLDER_S, Signer};
+use crate::evm::signatures::{PLACEHOLDER_S, Signer, is_mirrored};
 use std::fmt::Write;
 
 use alloy_primitives::{Address, I256, U256, hex};
@@ -54,12 +54,19 @@ impl<'a> Form<'a> {
 
 /// The name of a signature placeholder.
 fn signature(value: &Value) -> Option<String> {
+    let encoding = |bytes: &[u8]| match bytes.len() {
+        _ if is_mirrored(bytes) => ", with the high s",
+        64 => ", compact",
+        _ => "",
+    };
     match value {
         Value::FixedBytes(PLACEHOLDER_S, _) => Some("<s>".to_owned()),
-        Value::FixedBytes(word, _) => Some(format!("<r of {}>", Signer::of_placeholder(&word[..])?.name)),
+        Value::FixedBytes(word, _) => {
+            Some(format!("<r of {}{}>", Signer::of_placeholder(&word[..])?.name, encoding(&word[..])))
+        }
         Value::Bytes(bytes) if !bytes.is_empty() => {
             let names: Option<Vec<_>> = bytes.chunks(65).map(|it| Some(Signer::of_placeholder(it)?.name)).collect();
-            Some(format!("<signed by {}>", names?.join(", ")))
+            Some(format!("<signed by {}{}>", names?.join(", "), encoding(bytes)))
         }
         _ => None,
     }

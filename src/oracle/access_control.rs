@@ -1,17 +1,27 @@
 //! `access-control`: an unprivileged account takes a role, or spends what another account did not offer it.
 
 use super::{
+    entry::{called, function_place},
     execution::Execution,
-    exploit::{called, function_place},
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    triage::{consent, moves::is_user, roles},
     trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
-use crate::{evm::Status, input::CallId, project::Level};
+use crate::{
+    attack::{
+        Lab,
+        effects::{has_effect, is_user},
+        operators::Ordinary,
+    },
+    evm::Status,
+    experiment::Record,
+    input::CallId,
+    judge::{Exploit, first_exploit, loss, privilege, settings},
+    project::Level,
+};
 
 const META: OracleMeta = oracle_meta! {
     id: "access-control",
@@ -36,7 +46,6 @@ impl Oracle for AccessControl {
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         if execution.outcome.status == Status::Success
             && let Some((harness, function)) = called(execution)
-            && (is_user(execution.call.sender) || harness.reads_origin())
         {
             violations
                 .add(function_place(harness, CallId::main(function.id)), Cause::Other("access is not controlled"));
@@ -44,17 +53,31 @@ impl Oracle for AccessControl {
     }
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let last = trial.runner.run(&trial.last_call()?)?;
-        if !is_user(last.last().transaction.sender) {
-            return Some(roles::origin_check(trial, &last)?.weight(trial));
-        }
-        let experiments = [
-            roles::standard_role,
-            roles::guarded_call,
-            consent::foreign_spend,
-            consent::forced_loan,
-            consent::forced_approval,
-        ];
-        Some(experiments.into_iter().find_map(|experiment| experiment(trial, &last))?.weight(trial))
+        let (scenario, lab) = (trial.scenario()?, &mut trial.lab);
+        let run = lab.runner.run(&scenario)?;
+        let shown = match is_user(run.last().transaction.sender) {
+            true => ([privilege::judge, loss::judge, settings::unguarded_twin]
+                .into_iter()
+                .find_map(|judge| judge(lab, &scenario)))
+            .or_else(|| loss::forced_loan(lab, &run))
+            .or_else(|| loss::forced_approval(lab, &run)),
+            false => privilege::origin_check(lab, &run),
+        };
+        Some(shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| search(lab, run.last()))?.weight(trial))
     }
+}
+
+/// Tries to make an ordinary call without the right to, or to profit from it.
+fn search(lab: &mut Lab<'_>, last: &Record) -> Option<Exploit> {
+    let ordinary = has_effect(last).then(|| Ordinary::of(lab))??;
+    let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {
+        first_exploit(lab, |lab| ordinary.takeovers(lab), privilege::judge)
+    } else {
+        first_exploit(lab, |lab| ordinary.impersonations(lab), loss::judge)
+    };
+    taken.or_else(|| match lab.moves_assets(last) {
+        true => first_exploit(lab, |lab| ordinary.realistic(lab).front_runs(lab), settings::abuse),
+        false if settings::open_settings(lab, last).is_empty() => None,
+        false => first_exploit(lab, |lab| ordinary.twins(lab), settings::unguarded_twin),
+    })
 }

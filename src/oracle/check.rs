@@ -69,6 +69,17 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
             trial.lower(Level::Information, "nothing has been deposited yet");
             Weight::always("The divisor depends on a variable that is still zero.")
         }
+        Err(_) if checks::has_made_up_operand(trial) == Some(true) => {
+            trial.lower(
+                Level::Information,
+                "it needs an answer that the fuzzer made up, so add the real contract to `[world]`",
+            );
+            Weight::always("The failing operand comes from a stand-in or from an attacker's contract.")
+        }
+        Err(_) if checks::has_untouched_operand(trial, violation) == Some(true) => {
+            trial.lower(Level::Information, "no earlier call changed the failing operand");
+            Weight::always("The earlier calls only opened the way to this check.")
+        }
         Err(tried) => Weight::at_most(Level::Error, Grounds::LedThere { tried })
             .that_takes_call_back(flatten::needs_callback(trial, violation)),
     }

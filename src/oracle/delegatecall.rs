@@ -54,7 +54,7 @@ impl Oracle for Delegatecall {
                        can overwrite all storage and take the ether.";
         let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
         let scenario = trial.scenario_of(attack.clone()).filter(|_| power == StrangerPower::Choose)?;
-        let minimal = trial.minimize(scenario, |trial, shorter| trial.shows(shorter, &[], violation));
+        let minimal = scenario.minimized(|shorter| trial.shows(shorter, &[], violation));
         if let Some(call) = caveats::initializer(trial, &minimal, violation) {
             let functions = &trial.harness().calls.instance(call.call.target).interface.functions;
             caveats::open_until_initialized(trial, &call, functions.iter().any(|it| it.kind == FunctionKind::Fallback));

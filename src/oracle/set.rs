@@ -15,6 +15,7 @@ use super::{
     weight::Weight,
 };
 use crate::{
+    attack::{Lab, Roles},
     code::Programs,
     compile::Build,
     evm::{Executor, Instruments, Outcome},
@@ -62,6 +63,10 @@ pub struct OracleSet {
     runs: u64,
     /// Calls that trials make again.
     made: MadeCalls,
+    /// What the functions were seen to do.
+    pub(crate) roles: Roles,
+    /// The number of trials that ran out of budget.
+    pub(crate) exhausted: u64,
     /// Whether sampled oracles search for attacks.
     pub(crate) may_search: bool,
     /// Tells the project's mocks from its production contracts.
@@ -92,6 +97,8 @@ impl OracleSet {
             trial_runs: 0,
             runs: 0,
             made: MadeCalls::default(),
+            roles: Roles::default(),
+            exhausted: 0,
             may_search: true,
             products: Arc::new(Config::default().products()),
         }
@@ -189,9 +196,11 @@ impl OracleSet {
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
         let (made, may_search, products) = (std::mem::take(&mut self.made), self.may_search, self.products.clone());
+        let roles = std::mem::take(&mut self.roles);
         let mut judge =
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
-        let mut trial = Trial::new(harness, executor, &mut judge, sequence, last, &made, &products);
+        let lab = Lab::new(harness, executor, sequence, last.as_ref().map(|it| it.start.clone()), &roles, &products);
+        let mut trial = Trial { lab, judge: &mut judge, last, made: &made, notes: Notes::default() };
         trial.may_search = may_search;
         let weight = oracle.weigh(violation, &mut trial).filter(|it| {
             let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
@@ -210,8 +219,10 @@ impl OracleSet {
             );
         }
         let (runs, notes) = (trial.runner.runs(), std::mem::take(&mut trial.notes));
+        let is_exhausted = trial.runner.is_exhausted();
         drop(trial);
-        self.made = made;
+        (self.made, self.roles) = (made, roles);
+        self.exhausted += u64::from(is_exhausted);
         self.trial_runs += runs;
         self.runs += runs;
         weight.map(|weight| {
@@ -236,7 +247,7 @@ impl OracleSet {
 
     /// The same oracles, whose trials make the calls again that those of others made.
     pub(crate) fn in_place_of(self, others: &mut Self) -> Self {
-        Self { made: std::mem::take(&mut others.made), ..self }
+        Self { made: std::mem::take(&mut others.made), roles: std::mem::take(&mut others.roles), ..self }
     }
 
     /// The number of transactions that were run to weigh violations since this was asked last.

@@ -1,22 +1,21 @@
 //! `token-standard`: a call breaks a rule of ERC-20, ERC-721, ERC-1155, ERC-2612 or ERC-4626.
 
 use super::{
+    entry::{dispatched, function_place},
     execution::Execution,
-    exploit::{Exploit, dispatched, function_place},
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    triage::{
-        moves::call_of,
-        restrictions::{bypassed_lock, idle_pause},
-    },
+    triage::restrictions::{bypassed_lock, idle_pause},
     trial::Trial,
     violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
 use crate::{
+    attack::calls::call_of,
     experiment::{Conformance, Intervention::Replace, Law},
     input::{CallId, CallTable, Function, FunctionKind, Interface, Transaction, Value},
+    judge::Exploit,
     project::Level,
     spec::{FunctionRules, STANDARDS, Standard},
     world::{is_actor, users},
@@ -67,7 +66,7 @@ impl Oracle for TokenStandard {
         }
         let rules = Vec::from_iter(rules_of(trial.harness.interface(), table.function(last.calls[0].call)));
         let exploit = variants(trial, &rules, &last.calls[0])?.into_iter().find_map(|calls| {
-            let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
+            let run = trial.lab.runner.run(&trial.lab.vary(&last, &[Replace(0, calls.clone())]))?;
             let digest = trial.runner.last_digest();
             let broken = |it: &Rules| Conformance::new(&mut trial.runner, *it, run.last(), digest).broken();
             let (rule, law, breach) = rules.iter().find_map(broken)?;
@@ -110,7 +109,7 @@ fn names_function(rules: &[Rules]) -> bool {
 /// The call, then the same with the arguments that the rules try, and for an NFT after an approval.
 fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
     let table = &trial.harness.calls;
-    let run = trial.runner.run(&trial.last_call()?)?;
+    let run = trial.lab.runner.run(&trial.last_call()?)?;
     let mut all = vec![call.clone()];
     for (rules, arguments) in rules.iter().flat_map(|rules| rules.1.tries.iter().map(move |it| (*rules, it))) {
         let changed = Conformance::new(&mut trial.runner, rules, run.last(), None).assigned(arguments);

@@ -6,39 +6,30 @@ use super::{
     violation::Violation,
 };
 use crate::{
+    attack::Lab,
     evm::{Executor, Failure, Outcome, Preimage, Snapshot},
-    experiment::{Intervention, Run, Runner, Scenario, Select},
+    experiment::{Intervention, Run, Scenario},
     harness::{Action, Checkpoints, Harness},
-    input::{MadeCalls, Sequence, Setup, Transaction},
-    project::{Level, Products},
+    input::{MadeCalls, Transaction},
+    project::Level,
 };
-use alloy_primitives::Address;
-use std::{ops::ControlFlow, rc::Rc};
-
-/// Transactions that the experiments on one violation may run. Heuristic.
-const BUDGET: u64 = 20_000;
+use std::{
+    ops::{ControlFlow, Deref, DerefMut},
+    rc::Rc,
+};
 
 /// The violations of the last run of an executor, each with the index of the failure that it judges.
 pub(crate) type Judge<'a> = dyn FnMut(&Executor, &Outcome) -> Vec<(usize, Violation)> + 'a;
 
 /// A sequence that shows a violation, ready for experiments.
 pub struct Trial<'a> {
-    pub(super) harness: &'a Harness,
-    pub(super) runner: Runner<'a>,
+    pub(super) lab: Lab<'a>,
     pub(super) judge: &'a mut Judge<'a>,
-    pub(super) sequence: &'a Sequence,
     /// `None` if the violation happens during setup.
     pub(super) last: Option<LastCall<'a>>,
     /// Calls that led to new states.
     pub(super) made: &'a MadeCalls,
-    pub(super) products: &'a Products,
     pub(super) notes: Notes,
-    /// Whether an oracle may search for an attack around the sequence. A shrunk one must be the attack itself.
-    pub(super) may_search: bool,
-    /// The state after the sequence's own setup.
-    start: Option<Rc<Snapshot>>,
-    /// The state after the planned setup, once it was needed.
-    planned: Option<Rc<Snapshot>>,
 }
 
 /// The last call of a sequence.
@@ -74,36 +65,24 @@ impl std::fmt::Debug for Trial<'_> {
     }
 }
 
-impl<'a> Trial<'a> {
-    pub(crate) fn new(
-        harness: &'a Harness,
-        executor: Executor,
-        judge: &'a mut Judge<'a>,
-        sequence: &'a Sequence,
-        last: Option<LastCall<'a>>,
-        made: &'a MadeCalls,
-        products: &'a Products,
-    ) -> Self {
-        let (runner, start) =
-            (Runner::new(harness, executor, BUDGET), last.as_ref().map(|it| Rc::new(it.start.clone())));
-        Self {
-            harness,
-            runner,
-            judge,
-            sequence,
-            last,
-            made,
-            products,
-            notes: Notes::default(),
-            may_search: true,
-            start,
-            planned: None,
-        }
-    }
+impl<'a> Deref for Trial<'a> {
+    type Target = Lab<'a>;
 
+    fn deref(&self) -> &Lab<'a> {
+        &self.lab
+    }
+}
+
+impl<'a> DerefMut for Trial<'a> {
+    fn deref_mut(&mut self) -> &mut Lab<'a> {
+        &mut self.lab
+    }
+}
+
+impl<'a> Trial<'a> {
     /// The contract with its world.
     pub fn harness(&self) -> &'a Harness {
-        self.harness
+        self.lab.harness
     }
 
     /// Whether the violation happens during setup.
@@ -113,17 +92,7 @@ impl<'a> Trial<'a> {
 
     /// Whether an account reacts to being called.
     pub fn has_reaction(&self) -> bool {
-        self.sequence.transactions.iter().any(|transaction| transaction.reaction.is_some())
-    }
-
-    /// All transactions, from the state after the setup.
-    pub(super) fn scenario(&self) -> Option<Scenario> {
-        self.scenario_of(self.sequence.transactions.clone())
-    }
-
-    /// Other transactions, from the same state.
-    pub(super) fn scenario_of(&self, calls: Vec<Transaction>) -> Option<Scenario> {
-        Some(Scenario::new(self.start.clone()?, calls))
+        self.lab.sequence.transactions.iter().any(|transaction| transaction.reaction.is_some())
     }
 
     /// Only the last transaction, from the state before it.
@@ -131,67 +100,39 @@ impl<'a> Trial<'a> {
         self.last.as_ref().map(|last| Scenario::new(Rc::new(last.before.clone()), vec![last.transaction.clone()]))
     }
 
-    /// The states after the planned setup and after the sequence's own. A shrunk setup is left out, because it may
-    /// lack the call that gives the contract its owner.
-    pub(super) fn starts(&mut self) -> Vec<Rc<Snapshot>> {
-        let own: &Setup = &self.sequence.setup;
-        let planned = self.harness.planned_setup(own);
-        if own != planned && self.planned.is_none() {
-            self.planned = self.harness.set_up(&mut self.runner.executor, planned, |_| ()).1.map(Rc::new);
-        }
-        let whole = self.start.iter().filter(|_| own.steps().len() >= planned.steps().len());
-        self.planned.iter().chain(whole).cloned().collect()
-    }
-
-    pub(super) fn name(&self, account: Address) -> String {
-        self.harness.name_of(account).unwrap_or_else(|| account.to_string())
-    }
-
-    /// A scenario after interventions.
-    pub(super) fn vary(&self, scenario: &Scenario, interventions: &[Intervention]) -> Scenario {
-        scenario.with(&self.harness.calls, interventions)
-    }
-
     /// Runs a scenario; `None` unless its last call shows the violation.
     pub(super) fn witness(&mut self, scenario: &Scenario, violation: &Violation) -> Option<Witness> {
-        let run = self.runner.run(scenario)?;
+        let run = self.lab.runner.run(scenario)?;
         let failure = self.failure(&run.last().outcome, violation)?;
         Some(Witness { run, failure })
     }
 
     /// Whether a scenario still shows the violation after interventions.
     pub(super) fn shows(&mut self, scenario: &Scenario, interventions: &[Intervention], violation: &Violation) -> bool {
-        let Some(run) = self.runner.run(&self.vary(scenario, interventions)) else { return false };
-        (self.judge)(&self.runner.executor, &run.last().outcome).iter().any(|(_, shown)| shown == violation)
+        let Some(run) = self.lab.runner.run(&self.lab.vary(scenario, interventions)) else { return false };
+        (self.judge)(&self.lab.runner.executor, &run.last().outcome).iter().any(|(_, shown)| shown == violation)
     }
 
     /// The sequence without the calls that the violation does not need.
     pub(super) fn minimal(&mut self, violation: &Violation) -> Option<Scenario> {
-        Some(self.minimize(self.scenario()?, |trial, shorter| trial.shows(shorter, &[], violation)))
-    }
-
-    /// Drops each call before the last one if `holds` is true without it.
-    pub(super) fn minimize(&mut self, scenario: Scenario, holds: impl Fn(&mut Self, &Scenario) -> bool) -> Scenario {
-        (0..scenario.last()).rev().fold(scenario, |scenario, at| {
-            let shorter = self.vary(&scenario, &[Intervention::Drop(Select::At(vec![at]))]);
-            if holds(self, &shorter) { shorter } else { scenario }
-        })
+        Some(self.scenario()?.minimized(|shorter| self.shows(shorter, &[], violation)))
     }
 
     /// Runs one transaction on a state, and returns its violations.
     pub(super) fn run(&mut self, state: &Snapshot, transaction: &Transaction) -> Vec<(usize, Violation)> {
-        let outcome = self.runner.executor.run(state, &self.harness.call(Action::Call(transaction), state.moment()));
-        (self.judge)(&self.runner.executor, &outcome)
+        let outcome =
+            self.lab.runner.executor.run(state, &self.lab.harness.call(Action::Call(transaction), state.moment()));
+        (self.judge)(&self.lab.runner.executor, &outcome)
     }
 
     /// Runs the last step in detail, and leaves it in the executor.
     pub(super) fn replay_last_step(&mut self) -> Option<Outcome> {
         if let Some(last) = self.last_call() {
-            return Some(self.runner.run(&last)?.last().outcome.clone());
+            return Some(self.lab.runner.run(&last)?.last().outcome.clone());
         }
-        let (executor, mut outcome) = (&mut self.runner.executor, None);
+        let (executor, mut outcome) = (&mut self.lab.runner.executor, None);
         executor.set_detailed(true);
-        let _ = self.harness.run_while(executor, self.sequence, &mut Checkpoints::default(), |step| {
+        let _ = self.lab.harness.run_while(executor, self.lab.sequence, &mut Checkpoints::default(), |step| {
             outcome = (step.left == 0).then(|| step.outcome.clone());
             ControlFlow::Continue(())
         });
@@ -202,7 +143,7 @@ impl<'a> Trial<'a> {
     /// The last step in detail; `None` unless it shows the violation.
     pub(super) fn shown(&mut self, violation: &Violation) -> Option<Shown> {
         let outcome = self.replay_last_step()?;
-        let (failure, executor) = (self.failure(&outcome, violation)?, &self.runner.executor);
+        let (failure, executor) = (self.failure(&outcome, violation)?, &self.lab.runner.executor);
         let preimages = executor.observation().preimages.clone();
         Some(Shown { failure, before: executor.before().clone(), after: executor.after().clone(), preimages })
     }
@@ -218,7 +159,8 @@ impl<'a> Trial<'a> {
     }
 
     fn failure(&mut self, outcome: &Outcome, violation: &Violation) -> Option<Failure> {
-        let (index, _) = (self.judge)(&self.runner.executor, outcome).into_iter().find(|(_, it)| it == violation)?;
-        self.runner.executor.observation().failures.get(index).cloned()
+        let (index, _) =
+            (self.judge)(&self.lab.runner.executor, outcome).into_iter().find(|(_, it)| it == violation)?;
+        self.lab.runner.executor.observation().failures.get(index).cloned()
     }
 }

@@ -9,17 +9,13 @@ use super::triage::{
     stated::StatedComparison,
     theft::Share,
 };
-use super::{
-    evidence::Expected,
-    exploit::{Exploit, function_place},
-    proof::Breach,
-    trial::Trial,
-};
+use super::{entry::function_place, evidence::Expected, proof::Breach, trial::Trial};
 use crate::{
     code::Part,
     compile::SourceRange,
     evm::{Outcome, PlacedWrite, Preimage},
     input::Transaction,
+    judge::Exploit,
     project::Level,
 };
 use alloy_primitives::{Address, U256};
@@ -158,7 +154,8 @@ impl Weight {
 impl Exploit {
     /// Its weight. The law that it breaks goes into the notes of the trial.
     pub(super) fn weight(self, trial: &mut Trial<'_>) -> Weight {
-        let Self { scenario, from, fault, law, level, title, loss, remedy } = self;
+        let Self { scenario, from, fault, law, level, caveat, title, loss, remedy } = self;
+        trial.notes.caveats.extend(caveat);
         let place = function_place(trial.harness, scenario.calls[fault].call);
         trial.notes.breach = Some(Breach { title, loss, place, law, free_calls: scenario.calls.len() - from });
         Weight::at_most(level, Grounds::Always(remedy)).shown_by(scenario.calls)

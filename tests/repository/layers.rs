@@ -8,7 +8,7 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
-const LAYERS: [&str; 22] = [
+const LAYERS: [&str; 24] = [
     "tuning",
     "budget",
     "syntax",
@@ -23,6 +23,8 @@ const LAYERS: [&str; 22] = [
     "solve",
     "lookahead",
     "experiment",
+    "attack",
+    "judge",
     "oracle",
     "finding",
     "corpus",

@@ -129,6 +129,12 @@ impl<'a> Writer<'a> {
         let stop = step.before.stop_cheatcode().filter(|_| self.may_prank);
         let form = match is_test {
             true => self.test_function(transaction, expect, stop.is_some()),
+            // `vm.sign` gives only the lower `s`.
+            false if step.signatures.iter().any(|it| it.is_mirrored) => {
+                let mut calldata = transaction.calldata(&self.harness.calls);
+                step.signatures.iter().for_each(|it| it.write(&mut calldata));
+                Form::LowLevel(Data::Raw(calldata))
+            }
             false if !step.signatures.is_empty() => {
                 Form::LowLevel(step.signatures.iter().fold(self.data(transaction), signed))
             }

@@ -71,6 +71,8 @@ pub struct ContractSurvey {
     pub(crate) passed: BTreeSet<SourceRange>,
     /// The definitions of those that ran in a test's `setUp()`.
     pub(crate) set_up: BTreeSet<SourceRange>,
+    /// The functions whose attacks ran out of budget, each with the oracle.
+    pub(crate) unjudged: BTreeMap<SourceRange, &'static str>,
     /// The checks of annotations in all sessions.
     pub(crate) tallies: Arc<Tallies>,
     /// What else can be asked about it, as long as it is fuzzed, in the world in which most of it was reached.
@@ -224,6 +226,20 @@ impl Session {
         reverting.filter_map(|(definition, told)| Some((definition, told?))).collect()
     }
 
+    fn unjudged(&self) -> Vec<(SourceRange, &'static str)> {
+        let records = self
+            .shared
+            .call_records
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .0
+            .iter()
+            .filter_map(|(call, it)| Some((*call, it.unjudged?)))
+            .collect::<Vec<_>>();
+        let enabled = records.into_iter().filter(|(_, oracle)| self.config().looks_for(oracle));
+        enabled.filter_map(|(call, oracle)| Some((self.harness.definition(call)?, oracle))).collect()
+    }
+
     fn always_reverted(&self, record: &CallRecord) -> Option<AlwaysReverted> {
         let first = self.told(record.always_reverted(MANY_CALLS)?);
         let at = record.reverted_at.and_then(|(program, pc)| self.harness.programs.get(program).range(pc));
@@ -324,6 +340,7 @@ impl Worlds<'_> {
             untried,
             passed,
             set_up,
+            unjudged: self.sessions().iter().flat_map(|it| it.unjudged()).collect(),
             tallies: tallies.clone(),
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),

@@ -145,6 +145,9 @@ impl Context {
         let path = executor.observation().path;
         let is_sampled = outcome.status == Status::Success && !session.is_support();
         let group = is_sampled.then(|| SampleGroup::of(transaction.call, executor));
+        if is_sampled && session.harness.kind() == HarnessKind::Contract {
+            self.oracles.roles.learn(&session.harness.calls, transaction, executor, &outcome);
+        }
         let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
         for violation in self.oracles.judge_without(skipped, executor, &outcome) {
             // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
@@ -163,7 +166,7 @@ impl Context {
                 self.invariants.note_violation(transaction.call, violation);
             }
             let way = || way(state, transaction, path, &session.harness.calls);
-            let before = self.oracles.runs();
+            let (before, exhausted) = (self.oracles.runs(), self.oracles.exhausted);
             let confirm = || session.confirm_call(&mut self.oracles, state, transaction, violation);
             if session.claim(violation, Some(transaction), way, confirm) {
                 session.refresh();
@@ -172,6 +175,9 @@ impl Context {
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
             if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
                 self.sampling.count(group, oracle, runs);
+                if self.oracles.exhausted > exhausted {
+                    self.records.note_unjudged(transaction.call, violation.oracle);
+                }
             }
         }
         outcome

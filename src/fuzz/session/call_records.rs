@@ -31,6 +31,8 @@ pub(crate) struct CallRecord {
     rejected: u64,
     /// Whether the end of a run interrupted one.
     pub(crate) interrupted: bool,
+    /// An oracle whose attacks on one of them ran out of budget.
+    pub(crate) unjudged: Option<&'static str>,
     /// How the first one ended that reverted.
     pub(crate) reverted: Option<Outcome>,
     /// The error of the first call that needed an unsupported cheatcode.
@@ -116,6 +118,10 @@ impl CallRecords {
         self.0.entry(call).or_default().interrupted = true;
     }
 
+    pub(crate) fn note_unjudged(&mut self, call: CallId, oracle: &'static str) {
+        self.0.entry(call).or_default().unjudged = Some(oracle);
+    }
+
     pub(crate) fn note_violation(
         &mut self,
         call: CallId,
@@ -144,6 +150,7 @@ impl CallRecords {
             record.given_up += other.given_up;
             record.rejected += other.rejected;
             record.interrupted |= other.interrupted;
+            record.unjudged = record.unjudged.or(other.unjudged);
             record.violations.extend(other.violations);
             record.failing_blocks.merge(&other.failing_blocks);
             record.passing_blocks.merge(&other.passing_blocks);

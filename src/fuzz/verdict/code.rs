@@ -99,7 +99,7 @@ impl ContractSurvey {
     }
 }
 
-/// What tests say about some functions of a contract.
+/// What tests and judges say about some functions of a contract.
 struct Blame<'a> {
     contract: &'a ContractSurvey,
     tests: &'a Tests,
@@ -138,7 +138,10 @@ impl Blame<'_> {
             let label = format!("waiting for {}", counted(pending.len() as u64, "test"));
             Some(Verdict::inconclusive(label, format!("{} last passed before the edit", names(&pending)), ""))
         } else {
-            None
+            let (function, oracle) = self.contract.unjudged.iter().find(|it| self.functions.contains(it.0))?;
+            let name = function_name(&self.contract.harness.build, *function);
+            let reason = format!("the attacks of `{oracle}` on `{name}` ran out of budget");
+            Some(Verdict::inconclusive("not fully checked", reason, "review it by hand, or switch that oracle off"))
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Changes the senders of a sequence, to see whether every unprivileged account can trigger the violation.
 
 use crate::{
+    attack::calls::is_named,
     evm::{FailureKind, Snapshot},
     experiment::{Divergence, Intervention, Run, Scenario, Select, map_accounts},
     harness::Harness,
@@ -99,21 +100,9 @@ fn strongest(trial: &mut Trial<'_>, calls: &[Transaction], roles: &[Role], viola
     first
 }
 
-/// Whether another sender passes the attacker's address, which may be a gift or an approval.
-pub(in crate::oracle) fn is_named(table: &CallTable, scenario: &Scenario, attacker: Address) -> bool {
-    scenario.calls.iter().any(|call| call.sender != attacker && call.names(attacker, table))
-}
-
 /// The users that send none of these calls.
 pub(super) fn bystanders(calls: &[Transaction]) -> impl Iterator<Item = Address> {
     users().filter(|user| calls.iter().all(|call| call.sender != *user))
-}
-
-/// A call as another account makes it for itself.
-pub(in crate::oracle) fn sent_by(table: &CallTable, call: &Transaction, sender: Address) -> Transaction {
-    let mut copy = call.clone();
-    map_accounts(table, &mut copy, &|account| if account == call.sender { sender } else { account });
-    copy
 }
 
 /// The scenario with `user` in a role.

@@ -1,7 +1,7 @@
 //! Shifts a call to other blocks that a proposer or the sender can choose.
 
-use super::books::has_part;
 use crate::{
+    attack::books::has_part,
     code::{BlockId, Program},
     compile::SourceRange,
     evm::{Call, Executor, FailureKind, Moment, Preimage, Status, block_hash},
@@ -156,7 +156,8 @@ fn sweep(trial: &mut Trial<'_>, mover: Mover, token: Option<Address>, records: &
     let now = shifted.after.moment();
     let mut paid = BTreeMap::new();
     for (by, moment) in mover.others(now, shifted.before.moment()).chain([(0, now)]) {
-        let run = trial.runner.run(&trial.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]))?;
+        let run =
+            trial.lab.runner.run(&trial.lab.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]))?;
         // The claim of a prize may revert for the loser.
         if run.records[0].succeeded() {
             paid.insert(by, (moment, recipients(&mut trial.runner, run.last(), token)));

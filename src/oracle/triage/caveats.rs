@@ -1,7 +1,8 @@
 //! Preconditions that a deployed system is unlikely to meet. Each lowers a finding to information and says why.
 
-use super::{attacker, books::has_part};
+use super::attacker;
 use crate::{
+    attack::{books::has_part, calls::sent_by},
     code::Stage,
     compile::NodeKind,
     evm::signatures::SIGNERS,
@@ -98,7 +99,7 @@ pub(in crate::oracle) fn is_empty_pool(trial: &mut Trial<'_>, violation: &Violat
     run.records.iter().all(|record| trial.runner.ledger(record).entries().next().is_none())
         && unset.into_iter().any(|read| {
             let set = Intervention::Override(0, Override::Store(read.address, read.slot, UNIT));
-            trial.runner.run(&trial.vary(&run.last().scenario(), &[set])).is_some_and(|run| run.succeeded())
+            trial.lab.runner.run(&trial.lab.vary(&run.last().scenario(), &[set])).is_some_and(|run| run.succeeded())
         })
 }
 
@@ -156,7 +157,7 @@ pub(in crate::oracle) fn initializer(
     let first = run.records.iter().position(|it| it.transaction.sender == sender && !is_void(it))?;
     let (table, call) = (&trial.harness.calls, &attack.calls[first]);
     let chosen = failure.kind.decisive();
-    let mut earlier = attacker::sent_by(table, call, rival);
+    let mut earlier = sent_by(table, call, rival);
     if let Some(code) = chosen.filter(|it| call.names(*it, table)) {
         earlier.put_in_place(code, rival, table);
         earlier.reaction = Some(Box::new(Reaction::new(rival, Deed::Answer)));

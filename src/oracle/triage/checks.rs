@@ -2,17 +2,19 @@
 
 pub use crate::oracle::operands::ComparedWord;
 use crate::{
+    attack::numbers,
     code::{BlockId, Exit, ProgramId},
     compile::{Node, SourceRange},
     evm::{Branch, Failure, FailureKind, Outcome, SlotAccess, Snapshot},
-    input::{Field, PropertyKind, Transaction, Type, ValuePart},
+    experiment::{Intervention, Override},
+    input::{Field, Origin, PropertyKind, Transaction, Type, ValuePart},
     oracle::{
         operands,
         trial::Trial,
         violation::{Place, Violation},
     },
     syntax::Definition,
-    world::ACTORS,
+    world::{ACTORS, is_actor},
 };
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
@@ -46,7 +48,7 @@ pub(in crate::oracle) fn last_outcome(
 ) -> Option<(Option<PropertyKind>, Outcome)> {
     let kind = trial.harness.calls.property(trial.last.as_ref()?.transaction.call);
     let outcome = trial.replay_last_step()?;
-    (trial.judge)(&trial.runner.executor, &outcome)
+    (trial.judge)(&trial.lab.runner.executor, &outcome)
         .iter()
         .any(|(_, shown)| shown == violation)
         .then_some((kind, outcome))
@@ -76,11 +78,37 @@ pub(in crate::oracle) fn fails_from_the_start(trial: &mut Trial<'_>, violation: 
     let is_created = transaction.at.filter(|at| !start.has_code(*at) && last.before.has_code(*at));
     let start = is_created
         .and_then(|at| {
-            let run = trial.runner.run(&trial.scenario()?)?;
+            let run = trial.lab.runner.run(&trial.lab.scenario()?)?;
             run.records.iter().map(|record| &record.after).find(|state| state.has_code(at)).cloned()
         })
         .unwrap_or(start);
     trial.run(&start, &transaction).iter().any(|(_, shown)| shown == violation)
+}
+
+/// Whether the check compares with a variable that no call has written, so that the earlier calls only opened the way to it.
+pub(in crate::oracle) fn has_untouched_operand(trial: &mut Trial<'_>, violation: &Violation) -> Option<bool> {
+    let (scenario, table) = (trial.minimal(violation)?, &trial.harness.calls);
+    let run = trial.runner.run(&scenario)?;
+    let (seen, check) = (trial.runner.executor.observation(), run.branches.last()?);
+    let SlotAccess { address, slot } = *seen.reads.last()?;
+    let word = scenario.start.slot(address, slot);
+    let is_untouched = run.records.iter().all(|it| it.before.slot(address, slot) == word)
+        && seen.writes.iter().all(|it| (it.address, it.slot) != (address, slot));
+    let other = if check.left == word { check.right } else { Some(check.left).filter(|_| check.right == word)? };
+    let is_given = other.is_zero() || numbers(table, &run.last().transaction).iter().any(|it| it.1 == other);
+    let larger =
+        Intervention::Override(scenario.last(), Override::Store(address, slot, other.saturating_add(U256::ONE)));
+    Some(is_untouched && is_given && (other == U256::MAX || !trial.shows(&scenario, &[larger], violation)))
+}
+
+/// Whether the check fails on a word that a stand-in or an attacker's contract has just returned.
+pub(in crate::oracle) fn has_made_up_operand(trial: &mut Trial<'_>) -> Option<bool> {
+    let (table, last) = (&trial.harness.calls, trial.last_call()?);
+    let run = trial.runner.run(&last)?;
+    let (check, answer) = (run.branches.last()?, run.calls.iter().rfind(|it| it.success)?);
+    let is_made_up = is_actor(answer.target)
+        || table.at(answer.target).is_some_and(|it| table.instance(it).origin == Origin::StandIn);
+    Some(is_made_up && answer.output.chunks_exact(32).any(|it| U256::from_be_slice(it) == check.left.min(check.right)))
 }
 
 /// A call with other arguments that comes past the check on the same state and from the same words of storage, or else how many

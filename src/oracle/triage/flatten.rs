@@ -35,7 +35,11 @@ pub(super) fn expects_callback(trial: &mut Trial<'_>, scenario: &Scenario) -> bo
 
 /// Whether these calls end with a success in the place of the last one.
 pub(super) fn succeeds(trial: &mut Trial<'_>, scenario: &Scenario, calls: Vec<Transaction>) -> bool {
-    trial.runner.run(&trial.vary(scenario, &[Replace(scenario.last(), calls)])).is_some_and(|run| run.succeeded())
+    trial
+        .lab
+        .runner
+        .run(&trial.lab.vary(scenario, &[Replace(scenario.last(), calls)]))
+        .is_some_and(|run| run.succeeded())
 }
 
 /// A call and its callback as two transactions. The attacker has no code, or accepts every call as hooks require. Where

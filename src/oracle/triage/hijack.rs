@@ -1,7 +1,8 @@
 //! Attacks that take a payout meant for a victim's own call: `tx.origin` phishing and front-running.
 
-use super::{attacker::bystanders, books::has_part};
+use super::attacker::bystanders;
 use crate::{
+    attack::books::has_part,
     evm::FailureKind,
     experiment::{
         Asset,
@@ -93,7 +94,7 @@ fn paid(
 
 /// Whether the last call is the first to pass the preimage of a hash that it compares.
 fn reveals_secret(trial: &mut Trial<'_>) -> Option<bool> {
-    let run = trial.runner.run(&trial.last_call()?)?;
+    let run = trial.lab.runner.run(&trial.last_call()?)?;
     let (calls, comparisons) = (&trial.sequence.transactions, &trial.runner.executor.observation().comparisons);
     Some(run.preimages.iter().filter(|it| !it.bytes.is_empty()).any(|preimage| {
         comparisons.iter().any(|it| it.left == it.right && it.left == U256::from_be_bytes(preimage.hash.0))

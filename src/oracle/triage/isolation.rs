@@ -51,6 +51,6 @@ fn passes_on(trial: &mut Trial<'_>, violation: &Violation, chain: ChainConfig) -
     }
     last.is_some_and(|outcome| {
         outcome.status == Status::Success
-            && (trial.judge)(&trial.runner.executor, &outcome).iter().all(|(_, other)| other != violation)
+            && (trial.judge)(&trial.lab.runner.executor, &outcome).iter().all(|(_, other)| other != violation)
     })
 }

@@ -2,28 +2,19 @@
 
 pub(super) mod arithmetic;
 pub(super) mod attacker;
-pub(super) mod batches;
 pub(super) mod block;
-pub(super) mod books;
 pub(super) mod callbacks;
 pub(super) mod callee;
 pub(super) mod caveats;
 pub(super) mod checks;
-pub(super) mod consent;
-pub(super) mod donations;
 pub(super) mod flatten;
-pub(super) mod griefing;
-pub(super) mod growth;
 pub(super) mod hijack;
 pub(super) mod isolation;
 pub(super) mod jump;
-pub(super) mod moves;
 mod profit;
 pub(super) mod reentry;
 pub(super) mod refused;
 pub(super) mod restrictions;
-pub(super) mod roles;
 pub(super) mod stale;
 pub(super) mod stated;
-pub(super) mod strategies;
 pub(super) mod theft;

@@ -51,7 +51,7 @@ impl Payout {
         scenario: &Scenario,
         interventions: &[Intervention],
     ) -> Option<Profit> {
-        let run = trial.runner.run(&trial.vary(scenario, interventions)).filter(Run::succeeded)?;
+        let run = trial.lab.runner.run(&trial.lab.vary(scenario, interventions)).filter(Run::succeeded)?;
         let (mut total, mut elsewhere, mut has_stake) = (Ledger::default(), Amount::ZERO, false);
         for record in run.records.iter().filter(|it| it.transaction.sender == self.attacker && it.succeeded()) {
             let (call, ledger) = (&record.transaction, trial.runner.ledger(record));

@@ -2,11 +2,11 @@
 
 use super::{
     attacker::{self, Role},
-    books,
     callbacks::OpenCall,
     flatten,
 };
 use crate::{
+    attack::{books, calls::sent_by, exits::is_claim},
     evm::selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM},
     experiment::{
         Asset, Compared, Divergence, Experiment,
@@ -15,6 +15,7 @@ use crate::{
     },
     input::{Deed, FunctionKind, Reaction, Transaction, Value},
     oracle::{proof::Proof, trial::Trial, violation::Violation},
+    project::Level,
     world::{World, users},
 };
 use alloy_primitives::{Address, U256};
@@ -50,8 +51,7 @@ pub(in crate::oracle) fn ether_gain(trial: &mut Trial<'_>, violation: &Violation
     let [victim, accomplice, ..] = others[..] else { return None };
     let deposits = scenario.calls[..scenario.last()].iter().enumerate().rev();
     let deposits = deposits.filter(|(_, call)| call.sender == person && !call.value.is_zero());
-    let mirrored: Vec<_> =
-        deposits.map(|(at, call)| Insert(at, vec![attacker::sent_by(table, call, victim)])).collect();
+    let mirrored: Vec<_> = deposits.map(|(at, call)| Insert(at, vec![sent_by(table, call, victim)])).collect();
     let plain = [trial.vary(&scenario, &mirrored), scenario];
     let mut bases: Vec<_> = plain.into_iter().flat_map(|it| [withdrawing(trial, &it, person, 1), it]).collect();
     let prepared: Vec<_> = bases.iter().filter_map(|base| funded_and_approved(trial, base, person)).collect();
@@ -71,9 +71,13 @@ pub(in crate::oracle) fn ether_gain(trial: &mut Trial<'_>, violation: &Violation
 pub(in crate::oracle) fn any_gain(trial: &mut Trial<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
     let scenario = trial.scenario()?;
     let (callee, open) = (called(trial, &scenario, violation)?, scenario.last());
-    if scenario.calls[open].calls_back() && is_ahead(trial, &scenario, callee.account, violation).is_some() {
-        return Some(scenario.calls);
-    }
+    let mut uncashed = None;
+    let mut judge = |trial: &mut Trial<'_>, attack: Scenario| {
+        let (proof, is_cashed) = is_ahead(trial, &attack, callee.account, violation)?;
+        uncashed.get_or_insert_with(|| (proof.clone(), attack.calls.clone()));
+        is_cashed.then_some((proof, attack.calls))
+    };
+    let shown = scenario.calls[open].calls_back().then(|| judge(trial, scenario.clone())).flatten();
     // After the first half of a call, the attacker already has a balance in the second.
     let mut half = Transaction { value: scenario.calls[open].value >> 1, ..scenario.calls[open].clone() };
     map_amounts(&trial.harness.calls, &mut half, |amount| amount >> 1);
@@ -81,10 +85,17 @@ pub(in crate::oracle) fn any_gain(trial: &mut Trial<'_>, violation: &Violation) 
         .then(|| trial.vary(&scenario, &[Replace(open, vec![half; 2]), React(open, Some(callee.clone()))]));
     let bases = [Some(withdrawing(trial, &scenario, callee.account, 1)), in_two, Some(scenario)];
     let accomplice = users().rfind(|user| *user != callee.account)?;
-    viable(trial, bases.into_iter().flatten().collect()).into_iter().find_map(|base| {
-        let mut attacks = callbacks(trial, &base, &callee, accomplice).into_iter();
-        attacks.find_map(|attack| is_ahead(trial, &attack, callee.account, violation).map(|()| attack.calls))
-    })
+    let cashed = shown.or_else(|| {
+        let mut bases = viable(trial, bases.into_iter().flatten().collect()).into_iter();
+        bases.find_map(|base| callbacks(trial, &base, &callee, accomplice).into_iter().find_map(|it| judge(trial, it)))
+    });
+    if cashed.is_none() && uncashed.is_some() {
+        trial
+            .lower(Level::Information, "no call turns the larger number into an asset, so it may be a debt or a count");
+    }
+    let (proof, attack) = cashed.or(uncashed)?;
+    trial.prove(proof);
+    Some(attack)
 }
 
 /// The user that is called at the violation, as an account that only accepts the call.
@@ -225,11 +236,12 @@ fn token_entries(
     let reaction = Some(Box::new(Reaction { deed: Deed::Answer, ..*outer.reaction.as_deref()? }));
     let sender = if outer.sender == person { users().find(|it| *it != person)? } else { outer.sender };
     let plain = Replace(attack.last(), vec![Transaction { sender, reaction, ..outer.clone() }]);
-    let run = trial.runner.run(&trial.vary(attack, &[plain]))?;
+    let run = trial.lab.runner.run(&trial.lab.vary(attack, &[plain]))?;
     Some(run.last().before.changes(run.end()).into_iter().map(|change| (change.0, change.1)).collect())
 }
 
-fn is_ahead(trial: &mut Trial<'_>, attack: &Scenario, person: Address, violation: &Violation) -> Option<()> {
+/// The proof of a gain, and whether the attacker can cash it in.
+fn is_ahead(trial: &mut Trial<'_>, attack: &Scenario, person: Address, violation: &Violation) -> Option<(Proof, bool)> {
     let (run, open) = (trial.witness(attack, violation)?.run, attack.last());
     let subsets = flatten::pairs(trial.harness, &attack.calls[open]).into_iter().flatten().map(|call| vec![call]);
     let subsets = [Vec::new()].into_iter().chain(subsets).map(|calls| Replace(open, calls));
@@ -258,12 +270,20 @@ fn is_ahead(trial: &mut Trial<'_>, attack: &Scenario, person: Address, violation
     if pays && flatten::expects_callback(trial, attack) {
         return None;
     }
+    let is_unproved = |it: &Compared| {
+        it.divergences.iter().all(|it| match *it {
+            Divergence::Slot { account, slot, words: [actual, _] } => {
+                !owns(actual) && !is_claim(trial, &run, person, (account, slot))
+            }
+            _ => false,
+        })
+    };
+    let is_debt = all.iter().all(is_unproved);
     // A gain explains more than a smaller loss, and an order that works more than one that reverts.
     let closest = all.into_iter().min_by_key(|it| {
         let is_loss =
             matches!(it.divergences[0], Divergence::Balance { changes: [actual, _], .. } if !actual.is_positive());
         (is_loss, it.counterfactual.records.get(open).is_some_and(|record| !record.succeeded()))
     })?;
-    trial.prove(Proof::new(FLATTENED, closest));
-    Some(())
+    Some((Proof::new(FLATTENED, closest), !is_debt))
 }

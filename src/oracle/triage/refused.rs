@@ -1,10 +1,8 @@
 //! Refused calls: the last call with other words, and by other senders.
 
-use super::{
-    books::has_part,
-    checks::{others, others_together},
-};
+use super::checks::{others, others_together};
 use crate::{
+    attack::books::has_part,
     code::Stage,
     compile::NodeKind,
     evm::{Branch, Call, CallNode, CallTarget, FailureKind, Snapshot, Status},
@@ -134,7 +132,7 @@ fn refused_call(
     let call = trial.harness.call(Action::Call(transaction), state.moment());
     let outcome = trial.runner.executor.run(state, &call);
     let (index, _) =
-        (trial.judge)(&trial.runner.executor, &outcome).into_iter().find(|(_, shown)| shown == violation)?;
+        (trial.judge)(&trial.lab.runner.executor, &outcome).into_iter().find(|(_, shown)| shown == violation)?;
     let observation = trial.runner.executor.observation();
     let FailureKind::Refused { account, by } = observation.failures.get(index)?.kind else { return None };
     let nodes = observation.calls.nodes();

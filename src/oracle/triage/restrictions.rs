@@ -1,10 +1,14 @@
 //! Restrictions that a token declares but does not enforce: a lock that `transferFrom` bypasses, and a pause that stops nothing.
 
-use super::moves::{OUTSIDER, call_of, is_user, sized, success, template};
 use crate::{
+    attack::{
+        calls::{OUTSIDER, call_of, sized, template},
+        effects::is_user,
+    },
     experiment::{Intervention::Insert, Law, Query, Record, Run, Scenario, Term, Transfer},
     input::{FunctionKind, Transaction, takes_signature},
-    oracle::{exploit::Exploit, trial::Trial},
+    judge::Exploit,
+    oracle::trial::Trial,
     world::{World, is_actor},
 };
 use alloy_primitives::{Address, U256};
@@ -23,7 +27,7 @@ pub(in crate::oracle) fn bypassed_lock(trial: &mut Trial<'_>, last: &Run) -> Opt
     let spend = by(OUTSIDER, "transferFrom(address,address,uint256)", vec![from.clone(), to.clone(), amount.clone()])?;
     let mut succeeds = |mut calls: Vec<Transaction>| {
         calls[0].env = call.env;
-        success(trial, &Scenario::new(last.last().scenario().start, calls), &[]).is_some()
+        trial.success(&Scenario::new(last.last().scenario().start, calls), &[]).is_some()
     };
     if succeeds(vec![direct]) || !succeeds(vec![approve, spend]) {
         return None;
@@ -57,7 +61,7 @@ pub(in crate::oracle) fn idle_pause(trial: &mut Trial<'_>, last: &Run) -> Option
         let mut switches = switches.map(|id| Transaction::with_nothing(*id, World::owner(), table));
         scenario = switches.find_map(|switch| {
             let paused = trial.vary(&scenario, &[Insert(scenario.last(), vec![switch])]);
-            success(trial, &paused, &[]).is_some_and(|run| is_paused(trial, run.last())).then_some(paused)
+            trial.success(&paused, &[]).is_some_and(|run| is_paused(trial, run.last())).then_some(paused)
         })?;
     }
     let run = trial.runner.run(&scenario).filter(|run| moved(run, token).is_some())?;
@@ -69,8 +73,8 @@ pub(in crate::oracle) fn idle_pause(trial: &mut Trial<'_>, last: &Run) -> Option
     });
     for id in others {
         let calls = [pause.sender, last.last().transaction.sender].into_iter().map(|it| template(trial, *id, it));
-        let calls = Vec::from_iter(calls.flat_map(|it| [sized(table, &it, U256::ZERO), it]));
-        calls.into_iter().find_map(|call| success(trial, &Scenario::new(paused.clone(), vec![call]), &[]))?;
+        let calls = Vec::from_iter(calls.flat_map(|it| [sized(trial, &it, U256::ZERO), it]));
+        calls.into_iter().find_map(|call| trial.success(&Scenario::new(paused.clone(), vec![call]), &[]))?;
     }
     let loss = "Every function still succeeds while `paused()` is true, so a pause protects no holder.".to_owned();
     Some(Exploit::new(scenario, Law::Reverts, "pausing the token has no effect", loss, "Check the flag in transfers."))

@@ -61,8 +61,8 @@ pub(in crate::oracle) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcom
     let property = trial.harness.definition(last.transaction.call)?;
     let call = trial.harness.call(Action::Call(last.transaction), last.before.moment());
     let CallTarget::Account(account, _) = &call.target else { return None };
-    trial.runner.executor.set_detailed(true);
-    trial.runner.executor.run(&last.before, &call);
+    trial.lab.runner.executor.set_detailed(true);
+    trial.lab.runner.executor.run(&last.before, &call);
     trial.runner.executor.set_detailed(false);
     let observation = trial.runner.executor.observation();
     let run = Run {

@@ -3,12 +3,15 @@
 
 use super::{
     attacker::{self, Role, StrangerPower},
-    books,
     callbacks::OpenCall,
     caveats,
     profit::{Payout, Profit},
 };
 use crate::{
+    attack::{
+        books,
+        calls::{is_named, sent_by},
+    },
     experiment::{
         Amounts, Asset, Divergence, Experiment,
         Intervention::{self, Delay, Drop, Insert, Postpone, Repeat, Replace, Scale},
@@ -70,7 +73,7 @@ pub(in crate::oracle) fn theft(trial: &mut Trial<'_>, violation: &Violation) -> 
     let payout = Payout::of(trial, &trial.last_call()?, violation)?;
     let whole = trial.scenario()?;
     let has_profit = payout.profit(trial, &whole, &[]).is_some();
-    let minimal = trial.minimize(whole, |trial, shorter| {
+    let minimal = whole.minimized(|shorter| {
         trial.shows(shorter, &[], violation) && (!has_profit || payout.profit(trial, shorter, &[]).is_some())
     });
     let mut tried = Vec::new();
@@ -102,7 +105,7 @@ impl Attack {
             // The attacker only got its deposit back. Add a victim that deposits too, and claim once or twice.
             let (victim, last) = (attacker::bystanders(&scenario.calls).next()?, scenario.last());
             let own = scenario.calls[..last].iter().filter(|call| call.sender == attacker);
-            let mirrored = Insert(last, own.map(|call| attacker::sent_by(table, call, victim)).collect());
+            let mirrored = Insert(last, own.map(|call| sent_by(table, call, victim)).collect());
             let claims = [0, 1].map(|times| trial.vary(&scenario, &[Repeat(last..last + 1, times), mirrored.clone()]));
             scenario = claims.into_iter().find(|claim| payout.profit(trial, claim, &[]).is_some())?;
         }
@@ -139,7 +142,7 @@ impl Attack {
         [victims_first, renumbered, answers_first].into_iter().find_map(|scenario| {
             let profit = payout.profit(trial, &scenario, &[])?;
             let first = scenario.calls.iter().position(|call| call.sender == attacker)?;
-            let is_attack = !attacker::is_named(table, &scenario, attacker) && trial.shows(&scenario, &[], violation);
+            let is_attack = !is_named(table, &scenario, attacker) && trial.shows(&scenario, &[], violation);
             is_attack.then_some(Self { scenario, payout, profit, first })
         })
     }
@@ -227,7 +230,7 @@ impl Attack {
         if !deposits.is_empty() {
             let at: Vec<usize> = deposits.iter().map(|(at, _)| *at).collect();
             let copies = attacker::bystanders(&self.scenario.calls).next().map(|victim| {
-                at.iter().map(|at| attacker::sent_by(&trial.harness.calls, &self.scenario.calls[*at], victim)).collect()
+                at.iter().map(|at| sent_by(&trial.harness.calls, &self.scenario.calls[*at], victim)).collect()
             });
             let victims = if has_stake { Select::At(at) } else { Select::NotSentBy(attacker) };
             let amounts = [Amounts::All].into_iter().chain((asset == Asset::Ether).then_some(Amounts::Value));

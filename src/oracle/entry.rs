@@ -1,5 +1,4 @@
-//! An [`Exploit`] is the result of a sampled oracle: calls that break a law. Its sequence, explanation and regression test
-//! all follow from it. An oracle that is given an exploit's own calls must return them unchanged.
+//! The function through which a transaction enters the fuzzed contract, and its place.
 
 use super::{
     execution::Execution,
@@ -8,33 +7,9 @@ use super::{
 use crate::{
     compile::Span,
     evm::CallTarget,
-    experiment::{Law, Scenario},
     harness::Harness,
     input::{CallId, Function},
-    project::Level,
 };
-
-pub(super) struct Exploit {
-    pub(super) scenario: Scenario,
-    /// The position of the first call that a fix may reject.
-    pub(super) from: usize,
-    /// The position of the call whose function is at fault.
-    pub(super) fault: usize,
-    pub(super) law: Option<Law>,
-    pub(super) level: Level,
-    pub(super) title: &'static str,
-    /// Who loses what.
-    pub(super) loss: String,
-    pub(super) remedy: &'static str,
-}
-
-impl Exploit {
-    /// A warning about the last call.
-    pub(super) fn new(scenario: Scenario, law: Law, title: &'static str, loss: String, remedy: &'static str) -> Self {
-        let last = scenario.last();
-        Self { scenario, from: last, fault: last, law: Some(law), level: Level::Warning, title, loss, remedy }
-    }
-}
 
 /// The state-changing function of the fuzzed contract that a transaction calls, directly or through a user's contract.
 pub(super) fn called<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, &'a Function)> {

@@ -1,11 +1,12 @@
-//! An attacker gains a role if its own calls, and no holder's, take it past a check of `msg.sender`.
+//! Privilege: an attacker gains a role if its own calls, and no holder's, take it past a check of `msg.sender`.
 
-use super::{
-    attacker::sent_by,
-    books,
-    moves::{has_effect, is_user, ledger_of, received, success},
-};
+use super::exploit::Exploit;
 use crate::{
+    attack::{
+        Lab, books,
+        calls::sent_by,
+        effects::{has_effect, is_user, received},
+    },
     evm::{Branch, Edge, Operator, Snapshot, TEST_ADDRESS},
     experiment::{
         Asset,
@@ -13,7 +14,6 @@ use crate::{
         Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
     input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
-    oracle::{exploit::Exploit, trial::Trial},
     project::Level,
     world::{World, attacker, is_called_initializer, is_deployer, users},
 };
@@ -28,9 +28,22 @@ const PROXY_SLOTS: [U256; 3] = uint!([
 ]);
 const REMEDY: &str = "Restrict this function to the role's holder.";
 
+/// The last sender takes a role, or uses one that it took.
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let run = lab.success(scenario, &[])?;
+    standard_role(lab, scenario, &run).or_else(|| guarded_call(lab, scenario, &run))
+}
+
+/// Whether only a privileged account can make a call.
+pub(crate) fn is_restricted(lab: &mut Lab<'_>, record: &Record) -> bool {
+    let call = &record.transaction;
+    let other = users().find(|it| *it != call.sender).map(|sender| Transaction { sender, ..call.clone() });
+    other.is_some_and(|it| guard(lab, &record.scenario().start, &it).is_some())
+}
+
 /// The last call changes the owner of ERC-173 or a slot of ERC-1967.
-pub(in crate::oracle) fn standard_role(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
-    let (harness, contract) = (trial.harness, trial.harness.calls.main().address);
+fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Exploit> {
+    let (harness, contract) = (lab.harness, lab.harness.calls.main().address);
     // A proxy may also write its own default there.
     let upgrades = |run: &Run| {
         let Record { transaction, before, after, .. } = run.last();
@@ -41,54 +54,52 @@ pub(in crate::oracle) fn standard_role(trial: &mut Trial<'_>, last: &Run) -> Opt
         })
     };
     if upgrades(last) {
-        let scenario = alone(trial, &|_, run| upgrades(run))?;
+        let scenario = alone(lab, whole, &|_, run| upgrades(run))?;
         let loss = "The attacker then controls the proxy's code, and all that it holds.".to_owned();
         let exploit = Exploit::new(scenario, Law::Reverts, "anyone can upgrade the contract", loss, REMEDY);
-        return rated(trial, exploit, &|_, run| upgrades(run));
+        return rated(lab, exploit, &|_, run| upgrades(run));
     }
     harness.interface().by_signature("owner()")?;
     let owner = Query { contract, signature: "owner()", arguments: Vec::new() };
     let law = Law::Equal(Term::After(owner.clone()), Term::Before(owner.clone()));
-    let changes = |trial: &mut Trial<'_>, run: &Run| {
-        let was = Term::Before(owner.clone()).value(&mut trial.runner, run.last());
+    let changes = |lab: &mut Lab<'_>, run: &Run| {
+        let was = Term::Before(owner.clone()).value(&mut lab.runner, run.last());
         was != Some(run.last().transaction.sender.into_word().into())
-            && law.breach(&mut trial.runner, run.last()).is_some()
+            && law.breach(&mut lab.runner, run.last()).is_some()
     };
-    let scenario = changes(trial, last).then(|| alone(trial, &changes))??;
+    let scenario = changes(lab, last).then(|| alone(lab, whole, &changes))??;
     let loss = "`owner()` changes, although the owner made no call.".to_owned();
-    rated(trial, Exploit::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes)
+    rated(lab, Exploit::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes)
 }
 
 /// The last call passes a check that, after setup, only a privileged account passes.
-pub(in crate::oracle) fn guarded_call(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
+fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Exploit> {
     let call = Transaction { env: EnvStep::default(), ..last.last().transaction.clone() };
-    let at_start = trial
-        .scenario_of(vec![call.clone()])
-        .filter(|_| call.reaction.is_none() && trial.sequence.transactions.len() > 1)?;
-    let denied = trial.runner.run(&at_start).filter(|run| !has_effect(run.last()))?;
+    let at_start = lab.scenario_of(vec![call.clone()]).filter(|_| call.reaction.is_none() && whole.calls.len() > 1)?;
+    let denied = lab.runner.run(&at_start).filter(|run| !has_effect(run.last()))?;
     if denied.succeeded() && !has_effect(last.last()) {
         return None;
     }
-    let is_bare = trial.sequence.setup.steps().len() < trial.harness.setup.steps().len();
-    let start = if is_bare { trial.starts().into_iter().next()? } else { at_start.start };
-    let held = guard(trial, &start, &call);
-    let (holder, guard) = held.or_else(|| vacant_guard(trial, &start, &call))?;
+    let is_bare = lab.sequence.setup.steps().len() < lab.harness.setup.steps().len();
+    let start = if is_bare { lab.starts().into_iter().next()? } else { at_start.start };
+    let held = guard(lab, &start, &call);
+    let (holder, guard) = held.or_else(|| vacant_guard(lab, whole, &start, &call))?;
     let is_exclusive = guard.left == U256::from_be_slice(&holder[..]);
-    let passes = |trial: &mut Trial<'_>, run: &Run| {
+    let passes = |lab: &mut Lab<'_>, run: &Run| {
         // The author of a new record passes the same check as the author of an old one, and has taken nothing.
         let is_taken = is_exclusive && (is_bare || held.is_none() || replaces(run, holder));
-        run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_taken || has_power(trial, run))
+        run.branches.iter().any(|it| Edge::of(it) == Edge::of(&guard)) && (is_taken || has_power(lab, run))
     };
-    let scenario = alone(trial, &passes).filter(|it| it.calls.len() > 1)?;
-    let (function, holder) = (&trial.harness.calls.function(call.call).name, trial.name(holder));
+    let scenario = alone(lab, whole, &passes).filter(|it| it.calls.len() > 1)?;
+    let (function, holder) = (&lab.harness.calls.function(call.call).name, lab.name(holder));
     let loss = format!(
         "`{function}` is reserved for {holder}, but then succeeds for {}. No holder of the role granted it.",
-        trial.name(call.sender)
+        lab.name(call.sender)
     );
     let mut exploit = Exploit::new(scenario, Law::Reverts, "anyone can take a privileged role", loss, REMEDY);
     // A guard that returns without reverting gives a test nothing to observe.
     exploit.law = exploit.law.filter(|_| !denied.succeeded());
-    let rated = rated(trial, exploit, &passes)?;
+    let rated = rated(lab, exploit, &passes)?;
     Some(Exploit { level: if is_exclusive && held.is_some() { rated.level } else { Level::Warning }, ..rated })
 }
 
@@ -102,33 +113,30 @@ fn holds(word: U256, account: Address) -> bool {
     books::has_part(&word.to_be_bytes::<32>(), &account[..])
 }
 
-type Goal<'a> = &'a dyn Fn(&mut Trial<'_>, &Run) -> bool;
+type Goal<'a> = &'a dyn Fn(&mut Lab<'_>, &Run) -> bool;
 
-fn reaches(trial: &mut Trial<'_>, scenario: &Scenario, goal: Goal<'_>) -> bool {
-    success(trial, scenario, &[]).is_some_and(|run| goal(trial, &run))
+fn reaches(lab: &mut Lab<'_>, scenario: &Scenario, goal: Goal<'_>) -> bool {
+    lab.success(scenario, &[]).is_some_and(|run| goal(lab, &run))
 }
 
 /// The fewest calls of the last sender that reach a goal at once, for at most one wei each, and for other users too.
-fn alone(trial: &mut Trial<'_>, goal: Goal<'_>) -> Option<Scenario> {
-    let (table, last) = (&trial.harness.calls, trial.sequence.transactions.last()?);
+fn alone(lab: &mut Lab<'_>, whole: &Scenario, goal: Goal<'_>) -> Option<Scenario> {
+    let (table, last) = (&lab.harness.calls, whole.calls.last()?);
     let own = Select::SentBy(last.sender);
-    let mut scenario =
-        trial.vary(&trial.scenario()?, &[Drop(Select::NotSentBy(last.sender)), Delay(own.clone(), EnvStep::default())]);
+    let mut scenario = lab.vary(whole, &[Drop(Select::NotSentBy(last.sender)), Delay(own.clone(), EnvStep::default())]);
     scenario.calls.retain(|call| table.function(call.call).kind != FunctionKind::Answer);
     scenario.calls.iter_mut().for_each(|call| call.value = call.value.min(U256::ONE));
-    let scenario =
-        reaches(trial, &scenario, goal).then(|| trial.minimize(scenario, |trial, it| reaches(trial, it, goal)))?;
+    let scenario = reaches(lab, &scenario, goal).then(|| scenario.minimized(|it| reaches(lab, it, goal)))?;
     let mut others = users().filter(|user| Some(*user) != last.at);
     others
-        .all(|user| reaches(trial, &trial.vary(&scenario, &[Impersonate(own.clone(), last.sender, user)]), goal))
+        .all(|user| reaches(lab, &lab.vary(&scenario, &[Impersonate(own.clone(), last.sender, user)]), goal))
         .then_some(scenario)
 }
 
 /// A privileged account that can make the call on this state, and the branch at which its run leaves the attacker's.
-fn guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Option<(Address, Branch)> {
-    let world = &trial.harness.world;
-    let mut run =
-        |sender| trial.runner.run(&Scenario::new(start.clone(), vec![Transaction { sender, ..call.clone() }]));
+pub(super) fn guard(lab: &mut Lab<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Option<(Address, Branch)> {
+    let world = &lab.harness.world;
+    let mut run = |sender| lab.runner.run(&Scenario::new(start.clone(), vec![Transaction { sender, ..call.clone() }]));
     let denied = run(call.sender)?;
     let deployer = if world.has_cheatcodes() { TEST_ADDRESS } else { World::owner() };
     [deployer].into_iter().chain(world.people.iter().copied()).find_map(|holder| {
@@ -138,7 +146,7 @@ fn guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Opt
         let is_flag =
             |word: U256| word.count_ones() <= 1 || word.bit_len() <= 8 || word == U256::from_be_slice(&holder[..]);
         let compares_sender = [passed.left, passed.right] == [U256::from_be_slice(&holder[..]); 2]
-            && !call.names(holder, &trial.harness.calls);
+            && !call.names(holder, &lab.harness.calls);
         let reads_flag = held.succeeded()
             && [passed.left, passed.right].into_iter().all(is_flag)
             && [failed.left, failed.right].iter().all(|it| it.count_ones() <= 1);
@@ -148,28 +156,33 @@ fn guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Opt
 }
 
 /// The same for a role that nobody holds after setup: the deployer takes it by a free call, which does not keep the attacker out.
-fn vacant_guard(trial: &mut Trial<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Option<(Address, Branch)> {
-    let (table, earlier) = (&trial.harness.calls, trial.sequence.transactions.split_last()?.1);
+fn vacant_guard(
+    lab: &mut Lab<'_>,
+    whole: &Scenario,
+    start: &Rc<Snapshot>,
+    call: &Transaction,
+) -> Option<(Address, Branch)> {
+    let (table, earlier) = (&lab.harness.calls, whole.calls.split_last()?.1);
     let claim = earlier.iter().rfind(|it| it.sender == call.sender && it.call != call.call && it.value.is_zero())?;
     let claim = Transaction { env: EnvStep::default(), ..sent_by(table, claim, World::owner()) };
-    let held = Rc::new(success(trial, &Scenario::new(start.clone(), vec![claim]), &[])?.end().clone());
-    let (holder, check) = guard(trial, &held, call)?;
-    let taken = trial.runner.run(&Scenario::new(held, trial.sequence.transactions.clone()))?;
+    let held = Rc::new(lab.success(&Scenario::new(start.clone(), vec![claim]), &[])?.end().clone());
+    let (holder, check) = guard(lab, &held, call)?;
+    let taken = lab.runner.run(&Scenario::new(held, whole.calls.clone()))?;
     let is_exclusive = check.left == U256::from_be_slice(&holder[..]);
-    (is_exclusive && taken.branches.iter().any(|it| Edge::of(it) == Edge::of(&check)) && has_power(trial, &taken))
+    (is_exclusive && taken.branches.iter().any(|it| Edge::of(it) == Edge::of(&check)) && has_power(lab, &taken))
         .then_some((holder, check))
 }
 
 /// A call that only a privileged account may make also works from a contract that this account calls.
-pub(in crate::oracle) fn origin_check(trial: &mut Trial<'_>, last: &Run) -> Option<Exploit> {
-    let (table, outer) = (&trial.harness.calls, &last.last().transaction);
+pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
+    let (table, outer) = (&lab.harness.calls, &last.last().transaction);
     let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
     let direct = Transaction { sender: outer.sender, reaction: None, ..inner.clone() };
     let attacker = users()
         .find(|it| !direct.names(*it, table))
-        .filter(|_| trial.harness.reads_origin() && direct.value.is_zero())?;
-    let scenario = trial.scenario()?;
-    let mut instead = |call: Transaction| success(trial, &scenario, &[Replace(scenario.last(), vec![call])]);
+        .filter(|_| lab.harness.reads_origin() && direct.value.is_zero())?;
+    let scenario = lab.scenario()?;
+    let mut instead = |call: Transaction| lab.success(&scenario, &[Replace(scenario.last(), vec![call])]);
     instead(direct.clone()).filter(|_| is_deployer(direct.sender))?;
     if users().any(|sender| instead(Transaction { sender, ..direct.clone() }).is_some()) {
         return None;
@@ -178,40 +191,40 @@ pub(in crate::oracle) fn origin_check(trial: &mut Trial<'_>, last: &Run) -> Opti
     let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(callback)))));
     let relayed = Transaction { at: Some(attacker), reaction, ..direct };
     instead(relayed.clone()).filter(|run| attacker::has_succeeded(run.end(), attacker))?;
-    let loss = format!("Any contract that {} calls can make this call in its name.", trial.name(relayed.sender));
+    let loss = format!("Any contract that {} calls can make this call in its name.", lab.name(relayed.sender));
     let law = Law::AtMost(Term::Stored(attacker, attacker::SUCCESS_SLOT).plus(1), Term::Number(attacker::SUCCEEDED));
-    let attack = trial.vary(&scenario, &[Replace(scenario.last(), vec![relayed])]);
+    let attack = lab.vary(&scenario, &[Replace(scenario.last(), vec![relayed])]);
     Some(Exploit::new(attack, law, "`tx.origin` is used for authorisation", loss, "Check `msg.sender`."))
 }
 
 /// Whether the last call affects others: it takes funds, destroys the contract, sets a parameter or edits another account.
-fn has_power(trial: &mut Trial<'_>, run: &Run) -> bool {
+fn has_power(lab: &mut Lab<'_>, run: &Run) -> bool {
     let (last, sender) = (run.last(), run.last().transaction.sender);
-    let is_argument = |word| last.transaction.words(&trial.harness.calls).iter().any(|it| it.1 == word);
+    let is_argument = |word| last.transaction.words(&lab.harness.calls).iter().any(|it| it.1 == word);
     let sets = last.before.changes(&last.after).into_iter().any(|(_, slot, old, new)| {
         let is_parameter = slot.bit_len() <= 16 && is_argument(new) && new.abs_diff(old) > U256::ONE;
         is_parameter
             || sender != World::owner() && new < old && books::is_keyed_by(World::owner(), slot, &run.preimages)
     });
     sets && !books::is_debited(sender, run)
-        || destroys(trial, run)
-        || received(&ledger_of(trial, run, sender), sender).is_some()
+        || destroys(lab, run)
+        || received(&lab.ledger_of(run, sender), sender).is_some()
 }
 
-fn destroys(trial: &Trial<'_>, run: &Run) -> bool {
-    !run.end().has_code(trial.harness.calls.main().address)
+fn destroys(lab: &Lab<'_>, run: &Run) -> bool {
+    !run.end().has_code(lab.harness.calls.main().address)
 }
 
 /// Whether a call asks a stand-in anything, or one of the project's mocks about its sender. Either may allow everything.
-fn asks_mock_authority(trial: &mut Trial<'_>, record: &Record) -> bool {
-    let (harness, sender) = (trial.harness, record.transaction.sender);
-    let Some(run) = trial.runner.run(&record.scenario()) else { return false };
+pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
+    let (harness, sender) = (lab.harness, record.transaction.sender);
+    let Some(run) = lab.runner.run(&record.scenario()) else { return false };
     run.calls.iter().filter(|node| node.depth > 0).any(|node| {
         let Some(id) = harness.calls.at(node.target).filter(|id| *id != InstanceId::MAIN) else { return false };
         let (instance, build) = (harness.calls.instance(id), &harness.build);
         let is_mock = harness.contract_of(id).is_some_and(|id| {
             let (file, name) = build.qualified_name(id);
-            build.source(build.contract(id).source).is_test || trial.products.support(file, name).is_some()
+            build.source(build.contract(id).source).is_test || lab.products.support(file, name).is_some()
         });
         !instance.interface.is_token()
             && (instance.origin == Origin::StandIn || is_mock && books::has_part(&node.input, &sender[..]))
@@ -219,11 +232,11 @@ fn asks_mock_authority(trial: &mut Trial<'_>, record: &Record) -> bool {
 }
 
 /// Blames the call that first writes the attacker's address, and sets the level by what the attack needs.
-fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Exploit> {
-    let (harness, scenario) = (trial.harness, &exploit.scenario);
-    let run = trial.runner.run(scenario)?;
+fn rated(lab: &mut Lab<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Exploit> {
+    let (harness, scenario) = (lab.harness, &exploit.scenario);
+    let run = lab.runner.run(scenario)?;
     let attacker = run.last().transaction.sender;
-    let ledger = ledger_of(trial, &run, attacker);
+    let ledger = lab.ledger_of(&run, attacker);
     // A role that is bought with tokens is for sale.
     if ledger.entries().any(|(asset, account, it)| {
         account == attacker
@@ -232,7 +245,7 @@ fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Expl
     }) {
         return None;
     }
-    if run.records.iter().any(|record| asks_mock_authority(trial, record)) {
+    if run.records.iter().any(|record| asks_mock_authority(lab, record)) {
         return None;
     }
     let fault = run
@@ -243,22 +256,22 @@ fn rated(trial: &mut Trial<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Expl
 
     let first = &scenario.calls[0];
     let rival = Transaction { sender: World::owner(), ..first.clone() };
-    let twice = trial.runner.run(&trial.vary(scenario, &[Replace(0, vec![rival, first.clone()])]))?;
+    let twice = lab.runner.run(&lab.vary(scenario, &[Replace(0, vec![rival, first.clone()])]))?;
     let name = &harness.calls.function(first.call).name;
     let is_initializer = is_called_initializer(name) && !twice.records[1].succeeded();
-    let works_as_planned =
-        trial.starts().into_iter().all(|start| reaches(trial, &Scenario::new(start, scenario.calls.clone()), goal));
+    let works_as_planned = lab.as_planned(scenario, |lab, it| reaches(lab, it, goal));
     if !is_initializer && !works_as_planned {
         return None;
     }
-    if is_initializer && harness.suite().is_none() {
-        let level = if destroys(trial, &run) { Level::Warning } else { Level::Information };
-        trial.lower(level, format!("it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"));
-    }
+    let caveat = (is_initializer && harness.suite().is_none()).then(|| {
+        let level = if destroys(lab, &run) { Level::Warning } else { Level::Information };
+        (level, format!("it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"))
+    });
     let is_free = scenario.calls.iter().all(|call| call.value.is_zero());
     Some(Exploit {
         from: 0,
         fault,
+        caveat,
         level: if is_free && !is_initializer { Level::Error } else { Level::Warning },
         ..exploit
     })

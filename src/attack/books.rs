@@ -10,7 +10,7 @@ use alloy_primitives::{Address, U256};
 const MAX_MEMBERS: u64 = 16;
 
 /// The words of an account that the last call addresses and that changed since `earlier`, old and new.
-pub(super) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(Address, U256, U256)> {
+pub(crate) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(Address, U256, U256)> {
     let changes = earlier.changes(run.end()).into_iter();
     let own =
         changes.filter(|(contract, slot, ..)| *contract != account && is_keyed_by(account, *slot, &run.preimages));
@@ -18,26 +18,26 @@ pub(super) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(A
 }
 
 /// Whether the last call lowers a word of an account.
-pub(in crate::oracle) fn is_debited(account: Address, run: &Run) -> bool {
+pub(crate) fn is_debited(account: Address, run: &Run) -> bool {
     changes(account, &run.last().before, run).iter().any(|(_, old, new)| new < old)
 }
 
-pub(super) fn is_keyed_by(account: Address, slot: U256, preimages: &[Preimage]) -> bool {
+pub(crate) fn is_keyed_by(account: Address, slot: U256, preimages: &[Preimage]) -> bool {
     keys(account, preimages).any(|key| slot.wrapping_sub(key) < U256::from(MAX_MEMBERS))
 }
 
 /// How many of the nested mapping keys that lead to a slot contain an account.
-pub(super) fn times_keyed(account: Address, slot: U256, preimages: &[Preimage]) -> usize {
+pub(crate) fn times_keyed(account: Address, slot: U256, preimages: &[Preimage]) -> usize {
     let entry = |slot: U256| preimages.iter().find(|it| slot.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS));
     let outer = |it: &&Preimage| entry(U256::from_be_bytes(*it.bytes.last_chunk::<32>()?));
     std::iter::successors(entry(slot), outer).filter(|it| has_part(&it.bytes, account.as_slice())).count()
 }
 
 /// The hashes whose input contains an account.
-pub(super) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<Item = U256> {
+pub(crate) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<Item = U256> {
     preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|it| it.hash.into())
 }
 
-pub(in crate::oracle) fn has_part(bytes: &[u8], part: &[u8]) -> bool {
+pub(crate) fn has_part(bytes: &[u8], part: &[u8]) -> bool {
     bytes.windows(part.len()).any(|window| window == part)
 }

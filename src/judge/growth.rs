@@ -1,17 +1,16 @@
 //! A call whose gas grows each time an unprivileged account repeats a call, until no block holds it.
 
-use super::{
-    attacker::sent_by,
-    moves::{OUTSIDER, has_effect, is_plain, is_user, spent, success},
-};
+use super::exploit::Exploit;
 use crate::{
+    attack::{
+        Lab,
+        calls::by_outsider,
+        effects::{has_effect, is_plain, is_user, spent},
+    },
     experiment::{
         Intervention::{Repeat, Replace},
         Law, Run, Scenario,
     },
-    input::Transaction,
-    oracle::{exploit::Exploit, trial::Trial},
-    project::Level,
 };
 use alloy_primitives::U256;
 
@@ -23,18 +22,18 @@ const MIN_GROWTH: u64 = 2_100;
 const MAX_TRIED: usize = 3;
 
 /// The exploit in which each repetition of a free call adds as much gas to the last one.
-pub(in crate::oracle) fn judge(trial: &mut Trial<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
-    let table = &trial.harness.calls;
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+    let table = &lab.harness.calls;
     let earlier = run.records[..scenario.last()].iter().enumerate().rev();
     let cheap =
         earlier.filter(|(_, it)| it.succeeded() && is_user(it.transaction.sender) && is_plain(table, &it.transaction));
     let (at, growth) = cheap.take(MAX_TRIED).find_map(|(at, record)| {
-        let is_free = spent(trial.runner.ledger(record), record.transaction.sender).is_none_or(|it| it.1 <= U256::ONE);
-        let by_outsider = Transaction { value: U256::ZERO, ..sent_by(table, &record.transaction, OUTSIDER) };
+        let is_free = spent(lab.runner.ledger(record), record.transaction.sender).is_none_or(|it| it.1 <= U256::ONE);
         let is_open = !record.transaction.value.is_zero()
-            || success(trial, &record.scenario(), &[Replace(0, vec![by_outsider])])
+            || lab
+                .success(&record.scenario(), &[Replace(0, vec![by_outsider(table, &record.transaction)])])
                 .is_some_and(|it| has_effect(it.last()));
-        let mut gas = |times| Some(success(trial, scenario, &[Repeat(at..at + 1, times)])?.last().outcome.gas);
+        let mut gas = |times| Some(lab.success(scenario, &[Repeat(at..at + 1, times)])?.last().outcome.gas);
         let once = (is_free && is_open).then(|| gas(1))??;
         let growth = once.checked_sub(run.last().outcome.gas).filter(|it| *it >= MIN_GROWTH)?;
         // Far enough to pass a small cap on the length.
@@ -45,7 +44,6 @@ pub(in crate::oracle) fn judge(trial: &mut Trial<'_>, scenario: &Scenario, run: 
     let name = &table.function(scenario.calls[at].call).name;
     let loss =
         format!("Each call of `{name}` adds {growth} gas to it. After {calls} more, no transaction can pay for it.");
-    trial.lower(Level::Information, "that many calls were not run, and the code may limit them");
     let exploit = Exploit::new(
         scenario.clone(),
         Law::Succeeds,
@@ -53,5 +51,5 @@ pub(in crate::oracle) fn judge(trial: &mut Trial<'_>, scenario: &Scenario, run: 
         loss,
         "Work through the list in parts.",
     );
-    Some(Exploit { law: None, ..exploit })
+    Some(Exploit { law: None, ..exploit }.lowered("that many calls were not run, and the code may limit them"))
 }

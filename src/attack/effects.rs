@@ -1,0 +1,64 @@
+//! What a call did: which assets it moved, and for whom.
+
+use crate::{
+    experiment::{Asset, Ledger, Record, magnitude},
+    input::{CallId, CallTable, FunctionKind, InstanceId, Transaction},
+    world::users,
+};
+use alloy_primitives::{Address, U256};
+
+/// The largest shortfall of an amount that counts as rounding: one part in a thousand, plus a thousand units. Heuristic.
+pub(crate) fn dust(amount: U256) -> U256 {
+    amount / U256::from(1_000) + U256::from(1_000)
+}
+
+pub(crate) fn is_user(account: Address) -> bool {
+    users().any(|user| user == account)
+}
+
+pub(crate) fn callee(table: &CallTable, call: &Transaction) -> Address {
+    call.at.unwrap_or(table.instance(call.call.target).address)
+}
+
+/// Whether a call goes to a token other than the fuzzed contract.
+pub(crate) fn is_of_token(table: &CallTable, call: CallId) -> bool {
+    let interface = &table.instance(call.target).interface;
+    call.target != InstanceId::MAIN
+        && interface.is_token()
+        && interface.by_signature("approve(address,uint256)").is_some()
+}
+
+/// Whether a real account makes a call on its own: it is no mock's answer, and has no callback and no signature.
+pub(crate) fn is_plain(table: &CallTable, call: &Transaction) -> bool {
+    table.function(call.call).kind != FunctionKind::Answer && call.reaction.is_none() && !call.is_signed(table)
+}
+
+/// The first asset that an account receives from others, and how much.
+pub(crate) fn received(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
+    ledger.entries().map(|(asset, ..)| (asset, ledger.taken(asset, &[account]))).find(|it| !it.1.is_zero())
+}
+
+/// The first asset that an account has less of, and how much.
+pub(crate) fn spent(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
+    ledger
+        .entries()
+        .find(|it| it.1 == account && it.2.is_negative())
+        .map(|(asset, _, change)| (asset, magnitude(change)))
+}
+
+/// The account that loses most of an asset.
+pub(crate) fn payer(ledger: &Ledger, asset: Asset) -> Option<Address> {
+    ledger.entries().filter(|it| it.0 == asset && it.2.is_negative()).min_by_key(|it| it.2).map(|it| it.1)
+}
+
+/// Whether a call changes storage or moves ether.
+pub(crate) fn has_effect(record: &Record) -> bool {
+    let Record { before, after, .. } = record;
+    let differs = |it: Address| before.balance(it) != after.balance(it) || before.has_code(it) && !after.has_code(it);
+    record.succeeded() && (before.touched(after).into_iter().any(differs) || !before.changes(after).is_empty())
+}
+
+/// Whether a slot is a hash, as that of an entry of a mapping or an array is.
+pub(crate) fn is_entry(slot: U256) -> bool {
+    slot.bit_len() > 64
+}

@@ -1,0 +1,193 @@
+//! Closes an account's position: finds the call that pays it most, from the numbers that its own calls left in storage.
+
+use super::{
+    calls::{OUTSIDER, addressed, amount_fields, moves, with_word},
+    effects::{is_entry, received},
+    lab::Lab,
+    roles::{ID_BITS, numbers},
+};
+use crate::{
+    experiment::{Asset, Intervention, Ledger, Override, Record, Run, Scenario, Term, magnitude},
+    input::{EnvStep, InstanceId, Transaction, Value},
+    world::INITIAL_BALANCE,
+};
+use alloy_primitives::{Address, U256};
+use std::{collections::BTreeSet, rc::Rc};
+
+/// The most amounts and ids that are tried for one argument. Heuristic.
+const MAX_AMOUNTS: usize = 8;
+const MAX_IDS: usize = 2;
+/// The wait after which a lock period is taken to have ended, in seconds: ten years.
+const LONGEST_LOCK: u64 = 10 * 365 * 86_400;
+
+/// A call that pays its sender.
+pub(crate) struct Exit {
+    pub(crate) call: Transaction,
+    pub(crate) paid: U256,
+}
+
+/// What an account has in a contract after a run.
+pub(crate) struct Position<'r> {
+    run: &'r Run,
+    account: Address,
+    contract: InstanceId,
+    asset: Asset,
+    /// The account's balance changes so far.
+    ledger: Ledger,
+    /// The largest first.
+    amounts: Vec<U256>,
+    ids: Vec<U256>,
+    /// Its calls of the contract.
+    calls: Vec<&'r Transaction>,
+}
+
+/// At once, and after any lock period.
+pub(crate) fn waits() -> [EnvStep; 2] {
+    [EnvStep::default(), EnvStep::default().with_seconds(LONGEST_LOCK)]
+}
+
+/// The numbers that may identify what a call created: its result, and the counters that it raised.
+pub(crate) fn ids(record: &Record) -> Vec<U256> {
+    let counters =
+        record.before.changes(&record.after).into_iter().filter(|it| it.3.checked_sub(it.2) == Some(U256::ONE));
+    let returned = record.outcome.output.get(..32).map(U256::from_be_slice);
+    returned
+        .into_iter()
+        .chain(counters.flat_map(|it| [it.2, it.3]))
+        .filter(|it| it.bit_len() <= ID_BITS)
+        .take(MAX_IDS)
+        .collect()
+}
+
+impl<'r> Position<'r> {
+    pub(crate) fn of(lab: &mut Lab<'_>, run: &'r Run, account: Address, contract: InstanceId, asset: Asset) -> Self {
+        let own = Vec::from_iter(run.records.iter().filter(|it| it.transaction.sender == account && it.succeeded()));
+        let ledger = lab.ledger_of(run, account);
+        let mut amounts = Vec::new();
+        for (.., change) in ledger.entries().filter(|it| it.1 == account) {
+            amounts.push(magnitude(change));
+            amounts.extend(change.is_negative().then(|| magnitude(change).saturating_add(U256::ONE)));
+        }
+        let raised =
+            own.iter().rev().flat_map(|it| it.before.changes(&it.after)).filter(|it| it.3 > it.2 && is_entry(it.1));
+        // Two balances may share a slot.
+        let halves = |word: U256| [word & U256::from(u128::MAX), word >> 128];
+        amounts.extend(raised.flat_map(|it| halves(run.end().slot(it.0, it.1))));
+        let mut distinct = BTreeSet::from([U256::ONE]);
+        for amount in amounts.into_iter().filter(|it| !it.is_zero()) {
+            distinct.extend((distinct.len() < MAX_AMOUNTS).then_some(amount));
+        }
+        let own = own.into_iter().filter(|it| it.transaction.call.target == contract);
+        let ids = own.clone().map(|it| ids(it)).find(|it| !it.is_empty()).unwrap_or_default();
+        let (amounts, calls) = (distinct.into_iter().rev().collect(), own.map(|it| &it.transaction).collect());
+        Self { run, account, contract, asset, ledger, amounts, ids, calls }
+    }
+
+    /// What the account can take out with one call, at once or after a lock period.
+    pub(crate) fn worth(&self, lab: &mut Lab<'_>) -> U256 {
+        waits().into_iter().filter_map(|wait| self.exits(lab, wait).pop()).map(|it| it.paid).max().unwrap_or_default()
+    }
+
+    /// The best call of each function that pays, the best last. None spends more of another asset than the account has gained.
+    pub(crate) fn exits(&self, lab: &mut Lab<'_>, wait: EnvStep) -> Vec<Exit> {
+        let mut exits = Vec::new();
+        for call in moves(lab, self.account) {
+            if call.call.target == self.contract && lab.roles.may_pay(call.call) {
+                let call = Transaction { env: wait, ..call };
+                let best = self
+                    .forms(lab, call)
+                    .into_iter()
+                    .filter_map(|it| it.into_iter().find_map(|it| self.attempt(lab, it)));
+                exits.extend(best.max_by_key(|it| it.paid));
+            }
+        }
+        exits.sort_by_key(|it| it.paid);
+        exits
+    }
+
+    /// A call as it may refer to the position. Each form is a list by falling amount.
+    pub(super) fn forms(&self, lab: &Lab<'_>, call: Transaction) -> Vec<Vec<Transaction>> {
+        let (table, call) = (&lab.harness.calls, self.about_it(lab, call));
+        let mut forms = Vec::new();
+        for amount in amount_fields(lab, &call) {
+            let sizes = |call: &Transaction| {
+                Vec::from_iter(self.amounts.iter().filter_map(|it| with_word(table, call, &amount, *it)))
+            };
+            forms.push(sizes(&call));
+            if let Some((id, _)) = numbers(table, &call).into_iter().find(|it| it.0 != amount) {
+                forms.extend(self.ids.iter().filter_map(|it| with_word(table, &call, &id, *it)).map(|it| sizes(&it)));
+            }
+        }
+        if let Some((id, _)) = numbers(table, &call).pop().filter(|_| lab.roles.amount(call.call).is_none()) {
+            forms.push(self.ids.iter().filter_map(|it| with_word(table, &call, &id, *it)).collect());
+        }
+        forms.dedup();
+        if forms.iter().all(Vec::is_empty) { vec![vec![call]] } else { forms }
+    }
+
+    /// The call with the market, pool or token of the one that opened the position. The same function trades back.
+    fn about_it(&self, lab: &Lab<'_>, mut call: Transaction) -> Transaction {
+        let Some(opening) = self.calls.first() else { return call };
+        if opening.call == call.call {
+            return Transaction { env: call.env, ..reversed(opening) };
+        }
+        let [theirs, ours] = [opening.call, call.call].map(|it| &lab.harness.calls.function(it).inputs);
+        for (parameter, value) in ours.iter().zip(&mut call.arguments) {
+            let same = theirs.iter().zip(&opening.arguments).find(|it| it.0 == parameter);
+            let is_amount = |it: &Value| it.as_uint().is_some_and(|it| it.0.bit_len() > ID_BITS);
+            if let Some((_, same)) = same.filter(|it| !is_amount(it.1) && !is_amount(value)) {
+                value.clone_from(same);
+            }
+        }
+        call
+    }
+
+    fn attempt(&self, lab: &mut Lab<'_>, call: Transaction) -> Option<Exit> {
+        let run = lab.after(self.run, &call)?;
+        let ledger = lab.runner.ledger(run.last());
+        let is_covered = ledger.entries().all(|(asset, account, change)| {
+            account != self.account
+                || change.is_positive()
+                || !(self.ledger.change(asset, account) + change).is_negative()
+        });
+        let paid = ledger.taken(self.asset, &[self.account]);
+        (is_covered && !paid.is_zero()).then_some(Exit { call, paid })
+    }
+}
+
+/// A trade in the other direction: its first two addresses swapped, or its first flag flipped.
+fn reversed(call: &Transaction) -> Transaction {
+    let mut back = call.clone();
+    let mut tokens =
+        (0..call.arguments.len()).filter(|at| call.arguments[*at].as_address().is_some_and(|it| it != call.sender));
+    if let (Some(first), Some(second)) = (tokens.next(), tokens.next()) {
+        back.arguments.swap(first, second);
+    } else if let Some(Value::Bool(flag)) = back.arguments.iter_mut().find(|it| it.as_bool().is_some()) {
+        *flag = !*flag;
+    }
+    back
+}
+
+/// Whether a word is worth something to an account after a run: it is its token balance, or a call that costs nothing spends it or
+/// pays because of it. A debt and a count are neither.
+pub(crate) fn is_claim(lab: &mut Lab<'_>, run: &Run, account: Address, (contract, slot): (Address, U256)) -> bool {
+    let (table, word) = (&lab.harness.calls, run.end().slot(contract, slot));
+    if Term::holding(Asset::Erc20(contract), account).value(&mut lab.runner, run.last()) == Some(word) {
+        return true;
+    }
+    let mut position = Position::of(lab, run, account, table.at(contract).unwrap_or(InstanceId::MAIN), Asset::Ether);
+    position.amounts.push(word);
+    let forms = moves(lab, account).into_iter().flat_map(|it| position.forms(lab, it).concat());
+    let calls = Vec::from_iter(forms.flat_map(|it| addressed(table, &it, OUTSIDER)));
+    let funded = Rc::new(run.end().with_balance(contract, run.end().balance(contract).saturating_add(INITIAL_BALANCE)));
+    calls.into_iter().flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() })).any(|call| {
+        let scenario = Scenario::new(funded.clone(), vec![call]);
+        let Some(with) = lab.success(&scenario, &[]).filter(|it| !lab.runner.ledger(it.last()).has_loss(&[account]))
+        else {
+            return false;
+        };
+        let without = lab.success(&scenario, &[Intervention::Override(0, Override::Store(contract, slot, U256::ZERO))]);
+        let mut paid = |it: &Run| received(lab.runner.ledger(it.last()), account);
+        with.end().slot(contract, slot) < word || paid(&with) > without.and_then(|it| paid(&it))
+    })
+}

@@ -1,0 +1,239 @@
+//! The operators that keep the function of a sequence's last call: they change who sends it, or insert calls before it.
+
+use super::{
+    books,
+    calls::{addressed, donation, moves, sent_by, sized, then, variants},
+    effects::{has_effect, is_plain, is_user, received, spent},
+    exits::Position,
+    lab::Lab,
+};
+use crate::{
+    evm::{CallKind, selectors::BALANCE_OF},
+    experiment::{
+        Asset,
+        Intervention::{Drop, Insert, React, Replace},
+        Run, Scenario, Select, magnitude, map_accounts,
+    },
+    input::{Deed, EnvStep, InstanceId, Reaction, Transaction},
+    world::{World, users},
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// One token with 18 decimals.
+pub(super) const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
+/// The bits of an amount that is neither rounding nor most of an account's funds. Heuristic.
+const REAL_BITS: std::ops::RangeInclusive<usize> = 16..=67;
+
+/// A sequence as honest users would run it, and an attacker who takes no part in it.
+pub(crate) struct Ordinary {
+    pub(crate) scenario: Scenario,
+    pub(crate) run: Run,
+    pub(crate) attacker: Address,
+}
+
+impl Ordinary {
+    /// The plain calls of the lab's sequence. Waiting and settings are left out as far as the last call allows.
+    pub(crate) fn of(lab: &mut Lab<'_>) -> Option<Self> {
+        let (table, mut scenario) = (&lab.harness.calls, lab.scenario().filter(|_| lab.may_search)?);
+        let last = scenario.calls.last().filter(|it| is_plain(table, it))?.sender;
+        let [other, .., attacker] = Vec::from_iter(users().filter(|user| *user != last))[..] else { return None };
+        scenario.calls.retain(|call| is_plain(table, call));
+        scenario
+            .calls
+            .iter_mut()
+            .for_each(|call| map_accounts(table, call, &|it| if it == attacker { other } else { it }));
+        let mut ordinary = Self { run: lab.success(&scenario, &[])?, scenario, attacker };
+        let at_once = ordinary.scenario.calls.iter().map(|it| Transaction { env: EnvStep::default(), ..it.clone() });
+        ordinary.prefer(lab, at_once.collect());
+        for drops_settings in [true, false] {
+            let earlier = ordinary.run.records[..ordinary.scenario.last()].iter();
+            let kept = earlier.filter(|it| has_effect(it) && !(drops_settings && lab.is_setting(it)));
+            let calls = kept.map(|it| it.transaction.clone()).chain([ordinary.last().clone()]).collect();
+            ordinary.prefer(lab, calls);
+        }
+        Some(ordinary)
+    }
+
+    /// The same with real amounts, if the last call moves dust or a fortune.
+    pub(crate) fn realistic(mut self, lab: &mut Lab<'_>) -> Self {
+        let most = lab.runner.ledger(self.run.last()).entries().map(|it| magnitude(it.2)).max();
+        if most.is_some_and(|it| !REAL_BITS.contains(&it.bit_len())) {
+            let resized = self.run.records.iter().map(|it| match lab.moves_assets(it) {
+                true => sized(lab, &it.transaction, UNIT),
+                false => it.transaction.clone(),
+            });
+            let mut calls = Vec::from_iter(resized);
+            // The last call may take an id, or all that its sender has.
+            if !self.prefer(lab, calls.clone()) {
+                calls[self.scenario.last()] = self.last().clone();
+                self.prefer(lab, calls);
+            }
+        }
+        self
+    }
+
+    /// Takes other calls if the last one still does as much.
+    fn prefer(&mut self, lab: &mut Lab<'_>, calls: Vec<Transaction>) -> bool {
+        let other = Scenario::new(self.scenario.start.clone(), calls);
+        let Some(run) = (other.calls != self.scenario.calls).then(|| lab.success(&other, &[])).flatten() else {
+            return false;
+        };
+        let [was, is] = [&self.run, &run].map(|it| (lab.moves_assets(it.last()), has_effect(it.last())));
+        if is >= was {
+            (self.scenario, self.run) = (other, run);
+        }
+        is >= was
+    }
+
+    pub(crate) fn last(&self) -> &Transaction {
+        &self.run.last().transaction
+    }
+
+    /// The scenario with other calls in the place of the last one.
+    pub(super) fn instead(&self, lab: &Lab<'_>, calls: &[Transaction]) -> Scenario {
+        lab.vary(&self.scenario, &[Replace(self.scenario.last(), calls.to_vec())])
+    }
+
+    fn behind(&self, lab: &Lab<'_>, calls: &[Transaction]) -> Scenario {
+        lab.vary(&self.scenario, &[Insert(self.scenario.last(), calls.to_vec())])
+    }
+
+    /// The attacker makes the last call in its sender's name, and names itself in all other addresses.
+    pub(crate) fn impersonations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
+        let call = Transaction { sender: self.attacker, ..self.last().clone() };
+        let calls = addressed(&lab.harness.calls, &call, self.last().sender).into_iter().chain([call]);
+        calls.map(|it| self.instead(lab, &[it])).collect()
+    }
+
+    /// The attacker makes all calls, or first calls each open function for itself.
+    pub(crate) fn takeovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let table = &lab.harness.calls;
+        let own = |call: &Transaction| super::calls::own(table, call, self.attacker);
+        let mut all = vec![Vec::from_iter(self.scenario.calls.iter().map(own))];
+        let last = Transaction { sender: self.attacker, ..self.last().clone() };
+        // Twice, so that a claim of two steps works in either order.
+        let open = Vec::from_iter(self.free_calls(lab).into_iter().filter(|it| it.call != last.call));
+        all.push([&open[..], &open, &[last]].concat());
+        all.into_iter().map(|calls| Scenario::new(self.scenario.start.clone(), calls)).collect()
+    }
+
+    fn free_calls(&self, lab: &Lab<'_>) -> Vec<Transaction> {
+        let own = moves(lab, self.attacker).into_iter().filter(|it| it.call.target == InstanceId::MAIN);
+        own.map(|it| Transaction { value: U256::ZERO, ..it }).collect()
+    }
+
+    /// The attacker front-runs the last call with each free call that changes what it reads.
+    pub(crate) fn front_runs(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let (table, last) = (&lab.harness.calls, self.run.last().scenario());
+        lab.runner.run(&last);
+        let reads = BTreeSet::from_iter(lab.runner.executor.observation().reads.iter().map(|it| (it.address, it.slot)));
+        let mut all = Vec::new();
+        for call in self.free_calls(lab).into_iter().filter(|it| it.call != self.last().call) {
+            let extremes = [U256::ZERO, UNIT].map(|it| sized(lab, &call, it));
+            let mut calls = addressed(table, &call, self.last().sender);
+            calls.extend(variants(table, &call).take(1).chain(extremes).filter(|it| *it != call));
+            for call in calls {
+                let Some(run) = lab.success(&last, &[Replace(0, vec![call.clone()])]) else { continue };
+                let is_read = last.start.changes(run.end()).iter().any(|it| reads.contains(&(it.0, it.1)));
+                all.extend((is_read && !lab.moves_assets(run.last())).then(|| self.behind(lab, &[call])));
+            }
+        }
+        all
+    }
+
+    /// The deployer first passes other values to each function that takes the types of the last call.
+    pub(crate) fn twins(&self, lab: &Lab<'_>) -> Vec<Scenario> {
+        let (table, last) = (&lab.harness.calls, self.last());
+        let other = variants(table, last).last().unwrap_or_else(|| last.clone());
+        let functions = moves(lab, World::owner()).into_iter();
+        let twins =
+            functions.filter(|it| it.call.target == last.call.target && it.call != last.call).map(|mut twin| {
+                for (parameter, value) in table.function(twin.call).inputs.iter().zip(&mut twin.arguments) {
+                    other
+                        .arguments
+                        .iter()
+                        .find(|it| parameter.ty.accepts(it))
+                        .into_iter()
+                        .for_each(|it| value.clone_from(it));
+                }
+                Scenario::new(self.scenario.start.clone(), vec![twin, last.clone()])
+            });
+        twins.collect()
+    }
+
+    /// The attacker donates one unit of ether, and of each token whose balance the last call reads.
+    pub(crate) fn donations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
+        let table = &lab.harness.calls;
+        let reads =
+            self.run.calls.iter().filter(|it| it.selector() == Some(BALANCE_OF) && it.input.ends_with(&it.caller[..]));
+        let held = BTreeSet::from_iter(
+            reads.map(|it| (Asset::Erc20(it.target), it.caller)).chain([(Asset::Ether, table.main().address)]),
+        );
+        let gifts = held.into_iter().filter_map(|(asset, to)| donation(table, asset, (self.attacker, to), U256::ONE));
+        gifts.map(|gift| self.behind(lab, &[gift])).collect()
+    }
+
+    /// If the last call is a withdrawal: others close their positions first, in several orders. The attacker copies the sender's calls,
+    /// early, late, or after the deployer has paid in a reward.
+    pub(crate) fn bank_runs(&self, lab: &mut Lab<'_>) -> Option<Vec<Scenario>> {
+        let (table, victim) = (&lab.harness.calls, self.last().sender);
+        let (asset, due) =
+            received(lab.runner.ledger(self.run.last()), victim).filter(|_| books::is_debited(victim, &self.run))?;
+        let copy = |of: &Scenario| {
+            Vec::from_iter(of.calls.iter().filter(|it| it.sender == victim).map(|it| sent_by(table, it, self.attacker)))
+        };
+        let copied = copy(&self.scenario);
+        let (exit, deposits) = copied.split_last()?;
+        let early = lab.vary(&self.behind(lab, std::slice::from_ref(exit)), &[Insert(0, deposits.to_vec())]);
+        let mut all = vec![self.behind(lab, &copied), early];
+        all.extend(self.after_all_exits(lab, self.instead(lab, deposits), asset));
+
+        let alone = lab.vary(&self.scenario, &[Drop(Select::NotSentBy(victim))]);
+        let Some(run) = lab.success(&alone, &[]) else { return Some(all) };
+        for reward in moves(lab, World::owner()) {
+            let reward = sized(lab, &reward, due);
+            let paid = lab.success(&run.last().scenario(), &[Replace(0, vec![reward.clone()])]);
+            if paid.is_some_and(|it| spent(lab.runner.ledger(it.last()), reward.sender).is_some_and(|it| it.0 == asset))
+            {
+                all.push(lab.vary(&alone, &[Insert(alone.last(), [vec![reward], copy(&alone)].concat())]));
+            }
+        }
+        Some(all)
+    }
+
+    /// Every other account takes out all that it can, twice, and then the last sender asks for all that it could have had.
+    fn after_all_exits(&self, lab: &mut Lab<'_>, mut open: Scenario, asset: Asset) -> Option<Scenario> {
+        let (victim, contract) = (self.last().sender, self.last().call.target);
+        let exits = |lab: &mut Lab<'_>, open: &Scenario, account| {
+            let run = lab.runner.run(open)?;
+            Some(Position::of(lab, &run, account, contract, asset).exits(lab, EnvStep::default()))
+        };
+        let full = exits(lab, &open, victim)?.into_iter().find(|it| it.call.call == self.last().call)?;
+        let others = BTreeSet::from_iter(
+            open.calls.iter().map(|it| it.sender).chain([World::owner()]).filter(|it| *it != victim),
+        );
+        for account in others {
+            for _ in 0..2 {
+                let claim = exits(lab, &open, account)?.into_iter().rev().map(|it| then(&open, &[it.call]));
+                let Some(longer) =
+                    { claim }.find(|it| lab.runner.run(it).is_some_and(|it| lab.pays_claim(it.last(), asset)))
+                else {
+                    break;
+                };
+                open = longer;
+            }
+        }
+        Some(then(&open, &[full.call]))
+    }
+}
+
+/// Each user whom the last call of a run calls reverts.
+pub(crate) fn refusals(lab: &Lab<'_>, scenario: &Scenario, run: &Run) -> Vec<Scenario> {
+    let called = run.calls.iter().filter(|it| it.kind != CallKind::Delegate).map(|it| it.target);
+    let others = BTreeSet::from_iter(called.filter(|it| is_user(*it) && *it != run.last().transaction.sender));
+    others
+        .into_iter()
+        .map(|it| lab.vary(scenario, &[React(scenario.last(), Some(Reaction::new(it, Deed::Refuse)))]))
+        .collect()
+}

@@ -1,0 +1,52 @@
+//! The operators on a signed call: use it again, in another encoding, or after its signer has changed its mind.
+
+use super::calls::{then, variants};
+use crate::{
+    evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror},
+    experiment::Scenario,
+    input::{CallTable, EnvStep, Transaction, Value},
+};
+use alloy_primitives::U256;
+
+/// The scenario followed by each replay of its last call.
+pub(crate) fn replays(table: &CallTable, scenario: &Scenario) -> Vec<Scenario> {
+    let again = Transaction { env: EnvStep::default(), ..scenario.calls[scenario.last()].clone() };
+    let mut encodings = vec![again.clone(), reencoded(&again, &toggle_compact), reencoded(&again, &|it| mirror(it))];
+    encodings.dedup();
+    let revocations = variants(table, &again).map(|it| vec![it, again.clone()]);
+    encodings.into_iter().map(|it| vec![it]).chain(revocations).map(|it| then(scenario, &it)).collect()
+}
+
+/// The call with an `s` of zero, for which `ecrecover` fails.
+pub(crate) fn invalid(table: &CallTable, call: &Transaction) -> Transaction {
+    let mut invalid = call.clone();
+    invalid.replace_arguments(table, |word| (word == U256::from_be_bytes(PLACEHOLDER_S.0)).then_some(U256::ZERO));
+    invalid
+}
+
+/// Converts between 65 bytes and the 64 of ERC-2098.
+fn toggle_compact(signature: &mut Vec<u8>) {
+    match signature.len() {
+        64 => signature.push(PLACEHOLDER_V),
+        65 => signature.truncate(64),
+        _ => {}
+    }
+}
+
+fn reencoded(call: &Transaction, edit: &dyn Fn(&mut Vec<u8>)) -> Transaction {
+    let mut other = call.clone();
+    let mut values = Vec::from_iter(&mut other.arguments);
+    while let Some(value) = values.pop() {
+        match value {
+            Value::Bytes(bytes) if Signer::of_placeholder(bytes).is_some() => edit(bytes),
+            Value::FixedBytes(r, _) if Signer::of_placeholder(&r[..]).is_some() => {
+                let mut bytes = r.to_vec();
+                edit(&mut bytes);
+                r.copy_from_slice(&bytes);
+            }
+            Value::Array(items) | Value::FixedArray(items) | Value::Tuple(items) => values.extend(items),
+            _ => {}
+        }
+    }
+    other
+}

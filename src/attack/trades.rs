@@ -1,0 +1,181 @@
+//! Searches for an attacker's net gain around a call that moves assets. An attack opens a position, changes what that is worth, and
+//! then takes the exits that pay most until it is ahead.
+
+use super::{
+    calls::{donation, moves, own, sized, then, with_entries},
+    effects::{callee, has_effect, received, spent},
+    exits::Position,
+    lab::Lab,
+    operators::{Ordinary, UNIT},
+};
+use crate::{
+    experiment::{Asset, Run, Scenario, Term, Transfer},
+    input::{Deed, EnvStep, InstanceId, Reaction, Transaction, Value},
+    world::World,
+};
+use alloy_primitives::{Address, U256};
+
+/// The most exits that close one position. Heuristic.
+const MAX_EXITS: usize = 3;
+/// The most calls that are tried between opening and closing, in one search. Heuristic.
+const MAX_DETOURS: usize = 3;
+/// A trade of this many times a market's reserve moves its price. Heuristic.
+const PUSH: u64 = 3;
+/// The factor by which such a trade moves a constant-product price.
+const PRICE_MOVE: u64 = (PUSH + 1) * (PUSH + 1);
+/// A tenth of the whole tokens that each account starts with.
+const RESERVE: u64 = 100;
+
+/// A run whose last sender has more of one asset, at the expense of others, and no less of any.
+pub(crate) struct Gain {
+    pub(crate) run: Run,
+    pub(crate) asset: Asset,
+    pub(crate) amount: U256,
+}
+
+pub(crate) fn gain(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Gain> {
+    let run = lab.success(scenario, &[])?;
+    let attacker = run.last().transaction.sender;
+    let ledger = lab.ledger_of(&run, attacker);
+    let (asset, amount) = received(&ledger, attacker).filter(|_| !ledger.has_loss(&[attacker]))?;
+    Some(Gain { run, asset, amount })
+}
+
+/// An attack so far, and the contract and asset in which it is to be closed.
+type Open = (Scenario, InstanceId, Asset);
+
+impl Ordinary {
+    /// The attacker makes the last call with its own contract for each contract, or with only the ether that comes back.
+    pub(crate) fn single_calls(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let call = own(&lab.harness.calls, self.last(), self.attacker);
+        let is_contract =
+            |at: &usize| call.arguments[*at].as_address().is_some_and(|it| self.scenario.start.has_code(it));
+        let mut calls = Vec::from_iter((0..call.arguments.len()).filter(is_contract).map(|at| {
+            let mut call = sized(lab, &call, U256::ONE);
+            call.arguments[at] = Value::Address(self.attacker);
+            call.reaction =
+                Some(Box::new(Reaction { account: self.attacker, deed: Deed::Answer, answer: Some(U256::ONE) }));
+            call
+        }));
+        let ledger = lab.runner.ledger(self.run.last());
+        let price = spent(ledger, self.last().sender).map_or(U256::ZERO, |it| it.1);
+        calls.extend((call.value > price).then(|| Transaction { value: call.value - price, ..call }));
+        calls.into_iter().map(|it| self.instead(lab, &[it])).collect()
+    }
+
+    /// The last call with the first entry of its arrays twice. All arrays are parallel, or one holds the claims.
+    pub(crate) fn doubled_entries(&self, lab: &Lab<'_>) -> Vec<Scenario> {
+        let call = self.last();
+        let arrays = (0..call.arguments.len()).filter(|at| call.arguments[*at].as_array().is_some());
+        let doubled = |only: Option<usize>| with_entries(call, &|at| 1 + usize::from(only.is_none_or(|it| it == at)));
+        [None].into_iter().chain(arrays.map(Some)).filter_map(doubled).map(|it| self.instead(lab, &[it])).collect()
+    }
+
+    /// A payout is asked for again, also of a contract that has the funds for it.
+    pub(crate) fn repetitions(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let (table, last) = (&lab.harness.calls, self.last().clone());
+        let Some((asset, due)) = received(lab.runner.ledger(self.run.last()), last.sender) else { return Vec::new() };
+        let funds = donation(table, asset, (World::owner(), callee(table, &last)), due);
+        let twice = [last.clone(), Transaction { env: EnvStep::default(), ..last }];
+        let funded = funds.map(|it| [&[it][..], &twice].concat());
+        [twice.to_vec()].into_iter().chain(funded).map(|it| self.instead(lab, &it)).collect()
+    }
+
+    /// The attacks of several calls that end with a gain.
+    pub(crate) fn trades(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let (sender, call) = (self.last().sender, own(&lab.harness.calls, self.last(), self.attacker));
+        let ledger = lab.runner.ledger(self.run.last());
+        // A price that is rounded down to nothing is still a stake.
+        let free = || {
+            Transfer::all(&self.run.last().outcome.logs).find(|it| it.from == sender).map(|it| (it.asset, U256::ZERO))
+        };
+        let (stake, bought) = (spent(ledger, sender).or_else(free), received(ledger, sender));
+        let small = stake
+            .filter(|it| !it.1.is_zero())
+            .map_or(call.clone(), |it| sized(lab, &call, it.1.div_ceil(U256::from(PRICE_MOVE))));
+        let mut open = Vec::new();
+        if let Some((bought, _)) = bought {
+            open.extend(
+                self.pushed_prices(lab, &small, [bought, stake.map_or(Asset::Ether, |it| it.0)]).unwrap_or_default(),
+            );
+        }
+        if let Some((asset, amount)) = stake.filter(|_| has_effect(self.run.last())) {
+            let entered = then(&self.scenario, &[small]);
+            let detours = detours(lab, &entered, asset).unwrap_or_default();
+            let special = self.with_reserves(lab, &call).or_else(|| self.sandwich(lab, &call, asset, amount));
+            open.extend([entered].into_iter().chain(special).chain(detours).map(|it| (it, InstanceId::MAIN, asset)));
+        }
+        open.into_iter().filter_map(|open| close(lab, open, self.attacker)).collect()
+    }
+
+    /// A large trade on each contract that the call consults, if the call then pays more of the first asset.
+    fn pushed_prices(&self, lab: &mut Lab<'_>, call: &Transaction, assets: [Asset; 2]) -> Option<Vec<Open>> {
+        let table = &lab.harness.calls;
+        let honest = lab.success(&self.instead(lab, std::slice::from_ref(call)), &[])?;
+        let paid = |lab: &mut Lab<'_>, run: &Run| lab.runner.ledger(run.last()).taken(assets[0], &[self.attacker]);
+        let is_consulted =
+            |it: &Transaction| honest.calls.iter().any(|node| node.depth > 0 && node.target == callee(table, it));
+        let pushes = moves(lab, self.attacker)
+            .into_iter()
+            .filter(is_consulted)
+            .flat_map(|push| assets.map(|asset| (push.clone(), asset)));
+        let pushed = pushes.filter_map(|(push, asset)| {
+            let reserve = Term::holding(asset, callee(table, &push)).value(&mut lab.runner, honest.last())?;
+            let open = self.instead(lab, &[sized(lab, &push, reserve.saturating_mul(U256::from(PUSH))), call.clone()]);
+            let run = lab.success(&open, &[]).filter(|run| paid(lab, run) > paid(lab, &honest))?;
+            let (stake, _) = spent(lab.runner.ledger(&run.records[open.last() - 1]), self.attacker)?;
+            Some((open, push.call.target, stake))
+        });
+        Some(pushed.collect())
+    }
+
+    /// A trade in a market that first gets plenty of both tokens. The fuzzer's own reserves are mostly lopsided.
+    fn with_reserves(&self, lab: &Lab<'_>, call: &Transaction) -> Option<Scenario> {
+        let (transfers, reserve) =
+            (Vec::from_iter(Transfer::all(&self.run.last().outcome.logs)), UNIT * U256::from(RESERVE));
+        let paid = transfers.iter().find(|it| it.from == self.last().sender)?;
+        let bought = transfers.iter().find(|it| it.from == paid.to && it.asset != paid.asset)?;
+        let [first, second] =
+            [paid, bought].map(|it| donation(&lab.harness.calls, it.asset, (World::owner(), paid.to), reserve));
+        Some(self.instead(lab, &[first?, second?, sized(lab, call, reserve / U256::from(PRICE_MOVE))]))
+    }
+
+    /// The smallest deposit and a donation before the first deposit of another account.
+    fn sandwich(&self, lab: &mut Lab<'_>, call: &Transaction, asset: Asset, amount: U256) -> Option<Scenario> {
+        let (table, contract) = (&lab.harness.calls, callee(&lab.harness.calls, call));
+        let gift = donation(table, asset, (self.attacker, contract), amount >> 1_usize)?;
+        let around = [sized(lab, call, U256::ONE), gift, own(table, call, self.last().sender)];
+        let earlier = self.run.records[..self.scenario.last()].iter();
+        let empty = earlier.filter(|it| lab.runner.ledger(it).entries().all(|it| it.0 != asset));
+        Some(Scenario::new(self.scenario.start.clone(), empty.map(|it| it.transaction.clone()).chain(around).collect()))
+    }
+}
+
+/// The open position followed by another call about it that costs nothing of the asset, such as a loan or a transfer to oneself.
+fn detours(lab: &mut Lab<'_>, open: &Scenario, asset: Asset) -> Option<Vec<Scenario>> {
+    let run = lab.success(open, &[])?;
+    let Transaction { sender, call: opening, .. } = run.last().transaction;
+    let position = Position::of(lab, &run, sender, opening.target, asset);
+    let others = moves(lab, sender).into_iter().filter(|it| it.call.target == opening.target && it.call != opening);
+    let detours = others.filter_map(|call| {
+        let sizes = position.forms(lab, call).into_iter().next()?;
+        let (call, done) = sizes.into_iter().find_map(|call| lab.after(&run, &call).map(|done| (call, done)))?;
+        let is_free = !lab.runner.ledger(done.last()).change(asset, sender).is_negative();
+        (is_free && has_effect(done.last())).then(|| then(open, &[call]))
+    });
+    Some(detours.take(MAX_DETOURS).collect())
+}
+
+/// Adds the exit that pays most, until the attacker is ahead.
+fn close(lab: &mut Lab<'_>, (mut attack, contract, asset): Open, attacker: Address) -> Option<Scenario> {
+    let mut run = lab.success(&attack, &[])?;
+    for _ in 0..MAX_EXITS {
+        let best = Position::of(lab, &run, attacker, contract, asset).exits(lab, EnvStep::default()).pop()?;
+        attack.calls.push(best.call);
+        if gain(lab, &attack).is_some() {
+            return Some(attack);
+        }
+        run = lab.success(&attack, &[])?;
+    }
+    None
+}

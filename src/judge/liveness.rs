@@ -1,0 +1,180 @@
+//! Liveness: after an unprivileged account's calls, a call that worked reverts or pays less, however long its sender waits.
+
+use super::{exploit::Exploit, interference::Interference, privilege::asks_mock_authority};
+use crate::{
+    attack::{
+        Lab, books,
+        calls::{by_outsider, moves, sent_by, sized, variants},
+        effects::{callee, has_effect, is_plain, is_user, received, spent},
+        exits::{Position, waits},
+    },
+    code::PANIC_SELECTOR,
+    evm::{Edge, Operator, Status},
+    experiment::{
+        Asset,
+        Intervention::{self, Drop, Insert, React, Replace},
+        Law, Override, Run, Scenario, Select,
+    },
+    input::{Deed, EnvStep, InstanceId, Transaction},
+    world::users,
+};
+use alloy_primitives::U256;
+
+const DONATION: &str = "a donation blocks this function";
+const NO_EXACT_BALANCE: &str = "Anyone can raise a balance, so do not require an exact one.";
+
+/// The last call reverts or pays less because of calls that cost the attacker next to nothing.
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let table = &lab.harness.calls;
+    let is_harmed = |lab: &mut Lab<'_>, it: &Interference| !it.run.succeeded() || it.shortfall(lab).is_some();
+    let found = Interference::of(lab, scenario).filter(|it| is_harmed(lab, it))?;
+    if found.attack().any(|it| lab.moves_assets(it)) {
+        return donation(lab, scenario, &found);
+    }
+    // Neither time nor a setting has changed what the victim may expect.
+    let is_fair = is_user(found.attacker)
+        && found.attack().all(|it| it.transaction.call.target == InstanceId::MAIN && !asks_mock_authority(lab, it))
+        && found.run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.is_setting(it));
+    let (law, title, loss) =
+        is_fair.then(|| lost_deposit(lab, &found).or_else(|| shutdown(lab, scenario, &found)))??;
+    let anyone =
+        Vec::from_iter(found.positions.iter().map(|at| Replace(*at, vec![by_outsider(table, &scenario.calls[*at])])));
+    Interference::as_planned(lab, &lab.vary(scenario, &anyone), is_harmed).then(|| {
+        Exploit::new(scenario.clone(), law, title, loss, "Restrict this function.").blaming(found.positions[0])
+    })
+}
+
+/// The victim asks for no more than its own deposit, gets less, and no function pays it the rest.
+fn lost_deposit(lab: &mut Lab<'_>, found: &Interference) -> Option<(Law, &'static str, String)> {
+    let Interference { attacker, victim, ref run, ref honest, .. } = *found;
+    let (asset, lost) = found.shortfall(lab).filter(|_| books::is_debited(victim, honest))?;
+    let (_, due) = received(lab.runner.ledger(honest.last()), victim).filter(|it| it.0 == asset)?;
+    let is_principal =
+        lab.ledger_of(honest, victim).entries().all(|it| it.1 != victim || it.0 == asset && it.2.is_negative());
+    if !is_principal || !Position::of(lab, run, victim, InstanceId::MAIN, asset).worth(lab).is_zero() {
+        return None;
+    }
+    let loss = format!(
+        "After {}'s call, {} gets {} instead of {}.",
+        lab.name(attacker),
+        lab.name(victim),
+        if lost >= due { "nothing".to_owned() } else { asset.text(lab.harness, due - lost) },
+        asset.text(lab.harness, due)
+    );
+    Some((found.law(lab, (asset, lost))?, "anyone can spoil another user's withdrawal", loss))
+}
+
+/// A function that moves assets reverts for every user, and none of them can undo that. The attack needs no earlier call, so it is not
+/// the end of a sale or a round.
+fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<(Law, &'static str, String)> {
+    let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
+    (!found.run.succeeded() && lab.moves_assets(found.honest.last())).then_some(())?;
+    let fresh = lab.runner.run(&lab.vary(scenario, &[Drop(Select::NotSentBy(found.attacker))]))?;
+    fresh.records.iter().all(|it| has_effect(it) && it.transaction.call != call.call).then_some(())?;
+    let others = users().map(|user| sent_by(table, call, user)).chain(variants(table, call)).chain([sized(
+        lab,
+        call,
+        U256::ONE,
+    )]);
+    let mut retries = others.flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() }));
+    if retries.any(|it| lab.after(&found.run, &it).is_some_and(|it| has_effect(it.last()))) {
+        return None;
+    }
+    let repairs = moves(lab, found.victim)
+        .into_iter()
+        .chain(found.attack().map(|it| sent_by(table, &it.transaction, found.victim)));
+    let repairs = repairs.flat_map(|it| {
+        Vec::from_iter(variants(table, &it).chain([
+            sized(lab, &it, U256::ZERO),
+            sized(lab, &it, U256::MAX),
+            it.clone(),
+        ]))
+    });
+    let mut repairs =
+        Vec::from_iter(repairs).into_iter().flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() }));
+    let loss = format!(
+        "After {}'s call, `{}` reverts for every user, also ten years later.",
+        lab.name(found.attacker),
+        table.function(call.call).name
+    );
+    (!repairs.any(|it| lab.success(scenario, &[Insert(scenario.last(), vec![it])]).is_some())).then_some((
+        Law::Succeeds,
+        "anyone can shut down another function",
+        loss,
+    ))
+}
+
+/// The attacker only gives an asset away, and an equality then fails.
+fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<Exploit> {
+    let (asset, amount) = spent(&lab.ledger_of(&found.run, found.attacker), found.attacker)?;
+    // A call that writes other storage makes a deposit or a bid.
+    let is_gift = found.attack().all(|it| {
+        asset.token().is_none_or(|token| token == callee(&lab.harness.calls, &it.transaction))
+            && it.before.changes(&it.after).iter().all(|it| Some(it.0) == asset.token())
+            && lab.runner.ledger(it).entries().any(|(_, to, change)| change.is_positive() && it.after.has_code(to))
+    });
+    let loss = format!(
+        "After {} sends the contract {}, {}'s call reverts.",
+        lab.name(found.attacker),
+        asset.text(lab.harness, amount),
+        lab.name(found.victim)
+    );
+    (is_gift && !found.run.succeeded() && is_final(lab, scenario, &found.run, &found.honest))
+        .then(|| Exploit::new(scenario.clone(), Law::Succeeds, DONATION, loss, NO_EXACT_BALANCE))
+}
+
+/// The exploit in which ether that no function accepted blocks the withdrawal in which `honest` ends. An `assert` about the
+/// balance is left to the `assertion` oracle.
+pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run) -> Option<Exploit> {
+    let (table, call) = (&lab.harness.calls, &honest.last().transaction);
+    received(lab.runner.ledger(honest.last()), call.sender).filter(|_| is_plain(table, call))?;
+    let contract = callee(table, call);
+    let gift = Intervention::Override(scenario.last(), Override::Fund(Asset::Ether, contract, U256::ONE));
+    let attack = lab.vary(scenario, &[gift]);
+    let run = lab.runner.run(&attack)?;
+    let outcome = &run.last().outcome;
+    let is_refused = outcome.status == Status::Revert && !outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes());
+    let loss = format!(
+        "After anyone forces 1 wei into the contract with `selfdestruct`, {}'s last call reverts.",
+        lab.name(call.sender)
+    );
+    (is_refused && is_final(lab, &attack, &run, honest))
+        .then(|| Exploit::new(scenario.clone(), Law::SurvivesGift(contract), DONATION, loss, NO_EXACT_BALANCE))
+}
+
+/// Whether the attack's last call fails at an equality that `honest` passes, whichever call the victim makes first.
+fn is_final(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, honest: &Run) -> bool {
+    let is_strict = run.branches.iter().rfind(|it| it.in_source).is_some_and(|check| {
+        matches!(check.operator, Operator::Equal | Operator::Differ)
+            && check.left != check.right
+            && honest.branches.iter().any(|it| Edge::of(it) == Edge::of(check).other())
+    });
+    let calls = moves(lab, run.last().transaction.sender).into_iter();
+    let mut repairs = calls.filter(|it| it.arguments.iter().all(|it| it.as_address().is_some()));
+    is_strict && !repairs.any(|repair| lab.success(attack, &[Insert(attack.last(), vec![repair])]).is_some())
+}
+
+/// The attacker made itself a recipient of the victim's call, and rejects the payment.
+pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Option<Exploit> {
+    let (table, call) = (&lab.harness.calls, attack.calls.last()?);
+    let attacker = call.reaction.as_ref().filter(|it| it.deed == Deed::Refuse)?.account;
+    if attack.calls.iter().any(|it| it.sender != attacker && it.names(attacker, table)) || attacker == call.sender {
+        return None;
+    }
+    let blocks = |lab: &mut Lab<'_>, it: &Scenario| {
+        lab.success(it, &[]).is_none() && lab.success(it, &[React(it.last(), None)]).is_some()
+    };
+    // Without the attacker the call must still matter: a purchase from the attacker, or a payout of its prize, does not.
+    let without = lab.success(attack, &[Drop(Select::SentBy(attacker))])?;
+    lab.runner.ledger(without.last()).entries().next()?;
+    let is_open = blocks(lab, attack) && lab.as_planned(attack, blocks);
+    let loss = format!(
+        "{} becomes a recipient and reverts when paid, so {}'s call reverts too.",
+        lab.name(attacker),
+        lab.name(call.sender)
+    );
+    let remedy = "Let each recipient withdraw in a call of its own.";
+    is_open.then(|| {
+        Exploit::new(attack.clone(), Law::Succeeds, "a recipient that reverts blocks this function", loss, remedy)
+    })
+}

@@ -1,0 +1,231 @@
+//! Loss: an account's assets or claims fall in a call that it neither sent nor signed.
+
+use super::{exploit::Exploit, privilege::asks_mock_authority};
+use crate::{
+    attack::{
+        Lab,
+        books::{self, has_part},
+        calls::{self, donation, is_named},
+        effects::{callee, is_entry, is_of_token, is_plain, received, spent},
+        exits::Position,
+    },
+    evm::selectors::APPROVE,
+    experiment::{Asset, Intervention::Replace, Law, Query, Record, Run, Scenario, Term, Transfer},
+    input::{EnvStep, InstanceId, Transaction},
+    world::{ACTORS, World, is_actor, is_deployer},
+};
+use alloy_primitives::{Address, B256, U256, b256};
+
+/// `Approval(address,address,uint256)`.
+const APPROVAL: B256 = b256!("8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925");
+
+/// The last call takes another account's tokens, or the claim that its deposit gave it.
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let run = lab.success(scenario, &[])?;
+    let exploit = tokens(lab, &run).or_else(|| run.records.iter().rev().find_map(|it| claim(lab, &run, it)))?;
+    (!asks_mock_authority(lab, run.last())).then_some(exploit)
+}
+
+/// The calls of a run in one block, without those that may be the victim's consent: an order, a subscription or a loan. It keeps those
+/// that `gives` the victim what it loses, and the deployer's before the first of them.
+fn unasked(lab: &mut Lab<'_>, run: &Run, victim: Address, gives: impl Fn(&Record) -> bool) -> Option<Scenario> {
+    let (table, (last, earlier)) = (&lab.harness.calls, run.records.split_last()?);
+    let first = earlier.iter().position(|it| gives(it)).unwrap_or(0);
+    let kept = earlier.iter().enumerate().filter(|(at, record)| {
+        let it = &record.transaction;
+        let is_neutral = it.sender != victim && (!is_deployer(it.sender) || *at < first && !it.names(victim, table));
+        is_plain(table, it) && (is_neutral || is_of_token(table, it.call) || gives(record))
+    });
+    let calls =
+        kept.map(|it| it.1).chain([last]).map(|it| Transaction { env: EnvStep::default(), ..it.transaction.clone() });
+    lab.scenario_of(calls.collect())
+}
+
+/// The fewest calls with which a condition holds, if it also does for an account that has no funds and that nobody names.
+fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_>, &Run) -> bool) -> Option<Scenario> {
+    let shows = |lab: &mut Lab<'_>, it: &Scenario| lab.success(it, &[]).is_some_and(|run| holds(lab, &run));
+    (shows(lab, &by_outsider(lab, &scenario)) && shows(lab, &scenario)).then_some(())?;
+    let scenario = scenario.minimized(|it| shows(lab, it));
+    let is_stranger = !is_named(&lab.harness.calls, &scenario, scenario.calls.last()?.sender);
+    (is_stranger && shows(lab, &by_outsider(lab, &scenario))).then_some(scenario)
+}
+
+/// The last call moves what a deposit was credited with to another account, and the depositor can no longer withdraw it.
+fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Exploit> {
+    let (table, call, victim) = (&lab.harness.calls, &run.last().transaction, deposit.transaction.sender);
+    let is_deposit =
+        victim != call.sender && deposit.transaction.call.target == call.call.target && is_plain(table, call);
+    let (asset, _) = is_deposit.then(|| spent(lab.runner.ledger(deposit), victim))??;
+    let credits =
+        deposit.before.changes(&deposit.after).into_iter().filter(|it| is_entry(it.1) && Some(it.0) != asset.token());
+    let debited = Vec::from_iter(credits.filter(|it| run.end().slot(it.0, it.1) < run.last().before.slot(it.0, it.1)));
+    let &(contract, slot, ..) = debited.iter().max_by_key(|it| books::is_keyed_by(victim, it.1, &run.preimages))?;
+    let takes = |lab: &mut Lab<'_>, run: &Run| {
+        let (last, ledger) = (run.last(), lab.runner.ledger(run.last()));
+        let attacker = last.transaction.sender;
+        let is_credited = books::changes(attacker, &last.before, run).iter().any(|(_, old, new)| new > old);
+        last.after.slot(contract, slot) < last.before.slot(contract, slot)
+            && (is_credited || received(ledger, attacker).is_some())
+            && last.transaction.names(victim, table)
+            && ledger.entries().all(|it| it.1 != victim || it.2.is_negative())
+            && run.records.iter().any(|it| it.transaction.sender == victim)
+    };
+    let scenario = takes(lab, run).then(|| unasked(lab, run, victim, |it| std::ptr::eq(it, deposit)))??;
+    let scenario = open_to_all(lab, scenario, takes)?;
+    let [before, after] =
+        [lab.vary(&scenario, &[Replace(scenario.last(), Vec::new())]), scenario.clone()].map(|it| lab.runner.run(&it));
+    let (before, after) = (before?, after?);
+    let [had, has] = [&before, &after].map(|it| Position::of(lab, it, victim, call.call.target, asset).worth(lab));
+    let loss = format!(
+        "{} could withdraw {}. After {}'s call, to which it did not agree, it gets {}.",
+        lab.name(victim),
+        asset.text(lab.harness, had),
+        lab.name(call.sender),
+        asset.text(lab.harness, has)
+    );
+    let law = Law::AtMost(Term::Number(before.end().slot(contract, slot)), Term::Stored(contract, slot));
+    let remedy = "Check that the caller owns the deposit, or has its owner's approval.";
+    (has < had).then(|| Exploit::new(scenario, law, "anyone can take another account's deposit", loss, remedy))
+}
+
+/// The last call takes tokens from an account that the attacker chooses, by its address or by the id of its token.
+fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
+    let (table, call) = (&lab.harness.calls, &run.last().transaction);
+    let is_foreign = |it: &Transfer| {
+        let is_chosen =
+            call.names(it.from, table) || it.asset == Asset::Erc721(table.main().address) && !is_deployer(it.from);
+        it.from != call.sender && is_actor(it.from) && is_chosen && !it.amount.is_zero()
+    };
+    let Transfer { from: victim, asset, .. } = Transfer::all(&run.last().outcome.logs).find(is_foreign)?;
+    // An account that answers a callback takes part.
+    if call.reaction.as_ref().is_some_and(|it| it.account == victim) {
+        return None;
+    }
+    let is_own_token = asset.token() == Some(table.main().address);
+    let gives =
+        |it: &Record| is_own_token && Transfer::all(&it.outcome.logs).any(|it| (it.to, it.asset) == (victim, asset));
+    let lost = |lab: &mut Lab<'_>, run: &Run| {
+        let ledger = lab.runner.ledger(run.last());
+        // Shares that are redeemed for their holder are not lost.
+        spent(ledger, victim).filter(|it| it.0 == asset && !(is_own_token && received(ledger, victim).is_some()))
+    };
+    let scenario = unasked(lab, run, victim, gives)?;
+    let scenario = open_to_all(lab, scenario, |lab, run| lost(lab, run).is_some())?;
+    let run = lab.runner.run(&scenario)?;
+    let (_, amount) = lost(lab, &run)?;
+    let law = keeps(asset, victim)?;
+    let loss = format!(
+        "{} loses {} in a call by {}, without having agreed to it.",
+        lab.name(victim),
+        asset.text(lab.harness, amount),
+        lab.name(call.sender)
+    );
+    let remedy = "Take tokens only from `msg.sender`, or check its allowance.";
+    Some(Exploit::new(scenario, law, "anyone can spend another account's tokens", loss, remedy))
+}
+
+/// The attacker names another contract as the borrower of a loan, and that contract pays the fee each time.
+pub(crate) fn forced_loan(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
+    let (table, call) = (&lab.harness.calls, &last.last().transaction);
+    let transfers = Vec::from_iter(Transfer::all(&last.last().outcome.logs));
+    let (borrower, asset, fee) = transfers.iter().enumerate().find_map(|(at, lent)| {
+        let repaid = transfers[at..]
+            .iter()
+            .find(|it| it.from == lent.to && it.asset == lent.asset && it.amount > lent.amount)?;
+        (lent.to != callee(table, call) && call.names(lent.to, table))
+            .then(|| (lent.to, lent.asset, repaid.amount - lent.amount))
+    })?;
+    let scenario = lab.scenario()?;
+    if !is_actor(borrower) {
+        return drained(lab, scenario, borrower);
+    }
+    // The same loan for each contract of the project, once that holds the fee.
+    let contracts = table.deployed().filter(|(id, _)| lab.harness.contract_of(*id).is_some()).map(|it| it.1.address);
+    Vec::from_iter(contracts).into_iter().find_map(|victim| {
+        let mut loan = Transaction { reaction: None, ..call.clone() };
+        loan.put_in_place(borrower, victim, table);
+        let funds = donation(table, asset, (World::owner(), victim), fee)?;
+        let attack =
+            lab.vary(&scenario, &[Replace(scenario.last(), vec![funds, Transaction { sender: call.sender, ..loan }])]);
+        drained(lab, attack, victim)
+    })
+}
+
+/// The exploit in which the last call costs a contract tokens, and its sender nothing.
+fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<Exploit> {
+    let (table, call) = (&lab.harness.calls, scenario.calls.last()?.clone());
+    let loses = |lab: &mut Lab<'_>, scenario: &Scenario| {
+        let run = lab.success(scenario, &[])?;
+        let ledger = lab.runner.ledger(run.last());
+        spent(ledger, victim).filter(|_| received(ledger, victim).is_none() && spent(ledger, call.sender).is_none())
+    };
+    let (asset, amount) = loses(lab, &scenario).filter(|_| victim != callee(table, &call))?;
+    let scenario = scenario.minimized(|it| loses(lab, it) == Some((asset, amount)));
+    // A call of the borrower itself may be an order.
+    let is_unasked = scenario.calls.iter().all(|it| is_plain(table, it) && callee(table, it) != victim);
+    loses(lab, &by_outsider(lab, &scenario)).filter(|_| is_unasked)?;
+    let law = keeps(asset, victim)?;
+    let loss = format!(
+        "{} pays a fee of {} for a loan that {} asked for.",
+        lab.name(victim),
+        asset.text(lab.harness, amount),
+        lab.name(call.sender)
+    );
+    let remedy = "Check the loan's initiator in the borrower's callback.";
+    Some(Exploit::new(scenario, law, "anyone can make a borrower pay for a loan", loss, remedy))
+}
+
+/// The contract forwards the attacker's `approve` call to a token that it manages.
+pub(crate) fn forced_approval(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
+    let (table, record) = (&lab.harness.calls, last.last());
+    let (call, contract) = (&record.transaction, callee(table, &record.transaction));
+    let (token, spender) = record.outcome.logs.iter().find_map(|log| match *log.topics() {
+        [APPROVAL, owner, spender] if owner == contract.into_word() => Some((log.address, Address::from_word(spender))),
+        _ => None,
+    })?;
+    let scenario = lab.scenario()?;
+    // A plain forwarder holds no funds, and knows no token.
+    let is_managed = has_part(&scenario.start.code(contract), &token[..])
+        || scenario.start.words(contract).any(|word| has_part(&word.to_be_bytes::<32>(), &token[..]));
+    if !is_managed
+        || !has_part(call.calldata(table).get(4..)?, &APPROVE)
+        || !is_actor(spender)
+        || call.call.target != InstanceId::MAIN
+    {
+        return None;
+    }
+    let allowance = Query {
+        contract: token,
+        signature: "allowance(address,address)",
+        arguments: [contract, spender].map(Term::Account).into(),
+    };
+    let law = Law::AtMost(Term::After(allowance), Term::Number(U256::ZERO));
+    let approves = |lab: &mut Lab<'_>, scenario: &Scenario| {
+        lab.success(scenario, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
+    };
+    let scenario = scenario.minimized(|it| approves(lab, it));
+    let is_alone = scenario
+        .calls
+        .iter()
+        .all(|it| is_plain(table, it) && (it.sender == call.sender || is_of_token(table, it.call)));
+    let works_for_all = is_alone
+        && ACTORS.iter().all(|actor| {
+            let mut other = scenario.clone();
+            other.calls.iter_mut().filter(|it| it.sender == call.sender).for_each(|it| it.sender = actor.address);
+            approves(lab, &other)
+        });
+    let loss = format!("{} can then take the contract's {}.", lab.name(spender), Asset::Erc20(token).name(lab.harness));
+    let remedy = "Do not call an address and data that the caller chooses.";
+    works_for_all.then(|| Exploit::new(scenario, law, "anyone can make the contract approve them", loss, remedy))
+}
+
+/// The law that an account's balance of a token does not fall.
+fn keeps(asset: Asset, account: Address) -> Option<Law> {
+    let Term::After(balance) = Term::holding(asset, account) else { return None };
+    Some(Law::AtMost(Term::Before(balance.clone()), Term::After(balance)))
+}
+
+fn by_outsider(lab: &Lab<'_>, scenario: &Scenario) -> Scenario {
+    let last = calls::by_outsider(&lab.harness.calls, &scenario.calls[scenario.last()]);
+    lab.vary(scenario, &[Replace(scenario.last(), vec![last])])
+}

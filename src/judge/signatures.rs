@@ -1,0 +1,180 @@
+//! Signatures: one approval takes effect twice, or for values that it does not cover. Two calls carry the same approval exactly if
+//! they pass the same digest to `ecrecover`, however the signature is encoded.
+
+use super::exploit::Exploit;
+use crate::{
+    attack::{
+        Lab,
+        books::{has_part, is_keyed_by},
+        calls::with_word,
+        effects::{callee, has_effect},
+        signatures::invalid,
+    },
+    evm::{
+        Edge,
+        signatures::{ECRECOVER, SIGNERS},
+    },
+    experiment::{Intervention::Replace, Law, Run, Scenario, magnitude},
+    input::{Field, Transaction, Type},
+    world::users,
+};
+use alloy_primitives::{Address, B256, U256};
+
+/// Arguments that are changed under one signature, at most. Heuristic.
+const MAX_ARGUMENTS: usize = 12;
+/// The length of a digest, `v`, `r` and `s`. Other calls reach the precompile when address 1 is passed as a token or a recipient.
+const ECRECOVER_INPUT: usize = 128;
+
+/// A run whose last call is signed and has an effect.
+pub(crate) struct SignedRun {
+    run: Run,
+    /// Each signer with its digest.
+    approvals: Vec<(Address, B256)>,
+}
+
+impl SignedRun {
+    fn of(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Self> {
+        let run = lab.success(scenario, &[]).filter(|run| has_effect(run.last()))?;
+        let approvals =
+            Vec::from_iter(lab.runner.executor.signatures().iter().map(|it| (it.signer.address, it.digest)));
+        (!approvals.is_empty()).then_some(Self { run, approvals })
+    }
+
+    /// `None` if the call also works without the signature.
+    pub(crate) fn needed(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Self> {
+        let unsigned = Replace(scenario.last(), vec![invalid(&lab.harness.calls, scenario.calls.last()?)]);
+        lab.success(scenario, &[unsigned]).is_none_or(|it| !has_effect(it.last())).then(|| Self::of(lab, scenario))?
+    }
+
+    /// The changes to the signer's own entries, such as an allowance or a delegate.
+    fn grants(&self) -> Vec<(Address, U256, U256, U256)> {
+        let (Self { run, approvals }, mut changes) = (self, self.run.last().before.changes(self.run.end()));
+        let is_own = |slot: &U256| is_keyed_by(approvals[0].0, *slot, &run.preimages);
+        let outer = |slot: &U256| {
+            Some(U256::from_be_bytes(
+                *run.preimages.iter().find(|it| B256::from(*slot) == it.hash)?.bytes.last_chunk::<32>()?,
+            ))
+        };
+        changes.retain(|it| std::iter::successors(Some(it.1), outer).any(|it| is_own(&it)));
+        changes
+    }
+
+    /// What the call gives away. `None` if its sender pays: an allowlist entry or a partly filled order is used many times.
+    fn payout(&self, lab: &mut Lab<'_>) -> Option<String> {
+        let ledger = Some(lab.runner.ledger(self.run.last()))
+            .filter(|it| !it.has_loss(&[self.run.last().transaction.sender]))?;
+        let Some((asset, account, change)) = ledger.entries().min_by_key(|it| it.2) else {
+            return (!self.grants().is_empty()).then(|| format!("the call acts for {}", lab.name(self.approvals[0].0)));
+        };
+        let verb = if change.is_negative() { "loses" } else { "is minted" };
+        Some(format!("{} {verb} {}", lab.name(account), asset.text(lab.harness, magnitude(change))))
+    }
+}
+
+/// An earlier call of the same function had the approval of the last one.
+pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let second = SignedRun::of(lab, scenario)?;
+    let (last, earlier) = second.run.records.split_last()?;
+    let from = earlier.iter().rposition(|it| {
+        (it.transaction.call, it.transaction.sender) == (last.transaction.call, last.transaction.sender)
+            && SignedRun::of(lab, &it.scenario()).is_some_and(|it| it.approvals == second.approvals)
+    })?;
+    let remedy = match earlier[from].transaction.arguments == last.transaction.arguments {
+        true => "Sign a nonce, and mark it as used.",
+        false => "Mark the digest or a signed nonce as used, and not the signature: that has several encodings.",
+    };
+    let exploit = |loss| Exploit {
+        from,
+        ..Exploit::new(scenario.clone(), Law::Reverts, "a signature can be used twice", loss, remedy)
+    };
+    Some(match second.payout(lab) {
+        Some(payout) => exploit(format!("With the same signature, {payout} again.")),
+        None => exploit("The second call changes the state again.".to_owned())
+            .lowered("the second call gives no asset away"),
+    })
+}
+
+/// With the same approval, another argument gives away something else, or moves a deadline.
+pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRun) -> Option<Exploit> {
+    let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
+    let (function, payout) = (table.function(call.call), first.payout(lab)?);
+    // The account that the signature names may choose for itself.
+    let rival = users().find(|user| *user != call.sender && !call.names(*user, table))?;
+    let mut rerun = |changed| {
+        let other = SignedRun::of(lab, &lab.vary(scenario, &[Replace(scenario.last(), vec![changed])]))?;
+        (other.approvals == first.approvals).then(|| (lab.runner.ledger(other.run.last()).clone(), other.grants()))
+    };
+    let (original, is_open) = (rerun(call.clone())?, rerun(Transaction { sender: rival, ..call.clone() }).is_some());
+    let now = U256::from(first.run.end().moment().timestamp);
+    let (field, _) = call.words(table).into_iter().take(MAX_ARGUMENTS).find(|(field, word)| {
+        let mut with = |other| rerun(with_word(table, call, field, other)?);
+        let other = match field.leaf(function) {
+            Some(Type::Uint(9..)) => word.saturating_add(*word),
+            Some(Type::Address) if is_open => rival.into_word().into(),
+            Some(Type::Bool) if is_open => *word ^ U256::ONE,
+            _ => return false,
+        };
+        with(other).is_some_and(|it| {
+            it != original
+                || is_open && with(now + U256::ONE).is_some() && with(now.saturating_sub(U256::ONE)).is_none()
+        })
+    })?;
+    let Field::Argument { index, .. } = field else { return None };
+    let loss = format!(
+        "Here {payout}, and the same signature is valid for another `{}`.",
+        function.inputs[usize::from(index)].name
+    );
+    Some(Exploit::new(scenario.clone(), Law::Reverts, "an argument is not signed", loss, "Include it in the digest."))
+}
+
+/// The digest is made without the contract's address. A domain separator that the deployment computed may hold it.
+pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun) -> Option<Exploit> {
+    let (run, contract) = (&signed.run, callee(&lab.harness.calls, scenario.calls.last()?));
+    let mut parts = vec![run.preimages.iter().find(|it| it.hash == signed.approvals[0].1)?];
+    for preimage in run.preimages.iter().rev() {
+        if parts.iter().any(|it| has_part(&it.bytes, &preimage.hash[..])) {
+            parts.push(preimage);
+        }
+    }
+    let mut domains = parts.iter().filter_map(|it| it.bytes.strip_prefix(b"\x19\x01")?.get(..32));
+    let verifiers =
+        Vec::from_iter(run.calls.iter().filter(|it| it.code == ECRECOVER).map(|it| it.caller).chain([contract]));
+    let is_bound = domains.any(|domain| parts.iter().all(|it| it.hash[..] != *domain))
+        || parts.iter().any(|it| verifiers.iter().any(|verifier| has_part(&it.bytes, &verifier[..])));
+    let loss = format!("On each instance that trusts this signer, {}.", signed.payout(lab).filter(|_| !is_bound)?);
+    let remedy = "Include `address(this)` and `block.chainid` in the digest.";
+    Some(
+        Exploit::new(scenario.clone(), Law::Reverts, "a signature is valid on other instances", loss, remedy)
+            .lowered("it needs a second deployment"),
+    )
+}
+
+/// An invalid signature passes as that of the zero address.
+pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let (table, signer) = (&lab.harness.calls, SIGNERS[0].address);
+    let mut invalid = invalid(table, scenario.calls.last()?);
+    invalid.put_in_place(signer, Address::ZERO, table);
+    let attack = lab.vary(scenario, &[Replace(scenario.last(), vec![invalid.clone()])]);
+    let run = lab.success(&attack, &[]).filter(|run| has_effect(run.last()))?;
+    run.calls
+        .iter()
+        .find(|node| node.code == ECRECOVER && node.input.len() == ECRECOVER_INPUT && node.output.is_empty())?;
+    let function = table.function(invalid.call);
+    invalid.replace_words(table, |field, word| {
+        (word.is_zero() && field.leaf(function) == Some(&Type::Address)).then(|| signer.into_word().into())
+    });
+    let named =
+        lab.runner.run(&lab.vary(scenario, &[Replace(scenario.last(), vec![invalid])])).filter(|it| !it.succeeded())?;
+    let (check, _) = run.branches.iter().zip(&named.branches).find(|(a, b)| Edge::of(a) != Edge::of(b))?;
+    let loss =
+        "`ecrecover` returns zero for it, so anyone can act as the zero address and take what that holds.".to_owned();
+    (check.left.is_zero() && check.right.is_zero()).then(|| {
+        Exploit::new(
+            attack,
+            Law::Reverts,
+            "an invalid signature is accepted",
+            loss,
+            "Reject a recovered address of zero.",
+        )
+    })
+}
