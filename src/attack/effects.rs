@@ -1,11 +1,13 @@
 //! What a call did: which assets it moved, and for whom.
 
 use crate::{
+    evm::{SlotWrite, Snapshot},
     experiment::{Asset, Ledger, Record, magnitude},
+    harness::Harness,
     input::{CallId, CallTable, FunctionKind, InstanceId, Transaction},
     world::users,
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, Log, U256};
 
 /// The largest shortfall of an amount that counts as rounding: one part in a thousand, plus a thousand units. Heuristic.
 pub(crate) fn dust(amount: U256) -> U256 {
@@ -61,4 +63,24 @@ pub(crate) fn has_effect(record: &Record) -> bool {
 /// Whether a slot is a hash, as that of an entry of a mapping or an array is.
 pub(crate) fn is_entry(slot: U256) -> bool {
     slot.bit_len() > 64
+}
+
+/// Whether a call changes the storage of a token, other than its callee, that logs nothing. Mocks often have no events.
+pub(crate) fn moves_silently(
+    table: &CallTable,
+    callee: Address,
+    before: &Snapshot,
+    writes: &[SlotWrite],
+    logs: &[Log],
+) -> bool {
+    writes.iter().filter(|it| it.address != callee && logs.iter().all(|log| log.address != it.address)).any(|it| {
+        it.value != before.slot(it.address, it.slot)
+            && table.at(it.address).is_some_and(|it| table.instance(it).interface.is_token())
+    })
+}
+
+/// Whether an account stands for a user. Tests often deposit as the test contract or as accounts of their own.
+pub(crate) fn is_customer(harness: &Harness, account: Address) -> bool {
+    is_user(account)
+        || harness.suite().is_some() && (account == harness.test_address() || harness.world.people.contains(&account))
 }

@@ -7,11 +7,13 @@ pub(crate) mod effects;
 pub(crate) mod exits;
 mod lab;
 pub(crate) mod operators;
+mod ordinary;
 mod roles;
 pub(crate) mod signatures;
 pub(crate) mod trades;
 
 pub(crate) use self::{
     lab::Lab,
+    ordinary::Ordinary,
     roles::{Roles, numbers},
 };

@@ -2,103 +2,26 @@
 
 use super::{
     books,
-    calls::{addressed, donation, moves, sent_by, sized, then, variants},
-    effects::{has_effect, is_plain, is_user, received, spent},
+    calls::{addressed, donation, moves, own, sent_by, sized, then, variants},
+    effects::{is_user, received, spent},
     exits::Position,
     lab::Lab,
+    ordinary::{Ordinary, UNIT},
 };
 use crate::{
     evm::{CallKind, selectors::BALANCE_OF},
     experiment::{
         Asset,
         Intervention::{Drop, Insert, React, Replace},
-        Run, Scenario, Select, magnitude, map_accounts,
+        Run, Scenario, Select,
     },
     input::{Deed, EnvStep, InstanceId, Reaction, Transaction},
-    world::{World, users},
+    world::World,
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::U256;
 use std::collections::BTreeSet;
 
-/// One token with 18 decimals.
-pub(super) const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
-/// The bits of an amount that is neither rounding nor most of an account's funds. Heuristic.
-const REAL_BITS: std::ops::RangeInclusive<usize> = 16..=67;
-
-/// A sequence as honest users would run it, and an attacker who takes no part in it.
-pub(crate) struct Ordinary {
-    pub(crate) scenario: Scenario,
-    pub(crate) run: Run,
-    pub(crate) attacker: Address,
-}
-
 impl Ordinary {
-    /// The plain calls of the lab's sequence. Waiting and settings are left out as far as the last call allows.
-    pub(crate) fn of(lab: &mut Lab<'_>) -> Option<Self> {
-        let (table, mut scenario) = (&lab.harness.calls, lab.scenario().filter(|_| lab.may_search)?);
-        let last = scenario.calls.last().filter(|it| is_plain(table, it))?.sender;
-        let [other, .., attacker] = Vec::from_iter(users().filter(|user| *user != last))[..] else { return None };
-        scenario.calls.retain(|call| is_plain(table, call));
-        scenario
-            .calls
-            .iter_mut()
-            .for_each(|call| map_accounts(table, call, &|it| if it == attacker { other } else { it }));
-        let mut ordinary = Self { run: lab.success(&scenario, &[])?, scenario, attacker };
-        let at_once = ordinary.scenario.calls.iter().map(|it| Transaction { env: EnvStep::default(), ..it.clone() });
-        ordinary.prefer(lab, at_once.collect());
-        for drops_settings in [true, false] {
-            let earlier = ordinary.run.records[..ordinary.scenario.last()].iter();
-            let kept = earlier.filter(|it| has_effect(it) && !(drops_settings && lab.is_setting(it)));
-            let calls = kept.map(|it| it.transaction.clone()).chain([ordinary.last().clone()]).collect();
-            ordinary.prefer(lab, calls);
-        }
-        Some(ordinary)
-    }
-
-    /// The same with real amounts, if the last call moves dust or a fortune.
-    pub(crate) fn realistic(mut self, lab: &mut Lab<'_>) -> Self {
-        let most = lab.runner.ledger(self.run.last()).entries().map(|it| magnitude(it.2)).max();
-        if most.is_some_and(|it| !REAL_BITS.contains(&it.bit_len())) {
-            let resized = self.run.records.iter().map(|it| match lab.moves_assets(it) {
-                true => sized(lab, &it.transaction, UNIT),
-                false => it.transaction.clone(),
-            });
-            let mut calls = Vec::from_iter(resized);
-            // The last call may take an id, or all that its sender has.
-            if !self.prefer(lab, calls.clone()) {
-                calls[self.scenario.last()] = self.last().clone();
-                self.prefer(lab, calls);
-            }
-        }
-        self
-    }
-
-    /// Takes other calls if the last one still does as much.
-    fn prefer(&mut self, lab: &mut Lab<'_>, calls: Vec<Transaction>) -> bool {
-        let other = Scenario::new(self.scenario.start.clone(), calls);
-        let Some(run) = (other.calls != self.scenario.calls).then(|| lab.success(&other, &[])).flatten() else {
-            return false;
-        };
-        let [was, is] = [&self.run, &run].map(|it| (lab.moves_assets(it.last()), has_effect(it.last())));
-        if is >= was {
-            (self.scenario, self.run) = (other, run);
-        }
-        is >= was
-    }
-
-    pub(crate) fn last(&self) -> &Transaction {
-        &self.run.last().transaction
-    }
-
-    /// The scenario with other calls in the place of the last one.
-    pub(super) fn instead(&self, lab: &Lab<'_>, calls: &[Transaction]) -> Scenario {
-        lab.vary(&self.scenario, &[Replace(self.scenario.last(), calls.to_vec())])
-    }
-
-    fn behind(&self, lab: &Lab<'_>, calls: &[Transaction]) -> Scenario {
-        lab.vary(&self.scenario, &[Insert(self.scenario.last(), calls.to_vec())])
-    }
-
     /// The attacker makes the last call in its sender's name, and names itself in all other addresses.
     pub(crate) fn impersonations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let call = Transaction { sender: self.attacker, ..self.last().clone() };
@@ -109,8 +32,7 @@ impl Ordinary {
     /// The attacker makes all calls, or first calls each open function for itself.
     pub(crate) fn takeovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let table = &lab.harness.calls;
-        let own = |call: &Transaction| super::calls::own(table, call, self.attacker);
-        let mut all = vec![Vec::from_iter(self.scenario.calls.iter().map(own))];
+        let mut all = vec![Vec::from_iter(self.scenario.calls.iter().map(|it| own(table, it, self.attacker)))];
         let last = Transaction { sender: self.attacker, ..self.last().clone() };
         // Twice, so that a claim of two steps works in either order.
         let open = Vec::from_iter(self.free_calls(lab).into_iter().filter(|it| it.call != last.call));

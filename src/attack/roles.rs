@@ -1,11 +1,10 @@
 //! [`Roles`] say what each function was seen to do: who may call it, whether it pays out, and which argument is its amount.
 
-use super::effects::is_user;
+use super::effects::{callee, is_user, moves_silently};
 use crate::{
     evm::{Executor, FailureKind, Outcome},
     experiment::Transfer,
     input::{CallId, CallTable, Field, Transaction, Type},
-    world::is_actor,
 };
 use alloy_primitives::{U256, map::HashMap};
 
@@ -39,7 +38,11 @@ impl Roles {
             return;
         }
         let transfers = || Transfer::all(&outcome.logs).filter(|it| !it.amount.is_zero());
-        let pays = || pays_ether || transfers().any(|it| !is_actor(it.from) && !it.from.is_zero());
+        let pays = || {
+            pays_ether
+                || transfers().any(|it| it.from != call.sender && before.has_code(it.from))
+                || moves_silently(table, callee(table, call), before, &seen.writes, &outcome.logs)
+        };
         let new = || Role { example: call.clone(), seen: 0, is_open: false, pays: false, amount: None };
         let role = self.0.entry(call.call).or_insert_with(new);
         role.seen = role.seen.saturating_add(1);

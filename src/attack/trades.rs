@@ -6,7 +6,7 @@ use super::{
     effects::{callee, has_effect, received, spent},
     exits::Position,
     lab::Lab,
-    operators::{Ordinary, UNIT},
+    ordinary::{Ordinary, UNIT},
 };
 use crate::{
     experiment::{Asset, Run, Scenario, Term, Transfer},
@@ -146,7 +146,10 @@ impl Ordinary {
         let gift = donation(table, asset, (self.attacker, contract), amount >> 1_usize)?;
         let around = [sized(lab, call, U256::ONE), gift, own(table, call, self.last().sender)];
         let earlier = self.run.records[..self.scenario.last()].iter();
-        let empty = earlier.filter(|it| lab.runner.ledger(it).entries().all(|it| it.0 != asset));
+        let empty = earlier.filter(|it| {
+            let ledger = lab.runner.ledger(it);
+            ledger.change(asset, self.attacker).is_positive() || ledger.entries().all(|it| it.0 != asset)
+        });
         Some(Scenario::new(self.scenario.start.clone(), empty.map(|it| it.transaction.clone()).chain(around).collect()))
     }
 }

@@ -49,7 +49,12 @@ impl Balances {
             // WETH9 mints and burns without a `Transfer` event.
             if holders.keys().all(|asset| asset.token() != Some(account)) && is_token(harness, after, account) {
                 let instances = harness.calls.instances().iter().map(|instance| instance.address);
-                let known = ACTORS.iter().map(|actor| actor.address).chain(instances).chain(after.created());
+                let known = ACTORS
+                    .iter()
+                    .map(|actor| actor.address)
+                    .chain(harness.world.people.iter().copied())
+                    .chain(instances)
+                    .chain(after.created());
                 holders.insert(Asset::Erc20(account), known.take(MAX_READS).collect());
             }
         }

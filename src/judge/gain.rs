@@ -5,7 +5,7 @@ use super::exploit::Exploit;
 use crate::{
     attack::{
         Lab, books,
-        calls::{by_outsider, is_named, then, variants, with_entries, with_word},
+        calls::{by_outsider, then, variants, with_entries, with_word},
         effects::{callee, is_of_token, is_plain, is_user, payer, received, spent},
         exits::ids,
         numbers,
@@ -13,7 +13,7 @@ use crate::{
     },
     experiment::{
         Intervention::{self, Drop, Repeat, Replace},
-        Law, Override, Run, Scenario, Select, Term, Transfer, magnitude,
+        Law, Override, Record, Run, Scenario, Select, Term, Transfer, magnitude,
     },
     input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
     world::is_actor,
@@ -42,13 +42,22 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
 
 fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Exploit> {
     let (table, attacker) = (&lab.harness.calls, scenario.calls.last()?.sender);
-    let from = scenario.calls.iter().position(|call| call.sender == attacker)?;
+    // The attacker may be given tokens and approve them first. The gain counts only its own calls.
+    let mut is_funding = |it: &Record| {
+        is_of_token(table, it.transaction.call) && lab.moves_assets(it) != (it.transaction.sender == attacker)
+    };
+    let from = found.run.records.iter().position(|it| it.transaction.sender == attacker && !is_funding(it))?;
+    let is_named = found
+        .run
+        .records
+        .iter()
+        .any(|it| it.transaction.sender != attacker && it.transaction.names(attacker, table) && !is_funding(it));
     let attack = &scenario.calls[from..];
     let is_fair = is_user(attacker)
         && attack.iter().all(|call| call.env == EnvStep::default() && (attack.len() == 1 || is_plain(table, call)))
         && scenario.calls[..from].iter().all(|call| is_plain(table, call))
         && found.run.records.iter().all(|it| it.succeeded())
-        && !is_named(table, scenario, attacker);
+        && !is_named;
     // An owner's setting may be an absurd price, but no price explains a refund.
     let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
         found.run.records.iter().all(|it| !lab.is_setting(it)).then_some(())?;

@@ -6,8 +6,9 @@ use crate::{
         Lab,
         books::{self, has_part},
         calls::{self, donation, is_named},
-        effects::{callee, is_entry, is_of_token, is_plain, received, spent},
+        effects::{callee, is_customer, is_entry, is_of_token, is_plain, received, spent},
         exits::Position,
+        numbers,
     },
     evm::selectors::APPROVE,
     experiment::{Asset, Intervention::Replace, Law, Query, Record, Run, Scenario, Term, Transfer},
@@ -50,7 +51,7 @@ fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_
     (is_stranger && shows(lab, &by_outsider(lab, &scenario))).then_some(scenario)
 }
 
-/// The last call moves what a deposit was credited with to another account, and the depositor can no longer withdraw it.
+/// The attacker gets what a deposit was credited with, or the funds behind it, and the depositor can no longer withdraw it.
 fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Exploit> {
     let (table, call, victim) = (&lab.harness.calls, &run.last().transaction, deposit.transaction.sender);
     let is_deposit =
@@ -58,17 +59,26 @@ fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Exploit> {
     let (asset, _) = is_deposit.then(|| spent(lab.runner.ledger(deposit), victim))??;
     let credits =
         deposit.before.changes(&deposit.after).into_iter().filter(|it| is_entry(it.1) && Some(it.0) != asset.token());
-    let debited = Vec::from_iter(credits.filter(|it| run.end().slot(it.0, it.1) < run.last().before.slot(it.0, it.1)));
-    let &(contract, slot, ..) = debited.iter().max_by_key(|it| books::is_keyed_by(victim, it.1, &run.preimages))?;
+    let credits = Some(Vec::from_iter(credits)).filter(|it| !it.is_empty())?;
+    let debited = credits.iter().filter(|it| run.end().slot(it.0, it.1) < run.last().before.slot(it.0, it.1));
+    let debited =
+        debited.max_by_key(|it| books::is_keyed_by(victim, it.1, &run.preimages)).filter(|_| call.names(victim, table));
     let takes = |lab: &mut Lab<'_>, run: &Run| {
         let (last, ledger) = (run.last(), lab.runner.ledger(run.last()));
         let attacker = last.transaction.sender;
-        let is_credited = books::changes(attacker, &last.before, run).iter().any(|(_, old, new)| new > old);
-        last.after.slot(contract, slot) < last.before.slot(contract, slot)
-            && (is_credited || received(ledger, attacker).is_some())
-            && last.transaction.names(victim, table)
+        let is_booked =
+            books::changes(attacker, &last.before, run).iter().any(|it| Some(it.0) != asset.token() && it.2 > it.1);
+        let paid = ledger.taken(asset, &[attacker]);
+        let is_taken = match debited {
+            Some(it) => last.after.slot(it.0, it.1) < last.before.slot(it.0, it.1) && (is_booked || !paid.is_zero()),
+            // A loan is booked, and the caller does not choose the size of a reward.
+            None => !is_booked && paid > U256::ONE && numbers(table, call).iter().any(|it| it.1 == paid),
+        };
+        is_taken
             && ledger.entries().all(|it| it.1 != victim || it.2.is_negative())
-            && run.records.iter().any(|it| it.transaction.sender == victim)
+            && run.records.iter().any(|it| {
+                it.succeeded() && (it.transaction.sender, it.transaction.call) == (victim, deposit.transaction.call)
+            })
     };
     let scenario = takes(lab, run).then(|| unasked(lab, run, victim, |it| std::ptr::eq(it, deposit)))??;
     let scenario = open_to_all(lab, scenario, takes)?;
@@ -83,7 +93,11 @@ fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Exploit> {
         lab.name(call.sender),
         asset.text(lab.harness, has)
     );
-    let law = Law::AtMost(Term::Number(before.end().slot(contract, slot)), Term::Stored(contract, slot));
+    let holding = Term::holding(asset, call.sender);
+    let law = match debited {
+        Some(it) => Law::AtMost(Term::Number(before.end().slot(it.0, it.1)), Term::Stored(it.0, it.1)),
+        None => Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, before.last())?)),
+    };
     let remedy = "Check that the caller owns the deposit, or has its owner's approval.";
     (has < had).then(|| Exploit::new(scenario, law, "anyone can take another account's deposit", loss, remedy))
 }
@@ -94,7 +108,10 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
     let is_foreign = |it: &Transfer| {
         let is_chosen =
             call.names(it.from, table) || it.asset == Asset::Erc721(table.main().address) && !is_deployer(it.from);
-        it.from != call.sender && is_actor(it.from) && is_chosen && !it.amount.is_zero()
+        it.from != call.sender
+            && (is_actor(it.from) || is_customer(lab.harness, it.from))
+            && is_chosen
+            && !it.amount.is_zero()
     };
     let Transfer { from: victim, asset, .. } = Transfer::all(&run.last().outcome.logs).find(is_foreign)?;
     // An account that answers a callback takes part.

@@ -12,9 +12,8 @@ use super::{
 };
 use crate::{
     attack::{
-        Lab,
+        Lab, Ordinary,
         effects::{has_effect, is_user},
-        operators::Ordinary,
     },
     evm::Status,
     experiment::Record,

@@ -12,11 +12,7 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    attack::{
-        Lab,
-        effects::is_user,
-        operators::{Ordinary, refusals},
-    },
+    attack::{Lab, Ordinary, effects::is_customer, operators::refusals},
     evm::{Branch, Edge, Instruments, Status},
     experiment::{Run, Scenario},
     input::CallId,
@@ -51,8 +47,8 @@ impl Oracle for BlockedExit {
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let seen = execution.observation();
-        if is_user(execution.call.sender)
-            && let Some((harness, function)) = called(execution)
+        if let Some((harness, function)) = called(execution)
+            && is_customer(harness, execution.call.sender)
             && (execution.outcome.status != Status::Success
                 || !seen.failures.is_empty()
                 || !execution.call.value.is_zero()
@@ -87,8 +83,9 @@ fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> 
         let ordinary = Ordinary::of(lab)?;
         first_exploit(lab, |lab| ordinary.donations(lab), liveness::judge).or_else(|| {
             let ordinary = lab.moves_assets(ordinary.run.last()).then(|| ordinary.realistic(lab))?;
-            first_exploit(lab, |lab| ordinary.front_runs(lab), liveness::judge)
-                .or_else(|| first_exploit(lab, |lab| ordinary.bank_runs(lab).unwrap_or_default(), solvency::judge))
+            first_exploit(lab, |lab| ordinary.front_runs(lab), liveness::judge).or_else(|| {
+                first_exploit(lab, |lab| ordinary.funded(lab).bank_runs(lab).unwrap_or_default(), solvency::judge)
+            })
         })
     })
 }

@@ -11,7 +11,10 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    attack::{Lab, operators::Ordinary},
+    attack::{
+        Lab, Ordinary,
+        effects::{is_customer, moves_silently},
+    },
     evm::{CallTarget, FailureKind, Instruments, Status},
     experiment::Transfer,
     input::{CallId, InstanceId, Parameter, Type},
@@ -58,8 +61,18 @@ impl Oracle for Profit {
                     .iter()
                     .any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
                 || Transfer::all(&outcome.logs).any(|it| it.asset.token() != Some(to))
+                || moves_silently(
+                    &harness.calls,
+                    to,
+                    execution.before(),
+                    &execution.observation().writes,
+                    &outcome.logs,
+                )
         };
-        if outcome.status != Status::Success || !is_actor(call.sender) || !moves_assets() {
+        if outcome.status != Status::Success
+            || !(is_actor(call.sender) || is_customer(harness, call.sender))
+            || !moves_assets()
+        {
             return;
         }
         // An attack of several calls may end with any function, so its violation is the contract's.
@@ -96,5 +109,5 @@ fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Exploit> {
             .or_else(|| first_exploit(lab, |lab| ordinary.single_calls(lab), gain::judge));
     }
     first_exploit(lab, |lab| ordinary.repetitions(lab), gain::endless_claim)
-        .or_else(|| first_exploit(lab, |lab| ordinary.trades(lab), gain::judge))
+        .or_else(|| first_exploit(lab, |lab| ordinary.funded(lab).trades(lab), gain::judge))
 }

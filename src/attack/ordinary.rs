@@ -1,0 +1,127 @@
+//! An [`Ordinary`] sequence is the start of each attack: a sampled one, without what no honest user would do.
+
+use super::{
+    calls::{call_of, donation, own, sized},
+    effects::{has_effect, is_plain, spent},
+    lab::Lab,
+};
+use crate::{
+    experiment::{
+        Intervention::{Insert, Replace},
+        Run, Scenario, magnitude, map_accounts,
+    },
+    input::{EnvStep, InstanceId, Transaction},
+    world::users,
+};
+use alloy_primitives::{Address, U256};
+
+/// One token with 18 decimals.
+pub(super) const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
+/// The bits of an amount that is neither rounding nor most of an account's funds. Heuristic.
+const REAL_BITS: std::ops::RangeInclusive<usize> = 16..=67;
+
+/// A sequence as honest users would run it, and an attacker who takes no part in it.
+pub(crate) struct Ordinary {
+    pub(crate) scenario: Scenario,
+    pub(crate) run: Run,
+    pub(crate) attacker: Address,
+}
+
+impl Ordinary {
+    /// The plain calls of the lab's sequence. Waiting and settings are left out as far as the last call allows.
+    pub(crate) fn of(lab: &mut Lab<'_>) -> Option<Self> {
+        let (table, mut scenario) = (&lab.harness.calls, lab.scenario().filter(|_| lab.may_search)?);
+        let last = scenario.calls.last().filter(|it| is_plain(table, it))?.sender;
+        let [other, .., attacker] = Vec::from_iter(users().filter(|user| *user != last))[..] else { return None };
+        scenario.calls.retain(|call| is_plain(table, call));
+        scenario
+            .calls
+            .iter_mut()
+            .for_each(|call| map_accounts(table, call, &|it| if it == attacker { other } else { it }));
+        let mut ordinary = Self { run: lab.success(&scenario, &[])?, scenario, attacker };
+        let at_once = ordinary.scenario.calls.iter().map(|it| Transaction { env: EnvStep::default(), ..it.clone() });
+        ordinary.prefer(lab, at_once.collect());
+        for drops_settings in [true, false] {
+            let earlier = ordinary.run.records[..ordinary.scenario.last()].iter();
+            let kept = earlier.filter(|it| has_effect(it) && !(drops_settings && lab.is_setting(it)));
+            let calls = kept.map(|it| it.transaction.clone()).chain([ordinary.last().clone()]).collect();
+            ordinary.prefer(lab, calls);
+        }
+        Some(ordinary)
+    }
+
+    /// The same with real amounts, if the last call moves dust or a fortune.
+    pub(crate) fn realistic(mut self, lab: &mut Lab<'_>) -> Self {
+        let most = lab.runner.ledger(self.run.last()).entries().map(|it| magnitude(it.2)).max();
+        if most.is_some_and(|it| !REAL_BITS.contains(&it.bit_len())) {
+            let resized = self.run.records.iter().map(|it| match lab.moves_assets(it) {
+                true => sized(lab, &it.transaction, UNIT),
+                false => it.transaction.clone(),
+            });
+            let mut calls = Vec::from_iter(resized);
+            // The last call may take an id, or all that its sender has.
+            if !self.prefer(lab, calls.clone()) {
+                calls[self.scenario.last()] = self.last().clone();
+                self.prefer(lab, calls);
+            }
+        }
+        self
+    }
+
+    /// The same where the attacker can copy the last sender's deposit. In a test's world it first needs the tokens and an approval.
+    pub(crate) fn funded(mut self, lab: &mut Lab<'_>) -> Self {
+        if let Some(fundings) = self.fundings(lab) {
+            let _ = fundings.into_iter().any(|calls| self.prefer(lab, calls));
+        }
+        self
+    }
+
+    /// The calls in which the depositor gives the attacker as much as it deposits: in addition, or as one half.
+    fn fundings(&self, lab: &mut Lab<'_>) -> Option<Vec<Vec<Transaction>>> {
+        let (table, holder) = (&lab.harness.calls, self.last().sender);
+        let (at, (asset, amount)) = self.run.records.iter().enumerate().rev().find_map(|(at, it)| {
+            let is_own = it.transaction.sender == holder && it.transaction.call.target == InstanceId::MAIN;
+            let stake = is_own.then(|| spent(lab.runner.ledger(it), holder))??;
+            (stake.0.token()? != table.main().address).then_some((at, stake))
+        })?;
+        let deposit = &self.scenario.calls[at];
+        let copy = Replace(0, vec![own(table, deposit, self.attacker)]);
+        lab.success(&self.run.records[at].scenario(), &[copy]).is_none().then_some(())?;
+        let spender = vec![table.main().address.into(), U256::MAX.into()];
+        let approval = call_of(table, (self.attacker, asset.token()?), "approve(address,uint256)", spender)?;
+        let shares = [(amount, deposit.clone()), (amount >> 1, sized(lab, deposit, amount >> 1))].into_iter().map(
+            |(share, deposit)| {
+                let calls = vec![donation(table, asset, (holder, self.attacker), share)?, approval.clone(), deposit];
+                Some(lab.vary(&self.scenario, &[Replace(at, calls)]).calls)
+            },
+        );
+        shares.collect()
+    }
+
+    /// Takes other calls if the last one still does as much.
+    fn prefer(&mut self, lab: &mut Lab<'_>, calls: Vec<Transaction>) -> bool {
+        let other = Scenario::new(self.scenario.start.clone(), calls);
+        let Some(run) = (other.calls != self.scenario.calls).then(|| lab.success(&other, &[])).flatten() else {
+            return false;
+        };
+        let [was, is] = [&self.run, &run].map(|it| (lab.moves_assets(it.last()), has_effect(it.last())));
+        if is >= was {
+            (self.scenario, self.run) = (other, run);
+        }
+        is >= was
+    }
+
+    pub(crate) fn last(&self) -> &Transaction {
+        &self.run.last().transaction
+    }
+
+    /// The scenario with other calls in the place of the last one.
+    pub(super) fn instead(&self, lab: &Lab<'_>, calls: &[Transaction]) -> Scenario {
+        lab.vary(&self.scenario, &[Replace(self.scenario.last(), calls.to_vec())])
+    }
+
+    /// The scenario with other calls before the last one.
+    pub(super) fn behind(&self, lab: &Lab<'_>, calls: &[Transaction]) -> Scenario {
+        lab.vary(&self.scenario, &[Insert(self.scenario.last(), calls.to_vec())])
+    }
+}
