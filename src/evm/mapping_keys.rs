@@ -8,7 +8,10 @@ use super::{
 use crate::code::{ProgramId, Programs, Stage};
 use alloy_primitives::{Address, Bytes, U256, keccak256, map::HashMap};
 use revm::{Journal, state::EvmState};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 /// The most hashes that are kept of one transaction. Heuristic.
 const MAX_HASHES: usize = 1 << 20;
@@ -23,8 +26,9 @@ const MAX_CACHED: usize = 256;
 
 #[derive(Debug, Default)]
 pub(super) struct Keys {
-    /// The hashes of the transaction, with their inputs.
-    preimages: BTreeMap<U256, Bytes>,
+    /// The hashes of the transaction, each with its part of `inputs`. One buffer saves an allocation for each hash.
+    preimages: BTreeMap<U256, Range<usize>>,
+    inputs: Vec<u8>,
     /// By program and mapping, the slots of the keys whose hash the optimizer may have computed.
     constant: HashMap<(ProgramId, U256), BTreeMap<U256, Bytes>>,
 }
@@ -32,11 +36,15 @@ pub(super) struct Keys {
 impl Keys {
     pub(super) fn begin(&mut self) {
         self.preimages.clear();
+        self.inputs.clear();
     }
 
     pub(super) fn hashed(&mut self, hash: U256, input: &[u8]) {
         if input.len() >= 32 && self.preimages.len() < MAX_HASHES {
-            self.preimages.entry(hash).or_insert_with(|| Bytes::copy_from_slice(input));
+            self.preimages.entry(hash).or_insert_with(|| {
+                self.inputs.extend_from_slice(input);
+                self.inputs.len() - input.len()..self.inputs.len()
+            });
         }
     }
 
@@ -47,11 +55,16 @@ impl Keys {
         new.filter_map(|(slot, _)| Some((*slot, self.path(*slot)?))).collect()
     }
 
+    /// The input of the hash that a slot belongs to.
+    fn input(&self, slot: U256) -> Option<&[u8]> {
+        Some(&self.inputs[below(&self.preimages, slot)?.clone()])
+    }
+
     fn path(&self, mut slot: U256) -> Option<MappingPath> {
         let mut path = Vec::new();
-        while let Some(input) = below(&self.preimages, slot).filter(|_| path.len() < MAX_DEPTH) {
+        while let Some(input) = self.input(slot).filter(|_| path.len() < MAX_DEPTH) {
             slot = U256::from_be_slice(&input[input.len() - 32..]);
-            path.push((slot, input.slice(..input.len() - 32)));
+            path.push((slot, Bytes::copy_from_slice(&input[..input.len() - 32])));
         }
         (!path.is_empty()).then(|| path.into())
     }
@@ -102,7 +115,7 @@ impl Keys {
 
 /// The slot of the state variable that a slot belongs to, if the hashes of the transaction show it.
 pub(super) fn root_of(keys: Option<&Keys>, slot: U256) -> Option<U256> {
-    let parent = |slot: &U256| Some(U256::from_be_bytes(*below(&keys?.preimages, *slot)?.last_chunk::<32>()?));
+    let parent = |slot: &U256| Some(U256::from_be_bytes(*keys?.input(*slot)?.last_chunk::<32>()?));
     std::iter::successors(Some(slot), parent).take(MAX_DEPTH).find(|slot| !is_hashed(*slot))
 }
 
@@ -111,6 +124,6 @@ fn is_hashed(slot: U256) -> bool {
 }
 
 /// The entry of the hash that a slot belongs to.
-fn below(hashes: &BTreeMap<U256, Bytes>, slot: U256) -> Option<&Bytes> {
+fn below<T>(hashes: &BTreeMap<U256, T>, slot: U256) -> Option<&T> {
     hashes.range(..=slot).next_back().filter(|(hash, _)| (slot - **hash).bit_len() <= OFFSET_BITS).map(|(_, it)| it)
 }

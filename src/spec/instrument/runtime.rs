@@ -56,7 +56,9 @@ function {prefix}$bytes(uint256 hook$, bytes memory b$) private view returns (by
     assembly {safe}{{ pop(staticcall(hook$, {address}, add(b$, 32), mload(b$), add(b$, 32), mload(b$))) }}
     return b$;
 }}
-function {prefix}$fork(uint256 hook$) private view returns (bool) {{ return {prefix}$hook(hook$, 0, 0) == {FORKED}; }}
+function {prefix}$fork(uint256 hook$) private view returns (bool r$) {{
+    assembly {safe}{{ r$ := eq(staticcall(hook$, {address}, 0, 0, 0, 0), {FORKED}) }}
+}}
 {pure}"
         )
     }
