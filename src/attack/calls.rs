@@ -6,18 +6,16 @@ use super::{
     roles::{ID_BITS, numbers},
 };
 use crate::{
-    experiment::{Asset, Scenario, map_accounts},
+    experiment::{Asset, OUTSIDER, Scenario, map_accounts},
     input::{CallId, CallTable, EnvStep, Field, FunctionKind, Transaction, Type, Value, takes_signature},
     world::{is_actor, is_deployer},
 };
-use alloy_primitives::{Address, U256, address, keccak256};
+use alloy_primitives::{Address, U256, keccak256};
 
 /// The most arguments of a call that are varied. Heuristic.
 const MAX_VARIED: usize = 12;
 /// The most arguments that are tried as the amount, while it is not known. Heuristic.
 const MAX_GUESSES: usize = 2;
-/// An account that no sequence names.
-pub(crate) const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
 
 /// Whether another sender passes the attacker's address, which may be a gift or an approval.
 pub(crate) fn is_named(table: &CallTable, scenario: &Scenario, attacker: Address) -> bool {

@@ -1,13 +1,13 @@
 //! Closes an account's position: finds the call that pays it most, from the numbers that its own calls left in storage.
 
 use super::{
-    calls::{OUTSIDER, addressed, amount_fields, moves, with_word},
+    calls::{addressed, amount_fields, moves, with_word},
     effects::{is_entry, received},
     lab::Lab,
     roles::{ID_BITS, numbers},
 };
 use crate::{
-    experiment::{Asset, Intervention, Ledger, Override, Record, Run, Scenario, Term, magnitude},
+    experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Scenario, Term, magnitude},
     input::{EnvStep, InstanceId, Transaction, Value},
     world::INITIAL_BALANCE,
 };

@@ -2,7 +2,7 @@
 
 use super::{
     books,
-    calls::{addressed, donation, moves, own, sent_by, sized, then, variants},
+    calls::{addressed, call_of, donation, moves, own, sent_by, sized, then, variants},
     effects::{is_user, received, spent},
     exits::Position,
     lab::Lab,
@@ -27,6 +27,23 @@ impl Ordinary {
         let call = Transaction { sender: self.attacker, ..self.last().clone() };
         let calls = addressed(&lab.harness.calls, &call, self.last().sender).into_iter().chain([call]);
         calls.map(|it| self.instead(lab, &[it])).collect()
+    }
+
+    /// If the last call passes one argument on to an address in another: the attacker makes it approve each token.
+    pub(crate) fn forwarded_approvals(&self, lab: &Lab<'_>) -> Vec<Scenario> {
+        let (table, arguments) = (&lab.harness.calls, &self.last().arguments);
+        let forwarded = self.run.calls.iter().filter(|it| it.depth > 0 && it.kind == CallKind::Call).find_map(|node| {
+            let target = arguments.iter().rposition(|it| it.as_address() == Some(node.target))?;
+            Some((target, arguments.iter().position(|it| it.as_bytes() == Some(&node.input))?))
+        });
+        let attacks = table.deployed().filter_map(|(_, token)| {
+            let ((target, data), spender) = (forwarded?, vec![self.attacker.into(), U256::MAX.into()]);
+            let approval = call_of(table, (self.attacker, token.address), "approve(address,uint256)", spender)?;
+            let mut call = sized(lab, &own(table, self.last(), self.attacker), U256::ZERO);
+            (call.arguments[target], call.arguments[data]) = (token.address.into(), approval.calldata(table).into());
+            Some(self.instead(lab, &[call]))
+        });
+        attacks.collect()
     }
 
     /// The attacker makes all calls, or first calls each open function for itself.

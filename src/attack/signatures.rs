@@ -1,19 +1,35 @@
 //! The operators on a signed call: use it again, in another encoding, or after its signer has changed its mind.
 
-use super::calls::{then, variants};
+use super::{
+    calls::{donation, sized, then, variants},
+    effects::callee,
+    lab::Lab,
+    ordinary::UNIT,
+};
 use crate::{
     evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror},
-    experiment::Scenario,
+    experiment::{Asset, Intervention::Replace, Scenario, Transfer},
     input::{CallTable, EnvStep, Transaction, Value},
+    world::World,
 };
 use alloy_primitives::U256;
 
-/// The scenario followed by each replay of its last call.
-pub(crate) fn replays(table: &CallTable, scenario: &Scenario) -> Vec<Scenario> {
+/// The scenario whose last call asks for a real amount, of a contract that can pay it several times.
+pub(crate) fn with_funds(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Scenario> {
+    let (table, run) = (&lab.harness.calls, lab.runner.run(scenario)?);
+    let (call, contract) = (&run.last().transaction, callee(table, &run.last().transaction));
+    let asset =
+        Transfer::all(&run.last().outcome.logs).find(|it| it.from == contract).map_or(Asset::Ether, |it| it.asset);
+    let funds = donation(table, asset, (World::owner(), contract), UNIT << 2)?;
+    Some(lab.vary(scenario, &[Replace(scenario.last(), vec![funds, sized(lab, call, UNIT)])]))
+}
+
+/// The scenario followed by each replay of its last call. A grant takes effect again only after it was revoked.
+pub(crate) fn replays(table: &CallTable, scenario: &Scenario, is_grant: bool) -> Vec<Scenario> {
     let again = Transaction { env: EnvStep::default(), ..scenario.calls[scenario.last()].clone() };
     let mut encodings = vec![again.clone(), reencoded(&again, &toggle_compact), reencoded(&again, &|it| mirror(it))];
     encodings.dedup();
-    let revocations = variants(table, &again).map(|it| vec![it, again.clone()]);
+    let revocations = variants(table, &again).filter(|_| is_grant).map(|it| vec![it, again.clone()]);
     encodings.into_iter().map(|it| vec![it]).chain(revocations).map(|it| then(scenario, &it)).collect()
 }
 

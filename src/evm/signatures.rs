@@ -3,6 +3,7 @@
 
 use super::cheatcodes::keys::{Signed, account_of};
 use alloy_primitives::{Address, B256, U256};
+use dashmap::DashMap;
 use k256::ecdsa::SigningKey;
 use std::sync::LazyLock;
 
@@ -18,6 +19,15 @@ pub(crate) const PLACEHOLDER_V: u8 = 27;
 const MIRRORED: u8 = u8::MAX;
 /// Signatures in one transaction at most. Heuristic.
 const MAX_SIGNATURES: usize = 8;
+
+/// The most signatures that are cached. Heuristic.
+const MAX_CACHED: usize = 4_096;
+
+/// The parity, `r` and `s` of a signature.
+type Parts = (bool, U256, U256);
+
+/// Recent signatures, by signer and digest.
+static SIGNED: LazyLock<DashMap<(Address, B256), Parts>> = LazyLock::new(DashMap::new);
 
 /// An account whose private key is known.
 #[derive(Debug)]
@@ -42,6 +52,20 @@ pub(crate) static SIGNERS: LazyLock<[Signer; 3]> = LazyLock::new(|| {
 impl Signer {
     pub(crate) fn at(address: Address) -> Option<&'static Self> {
         SIGNERS.iter().find(|signer| signer.address == address)
+    }
+
+    /// Signing costs as much as many transactions, and replays sign the same digests.
+    fn sign(&self, digest: B256) -> Option<Parts> {
+        let key = (self.address, digest);
+        if let Some(known) = SIGNED.get(&key) {
+            return Some(*known);
+        }
+        let Signed { is_odd, r, s } = Signed::of(&self.key, digest).ok()?;
+        if SIGNED.len() >= MAX_CACHED {
+            SIGNED.clear();
+        }
+        SIGNED.insert(key, (is_odd, r, s));
+        Some((is_odd, r, s))
     }
 
     /// The signer of the placeholder that these bytes start with.
@@ -132,7 +156,7 @@ impl Signatures {
         let mut data = calldata.to_vec();
         for (placeholder, digest) in captured {
             let Some(signer) = Signer::of_placeholder(&placeholder[..]) else { continue };
-            let Ok(Signed { is_odd, r, s }) = Signed::of(&signer.key, digest) else { continue };
+            let Some((is_odd, r, s)) = signer.sign(digest) else { continue };
             let is_mirrored = is_mirrored(&placeholder[..]);
             let order = U256::from_be_slice(&(-k256::Scalar::ONE).to_bytes()) + U256::ONE;
             let (is_odd, s) = if is_mirrored { (!is_odd, order - s) } else { (is_odd, s) };

@@ -7,9 +7,11 @@ use crate::{
     harness::Harness,
     world::ACTORS,
 };
-use alloy_primitives::{Address, B256, Log, U256, hex};
+use alloy_primitives::{Address, B256, Log, U256, address, hex};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// An account that no sequence names.
+pub(crate) const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
 /// Gas for one `balanceOf`. Heuristic: enough for a rebasing token behind a proxy.
 const READ_GAS: u64 = 300_000;
 /// Assets per transaction, and holders per asset, that are read at most. Heuristic.
@@ -52,6 +54,7 @@ impl Balances {
                 let known = ACTORS
                     .iter()
                     .map(|actor| actor.address)
+                    .chain([OUTSIDER])
                     .chain(harness.world.people.iter().copied())
                     .chain(instances)
                     .chain(after.created());

@@ -15,7 +15,7 @@ mod stub;
 
 pub(crate) use self::{
     accounting::{Books, Movement, Rule},
-    balances::Balances,
+    balances::{Balances, OUTSIDER},
     conformance::Conformance,
     intervention::{Amounts, Intervention, Override, Scenario, Select, map_accounts, map_amounts},
     law::{Law, Query, Term},

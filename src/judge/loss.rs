@@ -193,14 +193,14 @@ fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<Exp
 }
 
 /// The contract forwards the attacker's `approve` call to a token that it manages.
-pub(crate) fn forced_approval(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
+pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let last = lab.success(scenario, &[])?;
     let (table, record) = (&lab.harness.calls, last.last());
     let (call, contract) = (&record.transaction, callee(table, &record.transaction));
     let (token, spender) = record.outcome.logs.iter().find_map(|log| match *log.topics() {
         [APPROVAL, owner, spender] if owner == contract.into_word() => Some((log.address, Address::from_word(spender))),
         _ => None,
     })?;
-    let scenario = lab.scenario()?;
     // A plain forwarder holds no funds, and knows no token.
     let is_managed = has_part(&scenario.start.code(contract), &token[..])
         || scenario.start.words(contract).any(|word| has_part(&word.to_be_bytes::<32>(), &token[..]));
@@ -220,7 +220,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> 
     let approves = |lab: &mut Lab<'_>, scenario: &Scenario| {
         lab.success(scenario, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
     };
-    let scenario = scenario.minimized(|it| approves(lab, it));
+    let scenario = scenario.clone().minimized(|it| approves(lab, it));
     let is_alone = scenario
         .calls
         .iter()

@@ -47,7 +47,7 @@ impl SignedRun {
     }
 
     /// The changes to the signer's own entries, such as an allowance or a delegate.
-    fn grants(&self) -> Vec<(Address, U256, U256, U256)> {
+    pub(crate) fn grants(&self) -> Vec<(Address, U256, U256, U256)> {
         let (Self { run, approvals }, mut changes) = (self, self.run.last().before.changes(self.run.end()));
         let is_own = |slot: &U256| is_keyed_by(approvals[0].0, *slot, &run.preimages);
         let outer = |slot: &U256| {

@@ -59,7 +59,7 @@ impl Oracle for AccessControl {
                 .into_iter()
                 .find_map(|judge| judge(lab, &scenario)))
             .or_else(|| loss::forced_loan(lab, &run))
-            .or_else(|| loss::forced_approval(lab, &run)),
+            .or_else(|| loss::forced_approval(lab, &scenario)),
             false => privilege::origin_check(lab, &run),
         };
         Some(shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| search(lab, run.last()))?.weight(trial))
@@ -68,11 +68,13 @@ impl Oracle for AccessControl {
 
 /// Tries to make an ordinary call without the right to, or to profit from it.
 fn search(lab: &mut Lab<'_>, last: &Record) -> Option<Exploit> {
-    let ordinary = has_effect(last).then(|| Ordinary::of(lab))??;
+    let ordinary = (has_effect(last) || last.transaction.arguments.iter().any(|it| it.as_bytes().is_some()))
+        .then(|| Ordinary::of(lab))??;
     let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {
         first_exploit(lab, |lab| ordinary.takeovers(lab), privilege::judge)
     } else {
         first_exploit(lab, |lab| ordinary.impersonations(lab), loss::judge)
+            .or_else(|| first_exploit(lab, |lab| ordinary.forwarded_approvals(lab), loss::forced_approval))
     };
     taken.or_else(|| match lab.moves_assets(last) {
         true => first_exploit(lab, |lab| ordinary.realistic(lab).front_runs(lab), settings::abuse),

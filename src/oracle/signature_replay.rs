@@ -11,11 +11,16 @@ use super::{
     weight::Weight,
 };
 use crate::{
-    attack::{effects::is_user, signatures::replays},
+    attack::{
+        Lab,
+        effects::is_user,
+        signatures::{replays, with_funds},
+    },
     evm::Status,
+    experiment::Scenario,
     input::{CallId, CallTable},
     judge::{
-        first_exploit,
+        Exploit, first_exploit,
         signatures::{SignedRun, twice, unbound, uncovered, zero_signer},
     },
     project::Level,
@@ -58,11 +63,16 @@ impl Oracle for SignatureReplay {
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (scenario, lab) = (trial.scenario()?, &mut trial.lab);
-        let exploit = zero_signer(lab, &scenario).or_else(|| {
-            let signed = SignedRun::needed(lab, &scenario)?;
-            (twice(lab, &scenario).or_else(|| first_exploit(lab, |lab| replays(&lab.harness.calls, &scenario), twice)))
-                .or_else(|| [uncovered, unbound].into_iter().find_map(|judge| judge(lab, &scenario, &signed)))
-        })?;
-        Some(exploit.weight(trial))
+        let found = zero_signer(lab, &scenario).or_else(|| misuse(lab, &scenario));
+        let is_harmless = lab.may_search && found.as_ref().is_none_or(|it| it.caveat.is_some());
+        let funded = is_harmless.then(|| with_funds(lab, &scenario)).flatten().and_then(|it| misuse(lab, &it));
+        Some(found.into_iter().chain(funded).min_by_key(|it| it.caveat.is_some())?.weight(trial))
     }
+}
+
+fn misuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let signed = SignedRun::needed(lab, scenario)?;
+    let replays = |lab: &mut Lab<'_>| replays(&lab.harness.calls, scenario, !signed.grants().is_empty());
+    (twice(lab, scenario).or_else(|| first_exploit(lab, replays, twice)))
+        .or_else(|| [uncovered, unbound].into_iter().find_map(|judge| judge(lab, scenario, &signed)))
 }

@@ -136,17 +136,17 @@ fn arithmetic_that_needs_a_stand_ins_numbers_is_information() {
 
 #[test]
 fn the_books_of_the_attackers_own_token_are_no_gain() {
-    let loud = |entry: &str| {
+    let is_gain = |entry: &str| {
         let mut sandbox = Sandbox::single(&format!(
             "interface IToken {{ function balanceOf(address) external returns (uint256); function transfer(address, uint256) external; }}
             contract A {{ mapping(address => uint256) paid; mapping(address => mapping(address => uint256)) paidTo;
                 function pay(IToken token) external {{
                     uint256 due = 5 - {entry}; require(due > 0); token.transfer(msg.sender, due); {entry} += due; }} }}"
         ));
-        told::findings(&mut sandbox).contains("error[reentrancy]")
+        told::findings(&mut sandbox).contains("re-entered for a gain")
     };
     assert_eq!(
-        ["paid[address(token)]", "paidTo[address(token)][msg.sender]", "paid[msg.sender]"].map(loud),
+        ["paid[address(token)]", "paidTo[address(token)][msg.sender]", "paid[msg.sender]"].map(is_gain),
         [false, false, true]
     );
 }
@@ -192,4 +192,31 @@ fn stored_randomness_is_a_warning_once_it_decides_a_payout() {
     let related: Vec<_> =
         found.related().iter().map(|((source, span), _)| span.text(&build.source(*source).text)).collect();
     assert_eq!((found.level.name(), related), ("warning", vec!["block.number"]));
+}
+
+#[test]
+fn a_reentrant_gain_is_an_error_only_if_it_can_be_cashed_in() {
+    let source = |more: &str| {
+        format!("contract A {{ uint count; mapping(address => uint) kept; {more}
+            function run() external payable {{ count++; (bool ok,) = msg.sender.call{{value: msg.value}}(''); require(ok); kept[msg.sender] += count; }} }}")
+    };
+    let cash = "function take() external { uint n = kept[msg.sender]; kept[msg.sender] = 0; payable(msg.sender).transfer(n); }";
+    check(&source(""), "alice: run{value: 2}()", "information[reentrancy]", "it may be a debt or a count.");
+    check(&source(cash), "alice: run{value: 2}()", "error[reentrancy]", "");
+}
+
+#[test]
+fn a_compiler_check_needs_a_call_that_changed_its_operand() {
+    let source = "contract A { bool isOpen; uint[] list; uint last; function open() external { isOpen = true; }
+        function pick(uint at) external { require(isOpen); last = list[at]; } }";
+    check(source, "open(); pick(0)", "information[compiler-check]", "no earlier call changed the failing operand.");
+    let source = "interface IFeed { function all() external view returns (uint[] memory); }
+        contract A { IFeed feed; bool isOpen; uint last; constructor(IFeed it) { feed = it; } function open() external { isOpen = true; }
+            function pick() external { require(isOpen); last = feed.all()[0]; } }";
+    check(
+        source,
+        "open(); feed.all() returns []; pick()",
+        "information[compiler-check]",
+        "add the real contract to `[world]`.",
+    );
 }

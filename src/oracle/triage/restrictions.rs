@@ -2,10 +2,10 @@
 
 use crate::{
     attack::{
-        calls::{OUTSIDER, call_of, sized, template},
+        calls::{call_of, sized, template},
         effects::is_user,
     },
-    experiment::{Intervention::Insert, Law, Query, Record, Run, Scenario, Term, Transfer},
+    experiment::{Intervention::Insert, Law, OUTSIDER, Query, Record, Run, Scenario, Term, Transfer},
     input::{FunctionKind, Transaction, takes_signature},
     judge::Exploit,
     oracle::trial::Trial,
