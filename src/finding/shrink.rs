@@ -11,6 +11,7 @@ mod attempt;
 mod caller;
 mod functions;
 mod hashed;
+mod items;
 mod large;
 mod nested;
 mod passes;

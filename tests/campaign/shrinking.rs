@@ -50,6 +50,11 @@ fn sequences_are_short_and_simple() {
             "contract A { function f(string calldata s) external pure { assert(bytes(s).length == 0); } }",
             "3: assertion can fail: f(\"\\0\")",
         ),
+        // The item that matters need not be the first of the array that was found.
+        (
+            "contract A { function f(uint8[] calldata xs) external pure { if (xs.length > 0) assert(xs[xs.length - 1] != 77); } }",
+            "3: assertion can fail: f([77])",
+        ),
         // Calls that are not needed are left out; what they counted up is counted down elsewhere.
         (
             "contract A { uint256 n; function up() external { n++; } function f(uint256 x) external view { assert(x != n || x == 0); } }",

@@ -11,7 +11,7 @@ enum Pass {
     Call(fn(&mut Attempt<'_>, usize)),
 }
 
-const PASSES: [Pass; 18] = [
+const PASSES: [Pass; 19] = [
     Pass::Setup(|it| it.drop_unused_instances()),
     Pass::Sequence(|it| it.drop_test_steps()),
     Pass::Sequence(|it| it.drop_calls()),
@@ -28,6 +28,7 @@ const PASSES: [Pass; 18] = [
     Pass::Sequence(|it| it.name_first_functions()),
     Pass::Sequence(|it| it.order_calls()),
     Pass::Call(|it, call| it.simplify_call(call)),
+    Pass::Call(|it, call| it.drop_items(call)),
     Pass::Call(|it, call| it.simplify_nested(call)),
     Pass::Setup(|it| it.simplify_setup()),
 ];
