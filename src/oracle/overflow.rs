@@ -94,6 +94,8 @@ impl Oracle for Overflow {
             return None;
         } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
+        } else if caveats::needs_lying_token(trial, violation) {
+            trial.lower(Level::Information, "it needs a token of the attacker that misreports its balances");
         } else {
             caveats::arbitrary_numbers(trial, violation);
         }

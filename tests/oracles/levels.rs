@@ -220,3 +220,14 @@ fn a_compiler_check_needs_a_call_that_changed_its_operand() {
         "add the real contract to `[world]`.",
     );
 }
+
+#[test]
+fn an_overflow_in_the_books_of_a_lying_token_is_information() {
+    let found = told::findings(&mut Sandbox::single(
+        "contract A { mapping(address => uint) seen; mapping(address => uint) fresh;
+            function sync(address it) external {
+                (, bytes memory said) = it.staticcall(abi.encodeWithSelector(0x70a08231, this)); uint held = abi.decode(said, (uint));
+                unchecked { fresh[it] = held - seen[it]; } seen[it] = held; } }",
+    ));
+    assert!(found.starts_with("information[overflow]") && found.contains("misreports its balances"), "{found}");
+}

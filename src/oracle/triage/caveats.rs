@@ -5,7 +5,7 @@ use crate::{
     attack::{books::has_part, calls::sent_by},
     code::Stage,
     compile::NodeKind,
-    evm::signatures::SIGNERS,
+    evm::{selectors::BALANCE_OF, signatures::SIGNERS},
     experiment::{Intervention, Override, Record, Scenario, map_amounts},
     harness::Action,
     input::{CallId, Deed, Field, FunctionKind, Parameter, Reaction, Sequence, Transaction, Type, Value},
@@ -113,6 +113,14 @@ pub(in crate::oracle) fn names_own_contract(trial: &Trial<'_>) -> bool {
         matches!(field.leaf(function), Some(Type::Contract { .. })) && is_actor(account) && has_code
     };
     call.words(table).iter().any(is_own)
+}
+
+/// Whether the violation needs a call that reads a balance from an attacker's contract, which may report any.
+pub(in crate::oracle) fn needs_lying_token(trial: &mut Trial<'_>, violation: &Violation) -> bool {
+    let scenario = trial.has_reaction().then(|| trial.minimal(violation)).flatten();
+    let Some(run) = scenario.and_then(|it| trial.runner.run(&it)) else { return false };
+    let mut calls = run.records.iter().filter_map(|it| trial.runner.run(&it.scenario())).flat_map(|it| it.calls);
+    calls.any(|it| is_actor(it.target) && it.selector() == Some(BALANCE_OF))
 }
 
 /// Whether the last call carries a signature, in a world whose setup or deployer gave a signer a role.
