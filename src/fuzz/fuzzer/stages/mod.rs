@@ -19,6 +19,7 @@ mod repay;
 mod replay;
 mod search;
 mod seed;
+mod sign;
 mod stage;
 mod unblock;
 mod uninitialized;
@@ -44,6 +45,7 @@ impl Stages {
             ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
             ("rehearsed", Box::new(rehearsed::Rehearsed::default())),
             ("uninitialized", Box::new(uninitialized::Uninitialized::default())),
+            ("sign", Box::new(sign::Sign::of(cx))),
             ("redeploy", Box::new(deploy::Redeploy)),
             ("answer", Box::new(answer::Answer)),
             ("pay-in", Box::new(pay_in::PayIn)),
