@@ -1,10 +1,10 @@
-//! An [`Interference`] compares a victim's call with and without the calls of an unprivileged account.
+//! An [`Interference`] compares a victim's call with and without the calls of another account.
 
 use crate::{
     attack::{
         Lab,
         calls::is_named,
-        effects::{dust, is_plain, is_user},
+        effects::{dust, is_plain},
     },
     experiment::{Asset, Intervention::Drop, Law, Record, Run, Scenario, Select, Term, magnitude},
 };
@@ -28,7 +28,7 @@ impl Interference {
         let attacker = scenario.calls.iter().rfind(|it| it.sender != victim)?.sender;
         let positions = Vec::from_iter((0..scenario.last()).filter(|at| scenario.calls[*at].sender == attacker));
         let is_fair = !is_named(table, scenario, attacker) && scenario.calls.iter().all(|it| is_plain(table, it));
-        let run = (is_fair && (is_user(attacker) || is_user(victim))).then(|| lab.runner.run(scenario))??;
+        let run = is_fair.then(|| lab.runner.run(scenario))??;
         let is_free = positions.iter().map(|at| &run.records[*at]).all(|it| {
             it.succeeded()
                 && it.transaction.env == Default::default()

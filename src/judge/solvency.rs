@@ -31,6 +31,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
         let (call, ledger) = (&record.transaction, lab.runner.ledger(record));
         has_deposit |= call.sender == victim
             && !is_of_token(table, call.call)
+            && ledger.change(asset, contract).is_positive()
             && spent(ledger, victim).is_some_and(|it| it.0 == asset);
         let is_payout = ledger.change(asset, contract).is_negative();
         if lab.is_setting(record) && !is_payout || is_payout && !lab.pays_claim(record, asset) {
