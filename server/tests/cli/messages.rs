@@ -109,3 +109,36 @@ fn failing_tests_are_grouped_by_their_cause() {
     assert_eq!(report.matches("test fails").count(), 1, "{report}");
     assert!(report.contains("likely cause of 3 failing tests: `A.add`") && !report.contains('✓'), "{report}");
 }
+
+#[test]
+fn code_that_the_set_up_of_passing_tests_runs_is_no_likely_cause() {
+    let project = project(
+        "contract A { uint public total; constructor(uint start) { total = start; }
+            function add(uint8 amount) external { total += amount / 2; } }",
+    );
+    project.write(
+        "test/A.t.sol",
+        &format!(
+            "{PRAGMA}import '../src/A.sol'; contract ATest {{ A a; function setUp() public {{ a = new A(0); }}
+            function test_zero() public {{ a.add(0); require(a.total() == 0); }}
+            function test_new() public view {{ require(a.total() == 0); }}
+            function test_own() public {{ A b = new A(1); b.add(2); require(b.total() == 3); }} }}"
+        ),
+    );
+    let report = fuzz(&project);
+    assert!(report.contains("likely cause of 1 failing test: `A.add`"), "{report}");
+}
+
+#[test]
+fn an_attack_that_runs_out_of_budget_is_inconclusive() {
+    let burner = |at| {
+        format!(
+            "function f{at}(uint, uint) external {{ if (address(this).balance > 0) assembly {{ mstore(0xffffffff, 1) }} }}"
+        )
+    };
+    let report = fuzz(&project(&format!(
+        "contract A {{ mapping(address => uint) saved; function put() external payable {{ saved[msg.sender] += msg.value; }} {} }}",
+        String::from_iter((0..100).map(burner))
+    )));
+    assert!(report.contains("on `A.put` ran out of budget") && !report.contains('✓'), "{report}");
+}

@@ -61,7 +61,7 @@ pub(in crate::fuzz) fn judge_tests(
     if list.iter().any(|test| !test.suspects.run.is_empty()) {
         let passing = runs.iter().zip(&list).filter(|(_, it)| it.verdict.status == TestStatus::Passed && !it.is_stale);
         let passing = passing.filter_map(|(run, _)| run.as_ref());
-        let passing = Vec::from_iter(passing.map(|(session, run)| functions(session, &run.blocks, outlines)));
+        let passing = Vec::from_iter(passing.map(|(session, run)| with_set_up(session, run, outlines)));
         rank(&mut list, &passing);
     }
     Tests { list, build: Some(build) }
@@ -90,15 +90,20 @@ fn suspect(test: &mut Test, run: Option<&(&Session, TestRun)>, history: &mut His
     if run.finding.as_ref().is_some_and(|finding| finding.ignored.is_some()) {
         return;
     }
-    let ran = functions(session, &run.blocks, outlines);
     if !edited.is_empty() {
-        let in_set_up = session.shared.successes().in_set_up.blocks.clone();
-        let all = &ran | &functions(session, &in_set_up, outlines);
+        let all = with_set_up(session, run, outlines);
         // The optimizer may leave no trace of an edited function.
         test.suspects.edited = if edited.is_disjoint(&all) { (*edited).clone() } else { &*edited & &all };
     } else {
-        test.suspects.run = ran;
+        test.suspects.run = functions(session, &run.blocks, outlines);
     }
+}
+
+/// The production functions that ran in a test or in its `setUp()`.
+fn with_set_up(session: &Session, run: &TestRun, outlines: &Outlines) -> Functions {
+    let mut blocks = session.shared.successes().in_set_up.blocks.clone();
+    blocks.merge(&run.blocks);
+    functions(session, &blocks, outlines)
 }
 
 /// The production functions that ran in these blocks.
