@@ -125,6 +125,8 @@ fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
             fallback() external { (bool ok,) = code.delegatecall(msg.data); require(ok); } }",
     );
     expect![[r#"
+        error[access-control] 2: anyone can take a privileged role: become(), upgrade(0x5712…f9D4)
+          `upgrade` is reserved for owner, but then succeeds for alice. No holder of the role granted it. Restrict this function to the role's holder.
         error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
           Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
         error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice accepts the call), fallback(0x)
