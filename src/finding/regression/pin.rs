@@ -116,6 +116,11 @@ fn term(it: &Term, name: &dyn Fn(Address) -> String, before: &mut Lines, after: 
         Term::Account(account) => format!("uint160({})", name(*account)),
         Term::Returned => "abi.decode(result, (uint256))".to_owned(),
         Term::Ether(account) => format!("{}.balance", name(*account)),
+        // The slot of a mapping's entry does not fit on the line of a comparison.
+        Term::Stored(account, slot) if slot.bit_len() > 128 => {
+            after.line(&format!("uint256 entrySlot = {slot};"));
+            format!("_wordAt({}, entrySlot)", name(*account))
+        }
         Term::Stored(account, slot) => format!("_wordAt({}, {slot})", name(*account)),
         Term::Sum(terms) => Vec::from_iter(terms.iter().map(|it| term(it, name, before, after))).join(" + "),
         Term::Bytes(bytes) => format!("hex\"{}\"", hex::encode(bytes)),
