@@ -237,7 +237,7 @@ fn a_withdrawal_without_a_debit_is_found_early_on_each_seed() {
         function withdraw(uint n) external { require(balances[msg.sender] >= n); total -= n; payable(msg.sender).transfer(n); } }";
     let project = project(source, "");
     for seed in 1..=5 {
-        let text = run(&project, &format!("fuzz --workers=1 --seed={seed} --executions=8000 --fail-fast"));
+        let text = run(&project, &format!("fuzz --workers=1 --seed={seed} --executions=8000"));
         assert!(text.contains("error[ether-theft]"), "{seed}: {text}");
     }
 }
