@@ -268,6 +268,16 @@ impl Companions {
         self.fit_all(choice);
     }
 
+    /// Adds what the factory's functions take, without counting the main instance: a vault is a token, but not its own asset.
+    pub(super) fn supply_factory(&mut self, main: ContractId, choice: Choice<'_>) {
+        let before = self.blueprints.len();
+        for (name, count) in self.interfaces[1].clone().functions.iter().flat_map(counted) {
+            self.provide(&name, count, main, 0, choice);
+        }
+        self.complete(before, None, choice);
+        self.fit_all(choice);
+    }
+
     /// Deploys the implementation that the factory clones, if the factory's constructor takes it.
     pub(super) fn provide_cloned(&mut self, main: ContractId, choice: Choice<'_>) {
         let factory = self.interfaces[1].as_ref().clone();

@@ -2,7 +2,8 @@
 //! where those fail.
 
 use super::{
-    action::Action, blueprint::Blueprint, companions::Companions, ground::World, plain::Plain, wanted_type::ANYTHING,
+    action::Action, blueprint::Blueprint, companions::Companions, creators::factories, ground::World, plain::Plain,
+    wanted_type::ANYTHING,
 };
 use crate::{
     code::{Programs, Stage},
@@ -73,9 +74,9 @@ impl<'a> Draft<'a> {
         let has_choice = !constructor.inputs.is_empty() || constructor.is_payable();
         let tries = if id == InstanceId::MAIN { MAIN_TRIES } else { COMPANION_TRIES };
         let is_proxy = matches!(self.companions.blueprints[usize::from(id.0)], Blueprint::Proxy { .. });
-        let mut is_endless = false;
+        let (mut is_endless, mut rejected) = (false, None);
         for attempt in 0..if has_choice { tries } else { 1 } {
-            if self.gas > MAX_GAS {
+            if !self.has_gas() {
                 return None;
             }
             let mut deployment =
@@ -91,13 +92,36 @@ impl<'a> Draft<'a> {
             self.executor.limit_constructors(None);
             is_endless = attempt == 0 && outcome.gas > PLAIN_CONSTRUCTOR_GAS / 4 * 3;
             if outcome.status == Status::Success {
+                let repaired = rejected.and_then(|plain| self.repaired(&plain, state));
+                let (deployment, after) = repaired.unwrap_or((deployment, after));
                 return Some(self.with_owners(deployment, after, state));
+            }
+            if attempt == 0 && !is_endless && !is_proxy {
+                rejected = Some(deployment);
             }
             if id == InstanceId::MAIN && self.asked.is_empty() {
                 self.learn_asked();
             }
         }
-        None
+        // A factory or another companion takes the place of what cannot be deployed, and stored sequences rely on that.
+        let has_no_other_way = id == InstanceId::MAIN && factories(self.build, self.programs, self.main).is_empty();
+        let (deployment, after) = self.repaired(&rejected.filter(|_| has_no_other_way)?, state)?;
+        Some(self.with_owners(deployment, after, state))
+    }
+
+    fn repaired(&mut self, plain: &Deployment, state: &Snapshot) -> Option<(Deployment, Snapshot)> {
+        self.repair(&plain.arguments, |draft, arguments| {
+            let mut deployment = Deployment { arguments, ..plain.clone() };
+            draft.generator.calls.fix_arguments(&mut deployment);
+            draft.executor.limit_constructors(Some(PLAIN_CONSTRUCTOR_GAS));
+            let (outcome, after) = draft.act(Action::Deploy(&deployment), state);
+            draft.executor.limit_constructors(None);
+            (outcome.status == Status::Success).then_some((deployment, after))
+        })
+    }
+
+    pub(super) fn has_gas(&self) -> bool {
+        self.gas <= MAX_GAS
     }
 
     /// A deployment with the owner in place of contracts of which nothing is known, as far as it succeeds with that, and the state

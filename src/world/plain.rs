@@ -20,7 +20,7 @@ const DECIMALS: u64 = 18;
 /// The length of a list: lists that belong together are equally long. Chosen by hand.
 const ITEMS: usize = 2;
 /// Seconds of a period; chosen by hand.
-const PERIOD: u64 = 86_400;
+pub(super) const PERIOD: u64 = 86_400;
 /// Seconds until something ends; chosen by hand.
 const UNTIL_END: u64 = 30 * PERIOD;
 

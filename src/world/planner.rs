@@ -7,8 +7,9 @@ use super::{
     blueprint::Blueprint,
     clones::cloners,
     companions::{Choice, Companions},
-    configured, crytic,
-    factories::{MAX_FACTORIES, factories},
+    configured,
+    creators::{MAX_FACTORIES, factories},
+    crytic,
     foundry::{self, is_suite, only_sets_up},
     ground::{World, WorldError},
     implementations::implementations,
@@ -63,8 +64,11 @@ fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
     }
     // A constructor may keep its deployer, and call it later.
     if !plain.is_deployed || programs.contract_types(build).uses_deployer(build, main) {
-        for factory in factories(build, programs, main) {
-            let created = planner.settled(Making::Factory(factory))?;
+        let factories = factories(build, programs, main);
+        for making in
+            [Making::Factory, Making::SuppliedFactory].into_iter().flat_map(|it| factories.iter().copied().map(it))
+        {
+            let created = planner.settled(making)?;
             if created.is_deployed {
                 return Ok(created);
             }
@@ -141,7 +145,9 @@ impl Planner<'_> {
         let Self { build, programs, main, config, .. } = *self;
         loop {
             let (factory, asked) = match making {
-                Making::Factory(factory) | Making::Clone(factory) => (Some(factory), None),
+                Making::Factory(factory) | Making::SuppliedFactory(factory) | Making::Clone(factory) => {
+                    (Some(factory), None)
+                }
                 Making::Among(asked) => (None, Some(asked)),
                 Making::Deploy | Making::Proxy(_) | Making::Delegator(_) => (None, None),
             };
@@ -149,6 +155,9 @@ impl Planner<'_> {
             let mut companions = Companions::of(main, factory, choice);
             if let Making::Proxy(by) = making {
                 companions.put_behind_proxy(main, by, choice);
+            }
+            if let Making::SuppliedFactory(_) = making {
+                companions.supply_factory(main, choice);
             }
             if let Making::Clone(_) = making {
                 companions.provide_cloned(main, choice);
@@ -203,6 +212,8 @@ enum Making<'a> {
     Delegator(ContractId),
     /// An instance of this contract creates it.
     Factory(ContractId),
+    /// The same, where the factory takes other contracts of a type that the main instance has too.
+    SuppliedFactory(ContractId),
     /// An instance of this contract creates a clone of it with immutable arguments.
     Clone(ContractId),
     /// It is deployed, with contracts for all addresses, on which these functions are called.

@@ -66,10 +66,16 @@ impl Draft<'_> {
                 _ => self.generator.transaction(&mut self.rng, call),
             };
             replace_codeless(&mut transaction, &self.generator.calls);
-            let (outcome, after) = self.act(Action::Call(&transaction), state);
-            if outcome.status != Status::Success {
-                continue;
-            }
+            let run = |draft: &mut Self, arguments| {
+                let call = Transaction { arguments, ..transaction.clone() };
+                let (outcome, after) = draft.act(Action::Call(&call), state);
+                (outcome.status == Status::Success).then_some((call, after))
+            };
+            let done = match initializes && attempt == 0 {
+                true => self.repair(&transaction.arguments, run),
+                false => run(self, transaction.arguments.clone()),
+            };
+            let Some((transaction, after)) = done else { continue };
             let wires = self.introduces(&transaction, state, &after)
                 || (initializes
                     && !state.changes(&after).is_empty()

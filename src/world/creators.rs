@@ -1,0 +1,27 @@
+//! Finds the factories of a contract in a build.
+
+use crate::{
+    code::{Programs, Stage},
+    compile::{Build, ContractId},
+};
+
+/// Factories of one contract that are tried. Heuristic.
+pub(super) const MAX_FACTORIES: usize = 3;
+
+/// The contracts that hold the creation code of a contract, those with the fewest functions first.
+pub(super) fn factories(build: &Build, programs: &Programs, main: ContractId) -> Vec<ContractId> {
+    let created = programs.first_like(programs.id(main, Stage::Creation));
+    let holds = |id: &ContractId| {
+        *id != main
+            && !build.is_wrapper(*id)
+            && build.contract(*id).is_deployable()
+            && !build.source(build.contract(*id).source).is_test
+            && programs.embedded(programs.id(*id, Stage::Runtime)).contains(&created)
+    };
+    let mut found: Vec<ContractId> = build.contract_ids().filter(holds).collect();
+    found.sort_by_key(|id| {
+        (build.source(build.contract(*id).source).foreign, build.contract(*id).abi.functions().count())
+    });
+    found.truncate(MAX_FACTORIES);
+    found
+}
