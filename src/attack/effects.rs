@@ -1,7 +1,8 @@
 //! What a call did: which assets it moved, and for whom.
 
 use crate::{
-    evm::{SlotWrite, Snapshot},
+    code::PANIC_SELECTOR,
+    evm::{Outcome, SlotWrite, Snapshot, Status},
     experiment::{Asset, Ledger, Record, magnitude},
     harness::Harness,
     input::{CallId, CallTable, FunctionKind, InstanceId, Transaction},
@@ -38,6 +39,12 @@ pub(crate) fn is_plain(table: &CallTable, call: &Transaction) -> bool {
 /// The first asset that an account receives from others, and how much.
 pub(crate) fn received(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
     ledger.entries().map(|(asset, ..)| (asset, ledger.taken(asset, &[account]))).find(|it| !it.1.is_zero())
+}
+
+/// Who is paid what by others: the sender if it is, or else the first account.
+pub(crate) fn payout(ledger: &Ledger, sender: Address) -> Option<(Address, Asset, U256)> {
+    let mut accounts = [sender].into_iter().chain(ledger.entries().map(|it| it.1));
+    accounts.find_map(|account| received(ledger, account).map(|(asset, amount)| (account, asset, amount)))
 }
 
 /// The first asset that an account has less of, and how much.
@@ -79,8 +86,19 @@ pub(crate) fn moves_silently(
     })
 }
 
-/// Whether an account stands for a user. Tests often deposit as the test contract or as accounts of their own.
+/// Whether a sender stands for a user. Tests often deposit as the test contract or as accounts of their own.
 pub(crate) fn is_customer(harness: &Harness, account: Address) -> bool {
-    is_user(account)
-        || harness.suite().is_some() && (account == harness.test_address() || harness.world.people.contains(&account))
+    is_user(account) || harness.suite().is_some()
+}
+
+/// Whether a call fails a check of arithmetic or of an index.
+pub(crate) fn panics(outcome: &Outcome) -> bool {
+    outcome.status == Status::Revert
+        && outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes())
+        && matches!(outcome.output.last(), Some(0x11 | 0x12 | 0x32))
+}
+
+/// The first asset that an account has more of, also a minted one, and how much.
+pub(crate) fn credited(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
+    ledger.entries().find(|it| it.1 == account && it.2.is_positive()).map(|it| (it.0, magnitude(it.2)))
 }

@@ -2,12 +2,12 @@
 
 use super::{
     books,
-    effects::{is_of_token, payer},
+    effects::{is_of_token, is_user, payer},
     roles::{Roles, numbers},
 };
 use crate::{
     evm::{Executor, Snapshot},
-    experiment::{Asset, Intervention, Ledger, Override, Record, Run, Runner, Scenario},
+    experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario},
     harness::Harness,
     input::{Sequence, Setup, Transaction, Value},
     project::Products,
@@ -79,9 +79,11 @@ impl<'a> Lab<'a> {
         scenario.with(&self.harness.calls, interventions)
     }
 
-    /// Whether a condition holds of the same calls from each of the [starts](Self::starts).
+    /// Whether a condition holds of the same calls from each of the [starts](Self::starts). A test's setup is not drawn, and the
+    /// calls may need the steps that the test added to it.
     pub(crate) fn as_planned(&mut self, scenario: &Scenario, holds: impl Fn(&mut Self, &Scenario) -> bool) -> bool {
-        self.starts().into_iter().all(|start| holds(self, &Scenario::new(start, scenario.calls.clone())))
+        let starts = if self.harness.has_fixed_setup() { vec![scenario.start.clone()] } else { self.starts() };
+        starts.into_iter().all(|start| holds(self, &Scenario::new(start, scenario.calls.clone())))
     }
 
     /// The run of a scenario after interventions, if its last call succeeds.
@@ -106,10 +108,10 @@ impl<'a> Lab<'a> {
         self.runner.ledger(record).entries().next().is_some()
     }
 
-    /// Whether the deployer sets a number, such as a price. The fuzzer's choice of it may be absurd.
+    /// Whether the deployer or an account of a test sets a number, such as a price. The fuzzer's choice of it may be absurd.
     pub(crate) fn is_setting(&mut self, record: &Record) -> bool {
         let call = &record.transaction;
-        is_deployer(call.sender)
+        (is_deployer(call.sender) || !is_user(call.sender) && call.sender != OUTSIDER && !self.moves_assets(record))
             && !is_of_token(&self.harness.calls, call.call)
             && call.arguments.iter().any(|it| !matches!(it, Value::Address(_) | Value::Bool(_)))
             && !self.runner.ledger(record).has_loss(&[call.sender])

@@ -14,6 +14,6 @@ pub(crate) mod trades;
 
 pub(crate) use self::{
     lab::Lab,
-    ordinary::Ordinary,
+    ordinary::{Ordinary, UNIT},
     roles::{Roles, numbers},
 };

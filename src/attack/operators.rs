@@ -12,14 +12,19 @@ use crate::{
     evm::{CallKind, selectors::BALANCE_OF},
     experiment::{
         Asset,
-        Intervention::{Drop, Insert, React, Replace},
+        Intervention::{Delay, Drop, Insert, React, Replace},
         Run, Scenario, Select,
     },
-    input::{Deed, EnvStep, InstanceId, Reaction, Transaction},
+    input::{BlockWords, Deed, EnvStep, InstanceId, Reaction, Transaction},
     world::World,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{U256, keccak256};
 use std::collections::BTreeSet;
+
+/// Blocks in which an attack with a stake must pay. A coin flip wins in all of them once in 256 times.
+const BLOCKS: u8 = 8;
+/// Seconds between those blocks: odd, so that a bet on the timestamp loses in some.
+const SECONDS: u64 = 13;
 
 impl Ordinary {
     /// The attacker makes the last call in its sender's name, and names itself in all other addresses.
@@ -27,6 +32,12 @@ impl Ordinary {
         let call = Transaction { sender: self.attacker, ..self.last().clone() };
         let calls = addressed(&lab.harness.calls, &call, self.last().sender).into_iter().chain([call]);
         calls.map(|it| self.instead(lab, &[it])).collect()
+    }
+
+    /// The attacker makes the last call, if that is of the deployer or of an account of a test.
+    pub(crate) fn copies(&self, lab: &Lab<'_>) -> Vec<Scenario> {
+        let copy = Transaction { sender: self.attacker, ..self.last().clone() };
+        Vec::from_iter((!is_user(self.last().sender)).then(|| self.instead(lab, &[copy])))
     }
 
     /// If the last call passes one argument on to an address in another: the attacker makes it approve each token.
@@ -175,4 +186,15 @@ pub(crate) fn refusals(lab: &Lab<'_>, scenario: &Scenario, run: &Run) -> Vec<Sce
         .into_iter()
         .map(|it| lab.vary(scenario, &[React(scenario.last(), Some(Reaction::new(it, Deed::Refuse)))]))
         .collect()
+}
+
+/// The scenario whose calls from `first` on run at once, in each of the next blocks. A bet loses in some, and interest in all.
+pub(crate) fn in_later_blocks(lab: &Lab<'_>, scenario: &Scenario, first: usize) -> Vec<Scenario> {
+    let in_block = |later: u8| {
+        let block = BlockWords { prevrandao: Some(keccak256([later]).into()), ..BlockWords::default() };
+        let wait = EnvStep { seconds: SECONDS * u64::from(later), blocks: later.into(), block };
+        let attack = Select::At((first..scenario.calls.len()).collect());
+        lab.vary(scenario, &[Delay(attack, EnvStep::default()), Delay(Select::At(vec![first]), wait)])
+    };
+    (1..=BLOCKS).map(in_block).collect()
 }

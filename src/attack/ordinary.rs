@@ -16,11 +16,12 @@ use crate::{
 use alloy_primitives::{Address, U256};
 
 /// One token with 18 decimals.
-pub(super) const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
+pub(crate) const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
 /// The bits of an amount that is neither rounding nor most of an account's funds. Heuristic.
 const REAL_BITS: std::ops::RangeInclusive<usize> = 16..=67;
 
 /// A sequence as honest users would run it, and an attacker who takes no part in it.
+#[derive(Clone)]
 pub(crate) struct Ordinary {
     pub(crate) scenario: Scenario,
     pub(crate) run: Run,

@@ -7,16 +7,17 @@ use crate::{
     input::{CallId, CallTable, Field, Transaction, Type},
 };
 use alloy_primitives::{U256, map::HashMap};
+use std::cell::LazyCell;
 
 /// The calls with an effect after which a function is taken to be known. From then on, one in this many is studied. Heuristic.
 const KNOWN: u32 = 16;
 /// A number of this many bits or fewer may be an id, or equal a balance change by chance. Heuristic.
 pub(super) const ID_BITS: usize = 8;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Roles(HashMap<CallId, Role>);
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Role {
     /// A recent call with an effect: one that paid, if any did.
     example: Transaction,
@@ -38,17 +39,17 @@ impl Roles {
             return;
         }
         let transfers = || Transfer::all(&outcome.logs).filter(|it| !it.amount.is_zero());
-        let pays = || {
+        let pays = LazyCell::new(|| {
             pays_ether
                 || transfers().any(|it| it.from != call.sender && before.has_code(it.from))
                 || moves_silently(table, callee(table, call), before, &seen.writes, &outcome.logs)
-        };
+        });
         let new = || Role { example: call.clone(), seen: 0, is_open: false, pays: false, amount: None };
         let role = self.0.entry(call.call).or_insert_with(new);
         role.seen = role.seen.saturating_add(1);
         role.is_open |= is_user(call.sender);
         let is_due = role.seen < KNOWN || role.seen.is_multiple_of(KNOWN);
-        if if role.pays { is_due && pays() } else { is_due || pays() } {
+        if if role.pays { is_due && *pays } else { is_due || *pays } {
             let moved = Vec::from_iter(transfers().map(|it| it.amount).chain(differences()));
             let numbers = numbers(table, call);
             let amount = moved
@@ -56,8 +57,8 @@ impl Roles {
                 .filter(|it| it.bit_len() > ID_BITS)
                 .find_map(|moved| numbers.iter().find(|it| it.1 == *moved));
             // The amount belongs to its example: a function may take either assets or shares.
-            if amount.is_some() || role.amount.is_none() || !role.pays && pays() {
-                (role.example, role.pays, role.amount) = (call.clone(), pays(), amount.map(|it| it.0.clone()));
+            if amount.is_some() || role.amount.is_none() || !role.pays && *pays {
+                (role.example, role.pays, role.amount) = (call.clone(), *pays, amount.map(|it| it.0.clone()));
             }
         }
     }

@@ -2,8 +2,8 @@
 //! then takes the exits that pay most until it is ahead.
 
 use super::{
-    calls::{donation, moves, own, sized, then, with_entries},
-    effects::{callee, has_effect, received, spent},
+    calls::{addressed, donation, moves, own, sent_by, sized, then, with_entries},
+    effects::{callee, credited, has_effect, payout, received, spent},
     exits::Position,
     lab::Lab,
     ordinary::{Ordinary, UNIT},
@@ -73,12 +73,42 @@ impl Ordinary {
 
     /// A payout is asked for again, also of a contract that has the funds for it.
     pub(crate) fn repetitions(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let (table, last) = (&lab.harness.calls, self.last().clone());
-        let Some((asset, due)) = received(lab.runner.ledger(self.run.last()), last.sender) else { return Vec::new() };
+        let (table, mut last) = (&lab.harness.calls, self.last().clone());
+        let Some((recipient, asset, due)) = payout(lab.runner.ledger(self.run.last()), last.sender) else {
+            return Vec::new();
+        };
+        if recipient != last.sender {
+            last.sender = self.attacker;
+        }
         let funds = donation(table, asset, (World::owner(), callee(table, &last)), due);
         let twice = [last.clone(), Transaction { env: EnvStep::default(), ..last }];
         let funded = funds.map(|it| [&[it][..], &twice].concat());
         [twice.to_vec()].into_iter().chain(funded).map(|it| self.instead(lab, &it)).collect()
+    }
+
+    /// After a claim, its sender passes its position to the attacker with each function that can, and the attacker claims too.
+    pub(crate) fn handovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let (table, holder, ledger) = (&lab.harness.calls, self.last().sender, lab.runner.ledger(self.run.last()));
+        let Some((asset, _)) = credited(ledger, holder).filter(|_| !ledger.has_loss(&[holder])) else {
+            return Vec::new();
+        };
+        let position = Position::of(lab, &self.run, holder, InstanceId::MAIN, asset);
+        let claim = Transaction { env: EnvStep::default(), ..sent_by(table, self.last(), self.attacker) };
+        let others =
+            moves(lab, holder).into_iter().filter(|it| it.call.target == InstanceId::MAIN && it.call != claim.call);
+        let handovers = others.filter_map(|call| {
+            let forms = position.forms(lab, call).concat();
+            let mut calls = forms.iter().flat_map(|it| addressed(table, it, self.attacker).into_iter().skip(1));
+            calls.find(|it| lab.after(&self.run, it).is_some_and(|it| has_effect(it.last())))
+        });
+        handovers.map(|it| then(&self.scenario, &[it, claim.clone()])).collect()
+    }
+
+    /// If the last call is a deposit: the attacker makes the smallest one and a donation before it.
+    pub(crate) fn first_deposits(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let call = own(&lab.harness.calls, self.last(), self.attacker);
+        let stake = spent(lab.runner.ledger(self.run.last()), self.last().sender);
+        Vec::from_iter(stake.and_then(|(asset, amount)| self.sandwich(lab, &call, asset, amount)))
     }
 
     /// The attacks of several calls that end with a gain.

@@ -5,7 +5,7 @@ use super::transaction::Transaction;
 use std::collections::BTreeMap;
 
 /// The latest call of each function that led to a new state.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct MadeCalls(BTreeMap<CallId, Transaction>);
 
 impl MadeCalls {

@@ -4,22 +4,27 @@
 use super::exploit::Exploit;
 use crate::{
     attack::{
-        Lab, books,
-        calls::{by_outsider, then, variants, with_entries, with_word},
-        effects::{callee, is_of_token, is_plain, is_user, payer, received, spent},
-        exits::ids,
+        Lab,
+        calls::{then, with_word},
+        effects::{callee, credited, dust, is_of_token, is_plain, is_user, payer, received, spent},
+        exits::{Position, ids},
         numbers,
+        operators::in_later_blocks,
         trades::{Gain, gain},
     },
+    evm::CallKind,
     experiment::{
-        Intervention::{self, Drop, Repeat, Replace},
-        Law, Override, Record, Run, Scenario, Select, Term, Transfer, magnitude,
+        Intervention::{Drop, Replace},
+        Law, Record, Scenario, Select, Term, Transfer, magnitude,
     },
-    input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
+    input::{CallTable, Deed, EnvStep, FunctionKind, InstanceId, Origin, Transaction},
     world::is_actor,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
 
+const INFLATION: &str = "the first depositor can inflate the share price";
+const VIRTUAL_SHARES: &str = "Add virtual shares, or count deposits instead of reading the balance.";
 /// A front-runner that takes less than one part in this many of a deposit only collects a fee. Heuristic.
 const VICTIM_SHARE: u64 = 10;
 
@@ -61,7 +66,7 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Expl
     // An owner's setting may be an absurd price, but no price explains a refund.
     let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
         found.run.records.iter().all(|it| !lab.is_setting(it)).then_some(())?;
-        [own_contract, manipulation, round_trip, sandwich]
+        [own_contract, manipulation, round_trip, sandwich, deposits_of_others]
             .into_iter()
             .find_map(|control| control(lab, scenario, from, &found))
     })?;
@@ -175,7 +180,7 @@ fn manipulation(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gai
 
 /// The attacker takes a part of a deposit that has no slippage limit, which an earlier depositor does not without the attacker's other calls.
 fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let enter = &scenario.calls[from];
+    let (table, enter) = (&lab.harness.calls, &scenario.calls[from]);
     let [at] = Vec::from_iter((from..scenario.last()).filter(|at| scenario.calls[*at].sender != enter.sender))[..]
     else {
         return None;
@@ -184,90 +189,88 @@ fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -
     let (asset, deposited) = spent(lab.runner.ledger(deposit), deposit.transaction.sender)?;
     // A payment that the contract does not book buys no shares.
     deposit.before.changes(&deposit.after).into_iter().find(|change| Some(change.0) != asset.token())?;
-    let has_limit = numbers(&lab.harness.calls, enter).len() + usize::from(!enter.value.is_zero()) > 1;
     let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);
     let others = Vec::from_iter((from + 1..at).filter(|it| scenario.calls[*it].call != enter.call));
     let mut needs = |calls| !gain(lab, &lab.vary(scenario, &[Drop(Select::At(calls))])).is_some_and(|it| is_large(&it));
-    (!has_limit && is_large(found) && needs(others) && needs(vec![at])).then_some((
-        "the first depositor can inflate the share price",
+    (!has_limit(table, enter) && is_large(found) && needs(others) && needs(vec![at])).then_some((
+        INFLATION,
         from,
-        "Add virtual shares, or count deposits instead of reading the balance.",
+        VIRTUAL_SHARES,
     ))
 }
 
-/// The last call repeats the one before it and is paid again. The amount is its sender's due and not its choice, and nothing records it.
-pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
-    let (table, at) = (&lab.harness.calls, scenario.last());
-    let [.., first, call] = &scenario.calls[..] else { return None };
-    let is_repeated =
-        *call == Transaction { env: EnvStep::default(), ..first.clone() } && call.call.target == InstanceId::MAIN;
-    let is_fair = is_repeated && is_user(call.sender) && scenario.calls.iter().all(|it| is_plain(table, it));
-    let run = is_fair.then(|| lab.success(scenario, &[]))??;
-    let ledger = lab.runner.ledger(run.last());
-    let (asset, due) =
-        received(ledger, call.sender).filter(|_| !ledger.has_loss(&[call.sender]) && call.value.is_zero())?;
-    let contract = payer(ledger, asset).filter(|it| *it == table.main().address && Some(*it) != asset.token())?;
-    let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
-    let mut paid = |call: Transaction| {
-        let run =
-            lab.success(&run.last().scenario(), &[Replace(0, vec![call.clone()]), Repeat(0..1, 1), funds.clone()])?;
-        let is_recorded = run.last().before.changes(run.end()).iter().any(|it| Some(it.0) != asset.token());
-        Some(lab.runner.ledger(run.last()).taken(asset, &[call.sender])).filter(|it| !it.is_zero() && !is_recorded)
+/// Whatever the attacker does, an account that only deposited could withdraw its principal before, and cannot afterwards.
+fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
+    let (Gain { run, asset, .. }, attacker) = (found, scenario.calls[from].sender);
+    let attack = &run.records[from..];
+    (attack.len() > 1 && attack.iter().all(|it| it.transaction.sender == attacker)).then_some(())?;
+    let before = lab.runner.run(&Scenario::new(scenario.start.clone(), scenario.calls[..from].to_vec()))?;
+    BTreeSet::from_iter(scenario.calls[..from].iter().map(|it| it.sender)).into_iter().find(|victim| {
+        let ledger = lab.ledger_of(&before, *victim);
+        // One who put in two assets has traded with the attacker, and one who got an asset has borrowed.
+        let is_depositor = received(&ledger, *victim).is_none()
+            && ledger.entries().all(|it| it.1 != *victim || it.0 == *asset || it.2.is_positive());
+        spent(&ledger, *victim).filter(|_| is_depositor).is_some_and(|(_, principal)| {
+            let [had, has] =
+                [&before, run].map(|it| Position::of(lab, it, *victim, InstanceId::MAIN, *asset).worth(lab));
+            found.amount > dust(principal) && has.saturating_add(dust(principal)) < had.min(principal)
+        })
+    })?;
+    let is_certain = attack.iter().all(|it| !has_unseen_payment(lab, it))
+        && in_later_blocks(lab, scenario, from).iter().all(|it| gain(lab, it).is_some());
+    is_certain.then_some((
+        "an attacker profits from the deposits of others",
+        scenario.last(),
+        "The depositor can no longer withdraw in full. Check what these calls credit and debit.",
+    ))
+}
+
+/// Whether a call reaches a stand-in or an account without code, either of which may be a token that the ledger cannot read.
+pub(super) fn has_unseen_payment(lab: &mut Lab<'_>, record: &Record) -> bool {
+    let table = &lab.harness.calls;
+    let is_made_up = |it: Address| {
+        !record.after.has_code(it) || table.at(it).is_some_and(|it| table.instance(it).origin == Origin::StandIn)
     };
-    let is_claim = paid(call.clone()) == Some(due)
-        && !numbers(table, call).iter().any(|it| it.1 == U256::ONE && due == U256::ONE)
-        && paid(by_outsider(table, call)).is_none()
-        && variants(table, call).all(|it| paid(it).is_none_or(|it| it == due));
-    // A role that the setup or the deployer gave may include any number of payouts.
-    let has_stake = run
-        .records
-        .iter()
-        .any(|it| it.transaction.sender == call.sender && lab.runner.ledger(it).has_loss(&[call.sender]));
-    let is_allotted = || {
-        books::keys(call.sender, &run.preimages).any(|slot| run.end().slot(contract, slot) == due && due > U256::ONE)
-    };
-    let holding = Term::holding(asset, call.sender);
-    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, &run.records[at - 1])?));
-    let loss = format!(
-        "{} gets {} with each call, and no storage records it.",
-        lab.name(call.sender),
-        asset.text(lab.harness, due)
-    );
-    (is_claim && (has_stake || is_allotted())).then(|| {
-        Exploit::new(scenario.clone(), law, "a claim can be repeated", loss, "Deduct the claim before paying it.")
+    lab.runner.run(&record.scenario()).is_none_or(|run| {
+        run.calls.iter().any(|it| it.kind == CallKind::Call && !it.input.is_empty() && is_made_up(it.target))
     })
 }
 
-/// The last call has one entry twice. It pays more than two calls with that entry do, and books nothing more for it.
-pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
-    let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
-    let is_uniform =
-        call.arguments.iter().filter_map(|it| it.as_array()).all(|items| items.iter().all(|it| *it == items[0]));
-    let (once, attacker) = (with_entries(call, &|_| 1).filter(|it| is_uniform && it != call)?, call.sender);
-    let single = lab.success(scenario, &[Replace(scenario.last(), vec![once.clone()])])?;
-    let ledger = lab.runner.ledger(single.last());
-    let (asset, _, due) = ledger
-        .entries()
-        .find(|it| it.1 == attacker && it.2.is_positive())
-        .filter(|_| spent(ledger, attacker).is_none())?;
-    let again =
-        lab.after(&single, &once).is_some_and(|it| !lab.runner.ledger(it.last()).change(asset, attacker).is_zero());
-    let run = lab.success(scenario, &[]).filter(|_| !again)?;
-    let booked = |it: &Run| {
-        Vec::from_iter(
-            books::changes(attacker, &it.last().before, it).into_iter().filter(|it| Some(it.0) != asset.token()),
-        )
-    };
-    let paid = Some(lab.runner.ledger(run.last()).change(asset, attacker))
-        .filter(|it| *it > due && booked(&run) == booked(&single))?;
-    let holding = Term::holding(asset, attacker);
-    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, single.last())?));
+/// The attacker's deposit and donation leave the last depositor, who pays more than both, with no more shares than the attacker.
+/// No exit is needed, so this also judges a vault that queues its withdrawals.
+pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let (table, [.., enter, gift, deposit]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
+    let (attacker, victim, from) = (enter.sender, deposit.sender, scenario.last() - 2);
+    let is_fair = is_user(attacker)
+        && (gift.sender, enter.call, enter.call.target) == (attacker, deposit.call, InstanceId::MAIN)
+        && attacker != victim
+        && (is_of_token(table, gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
+        && !has_limit(table, deposit)
+        && scenario.calls.iter().all(|it| is_plain(table, it));
+    let run =
+        is_fair.then(|| lab.success(scenario, &[]))?.filter(|run| run.records.iter().all(|it| !lab.is_setting(it)))?;
+    let (own, ledger) = (lab.ledger_of(&run, attacker), lab.runner.ledger(run.last()));
+    let (shares, held) = credited(&own, attacker).filter(|_| received(&own, attacker).is_none())?;
+    let ((asset, cost), got) = (spent(&own, attacker)?, magnitude(ledger.change(shares, victim)));
+    let paid = spent(ledger, victim).filter(|it| it.0 == asset && it.1 > cost.saturating_add(cost >> 1))?.1;
+    let honest = lab.success(scenario, &[Drop(Select::At(vec![from + 1]))]).filter(|_| got <= held)?;
+    let due = magnitude(lab.runner.ledger(honest.last()).change(shares, victim));
     let loss = format!(
-        "{} gets {} for a claim of {}, which a second call does not pay again.",
+        "{} pays {} and gets no more shares than {}, who paid {}.",
+        lab.name(victim),
+        asset.text(lab.harness, paid),
         lab.name(attacker),
-        asset.text(lab.harness, magnitude(paid)),
-        asset.text(lab.harness, magnitude(due))
+        asset.text(lab.harness, cost)
     );
-    let remedy = "Mark each entry as used before the next.";
-    Some(Exploit::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy))
+    let law = Law::AtMost(Term::holding(shares, attacker).plus(1), Term::holding(shares, victim));
+    (due / U256::from(VICTIM_SHARE) > held
+        && lab.as_planned(scenario, |lab, it| {
+            lab.success(it, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
+        }))
+    .then(|| Exploit::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from))
+}
+
+/// Whether a deposit has a second number, which may limit its slippage.
+fn has_limit(table: &CallTable, deposit: &Transaction) -> bool {
+    numbers(table, deposit).len() + usize::from(!deposit.value.is_zero()) > 1
 }

@@ -5,7 +5,7 @@ use crate::{
     attack::{
         Lab, books,
         calls::{by_outsider, moves, sent_by, sized, variants},
-        effects::{callee, has_effect, is_plain, is_user, received, spent},
+        effects::{callee, has_effect, is_plain, is_user, panics, received, spent},
         exits::{Position, waits},
     },
     code::PANIC_SELECTOR,
@@ -102,6 +102,47 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
         "anyone can shut down another function",
         loss,
     ))
+}
+
+/// A withdrawal or a transfer panics in the contract, for any amount and however late, because of the calls of a user who took nothing
+/// and left the victim's own entries alone. Those calls have broken a total that both share.
+pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+    let (table, call) = (&lab.harness.calls, &run.last().transaction);
+    let (victim, contract) = (call.sender, table.main().address);
+    let is_fair = panics(&run.last().outcome)
+        && run.calls.iter().all(|it| it.success || it.target == contract)
+        && scenario.calls.iter().all(|it| is_plain(table, it));
+    let (attacker, fault) = users().filter(|it| is_fair && *it != victim).find_map(|attacker| {
+        let is_own = |it: &Transaction| {
+            it.sender == attacker && it.call.target == InstanceId::MAIN && it.env == EnvStep::default()
+        };
+        let own = Vec::from_iter((0..scenario.last()).filter(|at| is_own(&scenario.calls[*at])));
+        let (fault, honest) = (*own.last()?, lab.success(scenario, &[Drop(Select::At(own))])?);
+        let (due, taken) = (lab.runner.ledger(honest.last()), lab.ledger_of(run, attacker));
+        let is_exit = spent(due, victim).map_or(received(due, victim).is_some(), |it| it.0.token() == Some(contract));
+        let mut differences = honest.last().before.changes(&run.last().before).into_iter();
+        (is_exit
+            && books::is_debited(victim, &honest)
+            && taken.entries().all(|it| it.1 != victim && (it.1 != contract || it.2.is_positive()))
+            && differences.all(|it| books::times_keyed(victim, it.1, &honest.preimages) == 0))
+        .then_some((attacker, fault))
+    })?;
+    let retries = variants(table, call).chain([sized(lab, call, U256::ONE), call.clone()]);
+    let mut retries = retries.flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() }));
+    let is_final = run.records[..scenario.last()].iter().all(|it| !lab.is_setting(it))
+        && !retries.any(|it| lab.after(run, &it).is_some_and(|it| lab.moves_assets(it.last())))
+        && lab.as_planned(scenario, |lab, it| lab.runner.run(it).is_some_and(|it| panics(&it.last().outcome)));
+    let name = &table.function(call.call).name;
+    let loss = format!(
+        "After {}'s calls, `{name}` panics for {}, whose own balance is unchanged.",
+        lab.name(attacker),
+        lab.name(victim)
+    );
+    let remedy = "Keep each total equal to the sum of its parts.";
+    is_final.then(|| {
+        Exploit::new(scenario.clone(), Law::Succeeds, "one user can lock the funds of another", loss, remedy)
+            .blaming(fault)
+    })
 }
 
 /// The attacker only gives an asset away, and an equality then fails.

@@ -15,15 +15,11 @@ use crate::{
     input::{EnvStep, InstanceId, Transaction},
     world::{ACTORS, World, is_actor, is_deployer},
 };
-use alloy_primitives::{Address, B256, U256, b256};
-
-/// `Approval(address,address,uint256)`.
-const APPROVAL: B256 = b256!("8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925");
+use alloy_primitives::{Address, U256};
 
 /// The last call takes another account's tokens, or the claim that its deposit gave it.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
-    let run = lab.success(scenario, &[])?;
-    let exploit = tokens(lab, &run).or_else(|| run.records.iter().rev().find_map(|it| claim(lab, &run, it)))?;
+pub(crate) fn judge(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Exploit> {
+    let exploit = tokens(lab, run).or_else(|| run.records.iter().rev().find_map(|it| claim(lab, run, it)))?;
     (!asks_mock_authority(lab, run.last())).then_some(exploit)
 }
 
@@ -105,13 +101,13 @@ fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Exploit> {
 /// The last call takes tokens from an account that the attacker chooses, by its address or by the id of its token.
 fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
+    let is_person = |it: Address| {
+        is_customer(lab.harness, it) && (it == lab.harness.test_address() || lab.harness.world.people.contains(&it))
+    };
     let is_foreign = |it: &Transfer| {
         let is_chosen =
             call.names(it.from, table) || it.asset == Asset::Erc721(table.main().address) && !is_deployer(it.from);
-        it.from != call.sender
-            && (is_actor(it.from) || is_customer(lab.harness, it.from))
-            && is_chosen
-            && !it.amount.is_zero()
+        it.from != call.sender && (is_actor(it.from) || is_person(it.from)) && is_chosen && !it.amount.is_zero()
     };
     let Transfer { from: victim, asset, .. } = Transfer::all(&run.last().outcome.logs).find(is_foreign)?;
     // An account that answers a callback takes part.
@@ -142,7 +138,7 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
 }
 
 /// The attacker names another contract as the borrower of a loan, and that contract pays the fee each time.
-pub(crate) fn forced_loan(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
+pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) -> Option<Exploit> {
     let (table, call) = (&lab.harness.calls, &last.last().transaction);
     let transfers = Vec::from_iter(Transfer::all(&last.last().outcome.logs));
     let (borrower, asset, fee) = transfers.iter().enumerate().find_map(|(at, lent)| {
@@ -152,9 +148,8 @@ pub(crate) fn forced_loan(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
         (lent.to != callee(table, call) && call.names(lent.to, table))
             .then(|| (lent.to, lent.asset, repaid.amount - lent.amount))
     })?;
-    let scenario = lab.scenario()?;
     if !is_actor(borrower) {
-        return drained(lab, scenario, borrower);
+        return drained(lab, scenario.clone(), borrower);
     }
     // The same loan for each contract of the project, once that holds the fee.
     let contracts = table.deployed().filter(|(id, _)| lab.harness.contract_of(*id).is_some()).map(|it| it.1.address);
@@ -163,7 +158,7 @@ pub(crate) fn forced_loan(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
         loan.put_in_place(borrower, victim, table);
         let funds = donation(table, asset, (World::owner(), victim), fee)?;
         let attack =
-            lab.vary(&scenario, &[Replace(scenario.last(), vec![funds, Transaction { sender: call.sender, ..loan }])]);
+            lab.vary(scenario, &[Replace(scenario.last(), vec![funds, Transaction { sender: call.sender, ..loan }])]);
         drained(lab, attack, victim)
     })
 }
@@ -193,14 +188,11 @@ fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<Exp
 }
 
 /// The contract forwards the attacker's `approve` call to a token that it manages.
-pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
-    let last = lab.success(scenario, &[])?;
+pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) -> Option<Exploit> {
     let (table, record) = (&lab.harness.calls, last.last());
     let (call, contract) = (&record.transaction, callee(table, &record.transaction));
-    let (token, spender) = record.outcome.logs.iter().find_map(|log| match *log.topics() {
-        [APPROVAL, owner, spender] if owner == contract.into_word() => Some((log.address, Address::from_word(spender))),
-        _ => None,
-    })?;
+    let approval = last.calls.iter().find(|it| it.caller == contract && it.selector() == Some(APPROVE))?;
+    let (token, spender) = (approval.target, Address::from_slice(approval.input.get(16..36)?));
     // A plain forwarder holds no funds, and knows no token.
     let is_managed = has_part(&scenario.start.code(contract), &token[..])
         || scenario.start.words(contract).any(|word| has_part(&word.to_be_bytes::<32>(), &token[..]));

@@ -29,9 +29,8 @@ const PROXY_SLOTS: [U256; 3] = uint!([
 const REMEDY: &str = "Restrict this function to the role's holder.";
 
 /// The last sender takes a role, or uses one that it took.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
-    let run = lab.success(scenario, &[])?;
-    standard_role(lab, scenario, &run).or_else(|| guarded_call(lab, scenario, &run))
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+    standard_role(lab, scenario, run).or_else(|| guarded_call(lab, scenario, run))
 }
 
 /// Whether only a privileged account can make a call.

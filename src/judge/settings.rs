@@ -12,13 +12,13 @@ use crate::{
         calls::{by_outsider, variants},
         effects::{is_plain, is_user, received},
     },
-    experiment::{Law, Record, Scenario, Term},
+    experiment::{Law, Record, Run, Scenario, Term},
     input::{EnvStep, InstanceId, Transaction},
     world::is_deployer,
 };
 use alloy_primitives::{Address, U256};
 
-const REMEDY: &str = "Restrict this function.";
+pub(super) const REMEDY: &str = "Restrict this function.";
 
 /// The open settings that a call changes.
 pub(crate) fn open_settings(lab: &mut Lab<'_>, record: &Record) -> Vec<(Address, U256)> {
@@ -34,7 +34,7 @@ pub(crate) fn open_settings(lab: &mut Lab<'_>, record: &Record) -> Vec<(Address,
 }
 
 /// The slots of a call that another one changes, and that the first then puts back. A second call of it leaves them alone.
-fn overwritten(lab: &mut Lab<'_>, record: &Record, other: Transaction) -> Vec<(Address, U256)> {
+pub(super) fn overwritten(lab: &mut Lab<'_>, record: &Record, other: Transaction) -> Vec<(Address, U256)> {
     let again = Transaction { env: EnvStep::default(), ..record.transaction.clone() };
     let mut changes = record.before.changes(&record.after);
     let mut state = record.after.clone();
@@ -70,8 +70,8 @@ pub(crate) fn abuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
 }
 
 /// The last call overwrites a setting that an earlier call made through a restricted function.
-pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
-    let (table, run) = (&lab.harness.calls, lab.success(scenario, &[])?);
+pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+    let table = &lab.harness.calls;
     let (last, earlier) = run.records.split_last()?;
     let (written, attacker) = (last.before.changes(&last.after), last.transaction.sender);
     let (twin, (contract, slot)) = earlier.iter().rev().find_map(|twin| {
@@ -79,7 +79,7 @@ pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<E
         let overlaps = written.iter().any(|it| twin.before.slot(it.0, it.1) != twin.after.slot(it.0, it.1));
         (overlaps && is_deployer(call.sender) && call.call != last.transaction.call).then_some(())?;
         let denied = Transaction { sender: attacker, ..call.clone() };
-        guard(lab, &twin.scenario().start, &denied).filter(|_| lab.after(&run, &denied).is_none())?;
+        guard(lab, &twin.scenario().start, &denied).filter(|_| lab.after(run, &denied).is_none())?;
         // A restricted function that only resets the slot is no setter.
         let chosen = Vec::from_iter(variants(table, call).flat_map(|other| overwritten(lab, twin, other)));
         let (shared, open) = (overwritten(lab, last, call.clone()), open_settings(lab, last));

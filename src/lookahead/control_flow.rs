@@ -78,6 +78,13 @@ impl ControlFlowGraph {
         self.is_complete && !self.from[block.0 as usize].meets(goal)
     }
 
+    /// The blocks from this one on that leave the program in one way. `None` if a jump is unknown.
+    pub(super) fn leaving(&self, block: BlockId, way: Beyond) -> Option<Vec<BlockId>> {
+        let ahead = self.from.get(block.0 as usize).filter(|_| self.is_complete)?;
+        let blocks = (0..).map(BlockId).zip(&self.beyond);
+        Some(blocks.filter(|(block, ways)| ahead.contains(*block) && ways.goes_beyond(way)).map(|it| it.0).collect())
+    }
+
     /// The distance of each block from the goal, in edges.
     pub(super) fn distances(&self, goal: &Reach) -> Vec<u32> {
         let mut distance = vec![FAR; self.from.len()];

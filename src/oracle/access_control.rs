@@ -18,7 +18,7 @@ use crate::{
     evm::Status,
     experiment::Record,
     input::CallId,
-    judge::{Exploit, first_exploit, loss, privilege, settings},
+    judge::{Exploit, first_exploit, if_succeeds, loss, privilege, settings, unguarded},
     project::Level,
 };
 
@@ -53,16 +53,17 @@ impl Oracle for AccessControl {
 
     fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (scenario, lab) = (trial.scenario()?, &mut trial.lab);
-        let run = lab.runner.run(&scenario)?;
-        let shown = match is_user(run.last().transaction.sender) {
-            true => ([privilege::judge, loss::judge, settings::unguarded_twin]
-                .into_iter()
-                .find_map(|judge| judge(lab, &scenario)))
-            .or_else(|| loss::forced_loan(lab, &run))
-            .or_else(|| loss::forced_approval(lab, &scenario)),
+        let run = lab.success(&scenario, &[])?;
+        let is_by_user = is_user(run.last().transaction.sender);
+        let judges =
+            [privilege::judge, loss::judge, settings::unguarded_twin, loss::forced_loan, loss::forced_approval];
+        let shown = match is_by_user {
+            true => judges.into_iter().find_map(|judge| judge(lab, &scenario, &run)),
             false => privilege::origin_check(lab, &run),
         };
-        Some(shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| search(lab, run.last()))?.weight(trial))
+        let exploit = (shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| search(lab, run.last())))
+            .or_else(|| is_by_user.then(|| unguarded::judge(lab, &scenario, &run))?);
+        Some(exploit?.weight(trial))
     }
 }
 
@@ -71,14 +72,15 @@ fn search(lab: &mut Lab<'_>, last: &Record) -> Option<Exploit> {
     let ordinary = (has_effect(last) || last.transaction.arguments.iter().any(|it| it.as_bytes().is_some()))
         .then(|| Ordinary::of(lab))??;
     let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {
-        first_exploit(lab, |lab| ordinary.takeovers(lab), privilege::judge)
+        first_exploit(lab, |lab| ordinary.takeovers(lab), if_succeeds(privilege::judge))
     } else {
-        first_exploit(lab, |lab| ordinary.impersonations(lab), loss::judge)
-            .or_else(|| first_exploit(lab, |lab| ordinary.forwarded_approvals(lab), loss::forced_approval))
+        first_exploit(lab, |lab| ordinary.impersonations(lab), if_succeeds(loss::judge))
+            .or_else(|| first_exploit(lab, |lab| ordinary.forwarded_approvals(lab), if_succeeds(loss::forced_approval)))
+            .or_else(|| first_exploit(lab, |lab| ordinary.copies(lab), if_succeeds(unguarded::judge)))
     };
     taken.or_else(|| match lab.moves_assets(last) {
         true => first_exploit(lab, |lab| ordinary.realistic(lab).front_runs(lab), settings::abuse),
         false if settings::open_settings(lab, last).is_empty() => None,
-        false => first_exploit(lab, |lab| ordinary.twins(lab), settings::unguarded_twin),
+        false => first_exploit(lab, |lab| ordinary.twins(lab), if_succeeds(settings::unguarded_twin)),
     })
 }

@@ -16,7 +16,7 @@ use crate::{
     evm::{Branch, Edge, Instruments, Status},
     experiment::{Run, Scenario},
     input::CallId,
-    judge::{Exploit, first_exploit, growth, liveness, solvency},
+    judge::{Exploit, first_exploit, growth, liveness, solvency, stranded},
     project::Level,
 };
 use alloy_primitives::map::HashSet;
@@ -64,6 +64,9 @@ impl Oracle for BlockedExit {
         let run = lab.runner.run(&scenario)?;
         let judges = [liveness::refusal, solvency::judge, liveness::judge];
         let exploit = (judges.into_iter().find_map(|judge| judge(lab, &scenario)))
+            .or_else(|| {
+                [liveness::broken_total, stranded::judge].into_iter().find_map(|judge| judge(lab, &scenario, &run))
+            })
             .or_else(|| (lab.may_search && run.succeeded()).then(|| search(lab, &scenario, &run))?)
             .or_else(|| liveness::forced_ether(lab, &scenario, &run))
             .or_else(|| (run.succeeded() && has_loop(&run.branches)).then(|| growth::judge(lab, &scenario, &run))?)?;

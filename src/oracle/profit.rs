@@ -18,7 +18,7 @@ use crate::{
     evm::{CallTarget, FailureKind, Instruments, Status},
     experiment::Transfer,
     input::{CallId, InstanceId, Parameter, Type},
-    judge::{Exploit, first_exploit, gain},
+    judge::{Exploit, Judge, claims, first_exploit, gain},
     project::Level,
     world::is_actor,
 };
@@ -89,9 +89,13 @@ impl Oracle for Profit {
         let attacker = scenario.calls.last()?.sender;
         let is_one_call = scenario.calls.iter().filter(|call| call.sender == attacker).count() == 1;
         let wants_one_call = violation.cause == ONE_CALL;
-        let repeated = if wants_one_call { gain::doubled_claim } else { gain::endless_claim };
+        let others: &[Judge] = if wants_one_call {
+            &[claims::doubled_claim]
+        } else {
+            &[claims::endless_claim, claims::handed_over, gain::dilution]
+        };
         let exploit = ((is_one_call == wants_one_call).then(|| gain::judge(lab, &scenario)).flatten())
-            .or_else(|| repeated(lab, &scenario))
+            .or_else(|| others.iter().find_map(|judge| judge(lab, &scenario)))
             .or_else(|| search(lab, wants_one_call));
         Some(exploit?.weight(trial))
     }
@@ -105,9 +109,19 @@ fn is_chosen(parameter: &Parameter) -> bool {
 fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Exploit> {
     let ordinary = Ordinary::of(lab).filter(|it| it.last().call.target == InstanceId::MAIN)?;
     if wants_one_call {
-        return first_exploit(lab, |lab| ordinary.doubled_entries(lab), gain::doubled_claim)
+        return first_exploit(lab, |lab| ordinary.doubled_entries(lab), claims::doubled_claim)
             .or_else(|| first_exploit(lab, |lab| ordinary.single_calls(lab), gain::judge));
     }
-    first_exploit(lab, |lab| ordinary.repetitions(lab), gain::endless_claim)
-        .or_else(|| first_exploit(lab, |lab| ordinary.funded(lab).trades(lab), gain::judge))
+    first_exploit(lab, |lab| ordinary.repetitions(lab), claims::endless_claim)
+        .or_else(|| first_exploit(lab, |lab| ordinary.handovers(lab), claims::handed_over))
+        .or_else(|| {
+            // Rounding shows with the fuzzer's own amounts, and all else with real ones.
+            let mut both = vec![ordinary.clone(), ordinary.realistic(lab)];
+            both.dedup_by(|one, other| one.scenario.calls == other.scenario.calls);
+            both.into_iter().find_map(|ordinary| {
+                let ordinary = ordinary.funded(lab);
+                first_exploit(lab, |lab| ordinary.trades(lab), gain::judge)
+                    .or_else(|| first_exploit(lab, |lab| ordinary.first_deposits(lab), gain::dilution))
+            })
+        })
 }

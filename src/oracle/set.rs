@@ -62,9 +62,9 @@ pub struct OracleSet {
     /// All such transactions.
     runs: u64,
     /// Calls that trials make again.
-    made: MadeCalls,
+    made: Arc<MadeCalls>,
     /// What the functions were seen to do.
-    pub(crate) roles: Roles,
+    pub(crate) roles: Arc<Roles>,
     /// The number of trials that ran out of budget.
     pub(crate) exhausted: u64,
     /// Whether sampled oracles search for attacks.
@@ -96,8 +96,8 @@ impl OracleSet {
             places: Places::default(),
             trial_runs: 0,
             runs: 0,
-            made: MadeCalls::default(),
-            roles: Roles::default(),
+            made: Arc::default(),
+            roles: Arc::default(),
             exhausted: 0,
             may_search: true,
             products: Arc::new(Config::default().products()),
@@ -121,6 +121,11 @@ impl OracleSet {
     /// The same set with a project's `include` setting.
     pub(crate) fn under(self, config: &Config) -> Self {
         Self { products: Arc::new(config.products()), ..self }
+    }
+
+    /// Whether it has one of the [`SAMPLED`] oracles.
+    pub(crate) fn samples(&self) -> bool {
+        self.oracles.iter().any(|(.., sampled)| sampled.is_some())
     }
 
     /// The instruments that an executor needs for them.
@@ -195,8 +200,8 @@ impl OracleSet {
         }
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
-        let (made, may_search, products) = (std::mem::take(&mut self.made), self.may_search, self.products.clone());
-        let roles = std::mem::take(&mut self.roles);
+        let (made, may_search, products) = (self.made.clone(), self.may_search, self.products.clone());
+        let roles = self.roles.clone();
         let mut judge =
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
         let lab = Lab::new(harness, executor, sequence, last.as_ref().map(|it| it.start.clone()), &roles, &products);
@@ -221,7 +226,6 @@ impl OracleSet {
         let (runs, notes) = (trial.runner.runs(), std::mem::take(&mut trial.notes));
         let is_exhausted = trial.runner.is_exhausted();
         drop(trial);
-        (self.made, self.roles) = (made, roles);
         self.exhausted += u64::from(is_exhausted);
         self.trial_runs += runs;
         self.runs += runs;
@@ -232,7 +236,7 @@ impl OracleSet {
 
     /// Notes a call that led to a new state: trials make it again while another one is open.
     pub(crate) fn note_made(&mut self, transaction: &Transaction, calls: &CallTable) {
-        self.made.note(transaction, calls);
+        Arc::make_mut(&mut self.made).note(transaction, calls);
     }
 
     /// The number of transactions that were run to weigh violations.

@@ -143,10 +143,10 @@ impl Context {
         self.credit.add(&session, executor, Some(transaction), &outcome);
 
         let path = executor.observation().path;
-        let is_sampled = outcome.status == Status::Success && !session.is_support();
-        let group = is_sampled.then(|| SampleGroup::of(transaction.call, executor));
-        if is_sampled && session.harness.kind() == HarnessKind::Contract {
-            self.oracles.roles.learn(&session.harness.calls, transaction, executor, &outcome);
+        let is_sampled = self.oracles.samples() && !session.is_support();
+        let group = is_sampled.then(|| SampleGroup::of(transaction, executor, &outcome)).flatten();
+        if is_sampled && outcome.status == Status::Success {
+            Arc::make_mut(&mut self.oracles.roles).learn(&session.harness.calls, transaction, executor, &outcome);
         }
         let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
         for violation in self.oracles.judge_without(skipped, executor, &outcome) {
@@ -174,7 +174,7 @@ impl Context {
             let runs = self.oracles.runs() - before;
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
             if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
-                self.sampling.count(group, oracle, runs);
+                self.sampling.count(group, oracle, runs, self.clock);
                 if self.oracles.exhausted > exhausted {
                     self.records.note_unjudged(transaction.call, violation.oracle);
                 }

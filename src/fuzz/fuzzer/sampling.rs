@@ -1,37 +1,70 @@
-//! [`Sampling`] chooses the transactions that sampled oracles see. Those oracles could experiment on almost any call, so
-//! each gets a fixed share of the runs, split evenly between functions and their paths.
+//! [`Sampling`] chooses the transactions that sampled oracles see. Those oracles could experiment on almost any call, so each gets a
+//! fixed share of the runs, split between functions and their paths. A short run would then leave most functions unjudged, so the
+//! first call with each kind of effect may overdraw that share.
 
 use crate::{
-    evm::{Executor, FailureKind},
-    input::CallId,
+    attack::effects::{is_user, panics},
+    evm::{Executor, FailureKind, Outcome, Status},
+    experiment::Transfer,
+    input::{CallId, Transaction},
     oracle::SAMPLED,
 };
 use alloy_primitives::map::HashMap;
 
 /// Transactions for each run of one oracle's experiments. Heuristic.
-const SHARE: u64 = 48;
+const SHARE: u64 = 64;
 /// The share is four times as large during this many first transactions. Heuristic.
 const EARLY: u64 = 20_000;
+/// Transactions for each run while calls overdraw the share. Heuristic.
+const OVERDRAFT: u64 = 4;
+/// A kind of call may overdraw again once the session is this many times as old, and so many transactions older. Heuristic.
+const AGEING: (u64, u64) = (8, 500);
 /// The cost of starting an experiment, in runs. Heuristic.
 const OVERHEAD: u64 = 4;
 /// The groups into which the paths of one function fall. Heuristic.
-const PATH_GROUPS: u64 = 16;
+const PATH_GROUPS: u64 = 8;
+/// A call without an effect gets this fraction of the runs of another. Heuristic.
+const IDLE_DIVISOR: u64 = 4;
 
 type PerOracle<T> = [T; SAMPLED.len()];
 
-/// Calls that share a budget: a function, and a group of its paths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct SampleGroup(CallId, u64);
+enum Effect {
+    Panic,
+    Nothing,
+    Storage,
+    Assets,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+struct Kind {
+    call: CallId,
+    is_by_user: bool,
+    effect: Effect,
+}
+
+/// Calls that share a budget: those of one kind, on a group of paths.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct SampleGroup(Kind, u64);
 
 impl SampleGroup {
-    pub(super) fn of(call: CallId, executor: &Executor) -> Self {
-        let observation = executor.observation();
-        // A call that pays its sender may take the same edges as the many that pay nothing, so it is sampled apart.
-        let is_payout = |kind| matches!(kind, FailureKind::TokenMove { .. } | FailureKind::CallOut { pays: true, .. });
-        let pays = observation.failures.iter().any(|it| is_payout(it.kind));
-        // So is one that changes storage, beside the many that move an amount of zero.
-        let changes = observation.writes.iter().any(|it| it.value != executor.before().slot(it.address, it.slot));
-        Self(call, (observation.edges ^ u64::from(pays) ^ u64::from(changes) << 1) % PATH_GROUPS)
+    /// The group of the executor's last call. `None` if the contract rejected it.
+    pub(super) fn of(call: &Transaction, executor: &Executor, outcome: &Outcome) -> Option<Self> {
+        let seen = executor.observation();
+        let effect = if outcome.status == Status::Success {
+            let mut changed = seen.writes.iter().filter(|it| it.value != executor.before().slot(it.address, it.slot));
+            let first = changed.next();
+            let moves = !call.value.is_zero()
+                || seen.failures.iter().any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
+                || first.is_some_and(|first| {
+                    changed.any(|it| it.address != first.address)
+                        || Transfer::all(&outcome.logs).any(|it| !it.amount.is_zero())
+                });
+            if moves { Effect::Assets } else { first.map_or(Effect::Nothing, |_| Effect::Storage) }
+        } else {
+            panics(outcome).then_some(Effect::Panic)?
+        };
+        Some(Self(Kind { call: call.call, is_by_user: is_user(call.sender), effect }, seen.edges % PATH_GROUPS))
     }
 }
 
@@ -40,6 +73,8 @@ pub(super) struct Sampling {
     /// Whether no call is skipped for now.
     pub(super) takes_all: bool,
     spent: HashMap<SampleGroup, PerOracle<u64>>,
+    /// The clock from which a kind may overdraw again.
+    due: HashMap<Kind, PerOracle<u64>>,
     total: PerOracle<u64>,
     groups: PerOracle<u64>,
 }
@@ -48,16 +83,41 @@ impl Sampling {
     /// Which oracles skip a call of this group, after `clock` transactions.
     pub(super) fn skipped(&self, group: SampleGroup, clock: u64) -> PerOracle<bool> {
         let allowed = (clock + 3 * clock.min(EARLY)) / SHARE;
-        let spent = self.spent.get(&group).copied().unwrap_or_default();
+        let [spent, due] = [self.spent.get(&group), self.due.get(&group.0)].map(|it| it.copied().unwrap_or_default());
+        let has_effect = matches!(group.0.effect, Effect::Storage | Effect::Assets);
+        let share = if has_effect { allowed } else { allowed / IDLE_DIVISOR };
         std::array::from_fn(|at| {
-            !self.takes_all && (self.total[at] >= 2 * allowed || spent[at] * self.groups[at] > allowed)
+            let is_first = if has_effect { clock >= due[at] } else { due[at] == 0 };
+            let is_affordable = self.total[at] < 2 * allowed && spent[at] * self.groups[at] <= share;
+            let is_taken = self.takes_all || is_affordable || is_first && self.total[at] < clock / OVERDRAFT;
+            !is_taken || group.0.effect == Effect::Panic && SAMPLED[at] != "blocked-exit"
         })
     }
 
-    pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64) {
+    pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {
         let spent = &mut self.spent.entry(group).or_default()[oracle];
         self.groups[oracle] += u64::from(*spent == 0);
         *spent += runs + OVERHEAD;
         self.total[oracle] += runs + OVERHEAD;
+        self.due.entry(group.0).or_default()[oracle] = clock.saturating_mul(AGEING.0).saturating_add(AGEING.1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::input::FunctionId;
+
+    #[test]
+    fn a_function_is_judged_once_although_another_has_spent_the_share() {
+        let [spender, other] = [0, 1].map(|id| {
+            SampleGroup(Kind { call: CallId::main(FunctionId(id)), is_by_user: true, effect: Effect::Assets }, 0)
+        });
+        let mut sampling = Sampling::default();
+        sampling.count(spender, 0, 700, 1_000);
+        assert_eq!([spender, other].map(|it| sampling.skipped(it, 4_000)[0]), [true, false]);
+        assert!(sampling.skipped(other, 1_000)[0], "the overdraft is limited too");
+        sampling.count(other, 0, 100, 4_000);
+        assert!(sampling.skipped(other, 5_000)[0]);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::attacker;
 use crate::{
-    attack::{books::has_part, calls::sent_by},
+    attack::{UNIT, books::has_part, calls::sent_by},
     code::Stage,
     compile::NodeKind,
     evm::{selectors::BALANCE_OF, signatures::SIGNERS},
@@ -24,8 +24,6 @@ use std::collections::BTreeSet;
 const MAX_ANSWER_BITS: usize = 128;
 /// The most decimals that a real token or feed has. Heuristic.
 const MAX_DECIMALS: u8 = 36;
-/// One token with 18 decimals.
-const UNIT: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
 
 /// Lowers a finding that disappears once the mocks give realistic answers.
 pub(in crate::oracle) fn impossible_answers(trial: &mut Trial<'_>, calls: &[Transaction], violation: &Violation) {

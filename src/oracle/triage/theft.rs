@@ -11,24 +11,21 @@ use crate::{
     attack::{
         books,
         calls::{is_named, sent_by},
+        operators::in_later_blocks,
     },
     experiment::{
         Amounts, Asset, Divergence, Experiment,
         Intervention::{self, Delay, Drop, Insert, Postpone, Repeat, Replace, Scale},
         Observable, Override, Relation, Scenario, Select, map_amounts,
     },
-    input::{BlockWords, EnvStep, FunctionKind, Transaction, Type},
+    input::{EnvStep, FunctionKind, Transaction, Type},
     oracle::{proof::Proof, trial::Trial, violation::Violation},
     project::Level,
     world::{ACTORS, is_actor, is_deployer},
 };
-use alloy_primitives::{Address, U256, keccak256};
+use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// Blocks in which an attack with a stake must pay. A coin flip wins in all of them once in 256 times.
-const BLOCKS: u8 = 8;
-/// Seconds between those blocks: odd, so that a bet on the timestamp loses in some.
-const SECONDS: u64 = 13;
 /// The factor by which the victims' funds grow. Heuristic.
 const RICHER: u64 = 8;
 /// A one-off payout of less than this fraction of the funds is a caller's reward. Heuristic.
@@ -163,6 +160,10 @@ impl Attack {
             return None;
         }
         let share = self.share(trial)?;
+        let at_once = Delay(positions(&self.scenario, |_, _| true), EnvStep::default());
+        if share == Share::All && self.payout.profit(trial, &self.scenario, &[at_once]).is_none() {
+            trial.lower(Level::Warning, "it works only after a wait, so it may be the end of an auction or a forfeit");
+        }
         let richer = trial.vary(&self.scenario, &[Scale(Select::NotSentBy(attacker), Amounts::All, RICHER)]);
         let initializer = caveats::initializer(trial, &self.scenario, violation).filter(|_| {
             !self.profit.has_stake
@@ -284,14 +285,10 @@ impl Attack {
 
     /// Whether the attacker profits alone, without waiting, in each of the next blocks. This excludes bets and interest.
     fn is_riskless(&self, trial: &mut Trial<'_>) -> bool {
-        let own = Select::SentBy(self.payout.attacker);
         self.scenario.calls[self.first..].iter().all(|call| call.sender == self.payout.attacker)
-            && (1..=BLOCKS).all(|later| {
-                let block = BlockWords { prevrandao: Some(keccak256([later]).into()), ..BlockWords::default() };
-                let wait = EnvStep { seconds: SECONDS * u64::from(later), blocks: later.into(), block };
-                let at_once = [Delay(own.clone(), EnvStep::default()), Delay(Select::At(vec![self.first]), wait)];
-                self.payout.profit(trial, &self.scenario, &at_once).is_some()
-            })
+            && in_later_blocks(trial, &self.scenario, self.first)
+                .iter()
+                .all(|it| self.payout.profit(trial, it, &[]).is_some())
     }
 
     /// Whether the attacker takes a large part of the added funds, or more of them by calling again.

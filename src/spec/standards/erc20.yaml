@@ -1,6 +1,7 @@
 # The rules of ERC-20. They allow fees, and two units of rebasing error. Amounts of 96 bits may mean "everything", and are skipped.
 has: ["balanceOf(address)", "allowance(address,address)"]
 lacks: ["ownerOf(uint256)"]
+getters: ["totalSupply()"]
 events: ["Transfer(address,address,uint256)", "Approval(address,address,uint256)"]
 groups:
   - functions: ["transfer(address to, uint256 value)", "transferFrom(address from, address to, uint256 value)"]
@@ -64,3 +65,19 @@ groups:
       - msg: approval emits no `Approval` event
         harm: Wallets cannot list the allowance, so the owner does not revoke it.
         prop: "#if_succeeds approves ==> emits(Approval(msg.sender, spender, value));"
+
+  # The supply follows the event exactly, so the token does not rebase or count in other units.
+  - functions: ["$any()"]
+    define:
+      from: argument(Transfer(), 0)
+      to: argument(Transfer(), 1)
+      value: argument(Transfer(), 2)
+      burns: value >= 1000 && to == 0 && from != 0
+      mints: value >= 1000 && from == 0 && to != 0
+    properties:
+      - msg: a burn does not debit its holder in full
+        harm: The balances exceed the supply, and the holder can burn the same tokens again.
+        prop: "#if_succeeds burns && totalSupply() + value == old(totalSupply()) ==> balanceOf(from) + value <= old(balanceOf(from)) + 2;"
+      - msg: a mint does not credit its recipient
+        harm: The recipient loses the tokens, and wallets show a wrong balance.
+        prop: "#if_succeeds mints && totalSupply() == old(totalSupply()) + value ==> balanceOf(to) > old(balanceOf(to));"

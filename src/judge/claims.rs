@@ -1,0 +1,151 @@
+//! Gain from one entitlement that pays more than once: in another call, in one batch, or to another account.
+
+use super::{exploit::Exploit, gain::has_unseen_payment};
+use crate::{
+    attack::{
+        Lab, books,
+        calls::{sent_by, variants, with_entries},
+        effects::{credited, is_customer, is_plain, is_user, payer, payout, spent},
+        numbers,
+    },
+    experiment::{
+        Intervention::{self, Drop, Repeat, Replace},
+        Law, OUTSIDER, Override, Run, Scenario, Select, Term, magnitude, map_accounts,
+    },
+    input::{EnvStep, InstanceId, Transaction},
+};
+use alloy_primitives::{Address, U256};
+
+/// The last call repeats the one before it and pays again. The amount is its recipient's due and not the caller's choice, and nothing records it.
+pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let (table, at) = (&lab.harness.calls, scenario.last());
+    let [.., first, call] = &scenario.calls[..] else { return None };
+    let is_repeated =
+        *call == Transaction { env: EnvStep::default(), ..first.clone() } && call.call.target == InstanceId::MAIN;
+    let is_fair =
+        is_repeated && is_customer(lab.harness, call.sender) && scenario.calls.iter().all(|it| is_plain(table, it));
+    let run = is_fair.then(|| lab.success(scenario, &[]))??;
+    let ledger = lab.runner.ledger(run.last());
+    let (recipient, asset, due) =
+        payout(ledger, call.sender).filter(|_| !ledger.has_loss(&[call.sender]) && call.value.is_zero())?;
+    let contract = payer(ledger, asset).filter(|it| *it == table.main().address && Some(*it) != asset.token())?;
+    let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
+    let mut paid = |call: Transaction, to: Address| {
+        let run =
+            lab.success(&run.last().scenario(), &[Replace(0, vec![call.clone()]), Repeat(0..1, 1), funds.clone()])?;
+        let is_recorded = run.last().before.changes(run.end()).iter().any(|it| Some(it.0) != asset.token());
+        Some(lab.runner.ledger(run.last()).taken(asset, &[to])).filter(|it| !it.is_zero() && !is_recorded)
+    };
+    let mut for_outsider = call.clone();
+    map_accounts(table, &mut for_outsider, &|it| if it == recipient { OUTSIDER } else { it });
+    let is_claim = paid(call.clone(), recipient) == Some(due)
+        && !numbers(table, call).iter().any(|it| it.1 == U256::ONE && due == U256::ONE)
+        && paid(for_outsider, OUTSIDER).is_none()
+        && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
+    let is_open = is_claim && paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
+    // A role that the setup or the deployer gave may include any number of payouts.
+    let has_stake = run.records.iter().any(|it| {
+        it.transaction.sender == recipient && is_user(recipient) && lab.runner.ledger(it).has_loss(&[recipient])
+    });
+    let is_allotted =
+        || books::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due && due > U256::ONE);
+    let holding = Term::holding(asset, recipient);
+    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, &run.records[at - 1])?));
+    let loss = format!(
+        "{} gets {} with each call, and no storage records it.",
+        lab.name(recipient),
+        asset.text(lab.harness, due)
+    );
+    (is_claim && (is_open || recipient == call.sender && (has_stake || is_allotted()))).then(|| {
+        Exploit::new(scenario.clone(), law, "a claim can be repeated", loss, "Deduct the claim before paying it.")
+    })
+}
+
+/// The last call has one entry twice. It pays more than two calls with that entry do, and books nothing more for it.
+pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
+    let is_uniform =
+        call.arguments.iter().filter_map(|it| it.as_array()).all(|items| items.iter().all(|it| *it == items[0]));
+    let (once, attacker) = (with_entries(call, &|_| 1).filter(|it| is_uniform && it != call)?, call.sender);
+    let single = lab.success(scenario, &[Replace(scenario.last(), vec![once.clone()])])?;
+    let ledger = lab.runner.ledger(single.last());
+    let (asset, _, due) = ledger
+        .entries()
+        .find(|it| it.1 == attacker && it.2.is_positive())
+        .filter(|_| spent(ledger, attacker).is_none())?;
+    let again =
+        lab.after(&single, &once).is_some_and(|it| !lab.runner.ledger(it.last()).change(asset, attacker).is_zero());
+    let run = lab.success(scenario, &[]).filter(|_| !again)?;
+    let booked = |it: &Run| {
+        Vec::from_iter(
+            books::changes(attacker, &it.last().before, it).into_iter().filter(|it| Some(it.0) != asset.token()),
+        )
+    };
+    let paid = Some(lab.runner.ledger(run.last()).change(asset, attacker))
+        .filter(|it| *it > due && booked(&run) == booked(&single))?;
+    let holding = Term::holding(asset, attacker);
+    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, single.last())?));
+    let loss = format!(
+        "{} gets {} for a claim of {}, which a second call does not pay again.",
+        lab.name(attacker),
+        asset.text(lab.harness, magnitude(paid)),
+        asset.text(lab.harness, magnitude(due))
+    );
+    let remedy = "Mark each entry as used before the next.";
+    Some(Exploit::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy))
+}
+
+/// An account claims, passes its position on, and the new holder is paid for the same time. So is the next one.
+pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+    let (table, [.., first, handover, second]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
+    let (holder, heir, at) = (first.sender, second.sender, scenario.last());
+    let is_fair = holder != heir
+        && handover.sender == holder
+        && [handover, second].iter().all(|it| it.env == EnvStep::default() && it.call.target == InstanceId::MAIN)
+        && first.call == second.call
+        && scenario.calls.iter().all(|it| is_plain(table, it));
+    let run = is_fair.then(|| lab.success(scenario, &[]))??;
+    let (asset, due) = credited(lab.runner.ledger(&run.records[at - 2]), holder)?;
+    let paid = |lab: &mut Lab<'_>, run: Run| {
+        let (sender, ledger) = (run.last().transaction.sender, lab.runner.ledger(run.last()));
+        credited(ledger, sender).is_some_and(|it| it.0 == asset && it.1 > due >> 1) && !ledger.has_loss(&[sender])
+    };
+    // The holder gives up an entry and pays nothing. An owner that awards a prize gives up none.
+    let passed = lab.runner.run(&run.records[at - 1].scenario()).filter(|it| books::is_debited(holder, it))?;
+    let is_free = !lab.runner.ledger(passed.last()).change(asset, holder).is_negative();
+    let is_chosen = numbers(table, second)
+        .iter()
+        .chain(&numbers(table, handover))
+        .any(|it| it.1 == due && books::is_debited(heir, &run));
+    (is_free && !is_chosen && paid(lab, run.clone()) && !has_unseen_payment(lab, run.last())).then_some(())?;
+    let mut onward = [handover.clone(), second.clone()];
+    let next = |it: Address| {
+        if it == holder {
+            heir
+        } else if it == heir {
+            OUTSIDER
+        } else {
+            it
+        }
+    };
+    onward.iter_mut().for_each(|it| map_accounts(table, it, &next));
+    let funds = payer(lab.runner.ledger(run.last()), asset)
+        .map(|it| Intervention::Override(at, Override::Fund(asset, it, due << 1)));
+    let without = Drop(Select::At(vec![at - 1]));
+    let mut pays = |changes: &[Intervention]| lab.success(scenario, changes).is_some_and(|it| paid(lab, it));
+    let is_multiplied = !pays(std::slice::from_ref(&without))
+        && !pays(&[Replace(at, vec![sent_by(table, second, holder)]), without])
+        && pays(&Vec::from_iter([Intervention::Insert(at + 1, onward.into())].into_iter().chain(funds)));
+    let holding = Term::holding(asset, heir);
+    let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, passed.last())?));
+    let loss = format!(
+        "{} claims {}, and each account that gets its position can claim again.",
+        lab.name(holder),
+        asset.text(lab.harness, due)
+    );
+    let remedy = "Settle both accounts before their positions change.";
+    is_multiplied.then(|| {
+        Exploit::new(scenario.clone(), law, "a claim can be repeated from another account", loss, remedy)
+            .blaming(at - 1)
+    })
+}
