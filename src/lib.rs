@@ -4,9 +4,9 @@
 mod attack;
 mod budget;
 pub mod code;
+mod compat;
 pub mod compile;
 pub mod corpus;
-mod deprecated;
 pub mod diff;
 pub mod evm;
 mod experiment;
@@ -16,6 +16,7 @@ pub mod harness;
 pub mod input;
 mod judge;
 pub mod lookahead;
+mod names;
 pub mod oracle;
 pub mod project;
 pub mod report;
@@ -26,6 +27,7 @@ mod spec;
 pub mod suggest;
 mod syntax;
 pub mod tuning;
+mod witness;
 pub mod world;
 
-pub use deprecated::{archive, subject};
+pub use compat::{archive, subject};

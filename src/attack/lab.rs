@@ -6,11 +6,12 @@ use super::{
     roles::{Roles, numbers},
 };
 use crate::{
-    evm::{Executor, Snapshot},
+    evm::{Executor, Outcome, Snapshot},
     experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario},
     harness::Harness,
-    input::{Sequence, Setup, Transaction, Value},
-    project::Products,
+    input::{MadeCalls, Sequence, Setup, Transaction, Value},
+    project::{Level, Products},
+    witness::{Counterfactual, Violation, Witness},
     world::is_deployer,
 };
 use alloy_primitives::Address;
@@ -19,14 +20,33 @@ use std::rc::Rc;
 /// Transactions that the experiments on one sequence may run. Heuristic.
 const BUDGET: u64 = 20_000;
 
-/// A sequence, a runner, and what is known of the functions. It is `pub` only because `Trial` dereferences to it.
+/// The violations of the last run of an executor, each with the index of the failure that it judges.
+type Detector<'a> = dyn FnMut(&Executor, &Outcome) -> Vec<(usize, Violation)> + 'a;
+
+/// The last call of a sequence.
 #[derive(Debug)]
+pub(crate) struct LastCall<'a> {
+    pub(crate) transaction: &'a Transaction,
+    /// The state before it.
+    pub(crate) before: Snapshot,
+    /// The state right after the setup.
+    pub(crate) start: Snapshot,
+}
+
+/// A sequence, a runner, and what is known of the functions. An oracle triages one violation in it.
 pub struct Lab<'a> {
     pub(crate) harness: &'a Harness,
     pub(crate) runner: Runner<'a>,
     pub(crate) sequence: &'a Sequence,
     pub(crate) products: &'a Products,
     pub(super) roles: &'a Roles,
+    /// Calls that led to new states.
+    pub(crate) made: &'a MadeCalls,
+    pub(crate) detect: &'a mut Detector<'a>,
+    /// `None` if the violation happens during setup.
+    pub(crate) last: Option<LastCall<'a>>,
+    /// What the experiments have shown so far.
+    pub(crate) witness: Witness,
     /// Whether attacks may be built around the sequence. A shrunk one must be the attack itself.
     pub(crate) may_search: bool,
     /// The state after the sequence's own setup.
@@ -35,17 +55,62 @@ pub struct Lab<'a> {
     planned: Option<Rc<Snapshot>>,
 }
 
+impl std::fmt::Debug for Lab<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Lab").field("last", &self.last).finish_non_exhaustive()
+    }
+}
+
 impl<'a> Lab<'a> {
     pub(crate) fn new(
         harness: &'a Harness,
         executor: Executor,
-        sequence: &'a Sequence,
-        start: Option<Snapshot>,
-        roles: &'a Roles,
+        (sequence, last): (&'a Sequence, Option<LastCall<'a>>),
+        (roles, made): (&'a Roles, &'a MadeCalls),
         products: &'a Products,
+        detect: &'a mut Detector<'a>,
     ) -> Self {
-        let (runner, start) = (Runner::new(harness, executor, BUDGET), start.map(Rc::new));
-        Self { harness, runner, sequence, products, roles, may_search: true, start, planned: None }
+        let (runner, witness) = (Runner::new(harness, executor, BUDGET), Witness::default());
+        let start = last.as_ref().map(|it| Rc::new(it.start.clone()));
+        Self {
+            harness,
+            runner,
+            sequence,
+            products,
+            roles,
+            made,
+            detect,
+            last,
+            witness,
+            may_search: true,
+            start,
+            planned: None,
+        }
+    }
+
+    /// The contract with its world.
+    pub fn harness(&self) -> &'a Harness {
+        self.harness
+    }
+
+    /// Whether the violation happens during setup.
+    pub fn is_in_setup(&self) -> bool {
+        self.last.is_none()
+    }
+
+    /// Whether an account reacts to being called.
+    pub fn has_reaction(&self) -> bool {
+        self.sequence.transactions.iter().any(|transaction| transaction.reaction.is_some())
+    }
+
+    /// Records the experiment that proves the violation.
+    pub(crate) fn prove(&mut self, proof: Counterfactual) {
+        self.witness.counterfactual = Some(proof);
+    }
+
+    /// Caps the level of the finding, which then states the reason. Another sequence may still prove more.
+    pub(crate) fn lower(&mut self, level: Level, reason: impl Into<String>) {
+        self.witness.caveats.push((level, reason.into()));
     }
 
     /// All transactions, from the state after the setup.

@@ -1,19 +1,27 @@
 //! Operators that turn an ordinary call sequence into attacks. They choose functions and amounts by the observed [`Roles`], never by
 //! name or position. They only propose: a [judge](crate::judge) decides.
 
+pub(crate) mod arguments;
 pub(crate) mod books;
+pub(crate) mod callbacks;
 pub(crate) mod calls;
 pub(crate) mod effects;
 pub(crate) mod exits;
+pub(crate) mod flatten;
 mod lab;
 pub(crate) mod operators;
 mod ordinary;
+pub(crate) mod reentry;
 mod roles;
+pub(crate) mod senders;
+mod sighting;
 pub(crate) mod signatures;
 pub(crate) mod trades;
 
 pub(crate) use self::{
-    lab::Lab,
+    lab::LastCall,
     ordinary::{Ordinary, UNIT},
     roles::{Roles, numbers},
+    sighting::Sighting,
 };
+pub use lab::Lab;

@@ -2,7 +2,10 @@
 //! once for a build.
 
 use super::memo::Memo;
-use crate::compile::{AddressFlow, Build, ContractId, Holder, Parameters, SourceId, Uses, used_as};
+use crate::{
+    compile::{AddressFlow, Build, ContractId, Holder, Parameters, SourceId, Uses, used_as},
+    names,
+};
 use alloy_primitives::Address;
 use std::{
     cmp::Reverse,
@@ -83,7 +86,7 @@ impl ContractTypes {
             found.sort_by_key(|id| {
                 let contract = build.contract(*id);
                 let functions = &self.selectors[id.0 as usize];
-                let can_be_filled = contract.abi.functions().any(|function| FILLS.contains(&function.name.as_str()))
+                let can_be_filled = contract.abi.functions().any(|function| names::FAUCETS.has(&function.name))
                     || contract.abi.constructor.as_ref().is_some_and(|constructor| !constructor.inputs.is_empty());
                 (
                     Reverse(contract.name == *name),
@@ -227,6 +230,3 @@ fn follow(build: &Build, closure: &[SourceId], declaring: usize, holder: Holder)
     flows.swap(0, declaring);
     used_as(&flows, holder)
 }
-
-/// Functions by which a token comes to have holders.
-const FILLS: [&str; 5] = ["mint", "deposit", "faucet", "issue", "setBalance"];

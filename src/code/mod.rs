@@ -25,7 +25,7 @@ mod recognition;
 mod sides;
 mod used_layout;
 
-pub use crate::deprecated::code::*;
+pub use crate::compat::code::*;
 
 pub use arithmetic::{Arithmetic, ArithmeticSite, ProgramArithmetic};
 pub use block::{Block, BlockId, Exit};

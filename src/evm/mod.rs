@@ -39,7 +39,7 @@ pub(crate) mod signatures;
 mod snapshot;
 mod wrap;
 
-pub use crate::deprecated::evm::*;
+pub use crate::compat::evm::*;
 
 pub use account_code::AccountCode;
 pub use account_state::AccountState;

@@ -9,16 +9,12 @@ use crate::{
     compile::{SourceRange, Span},
     harness::Harness,
     input::brief::short,
-    oracle::BrokenAnnotation,
     spec::{Annotation, Class, Expression, Kind, Operand, Role},
+    witness::BrokenAnnotation,
 };
 use alloy_primitives::{Address, I256, U256, hex};
 
 impl BrokenAnnotation {
-    pub(super) fn written<'a>(&self, harness: &'a Harness) -> Option<&'a Annotation> {
-        Some(&harness.programs.annotations().all.get(&self.id)?.written)
-    }
-
     /// The clause that is false, with the antecedents before it.
     pub(super) fn failed_clause(&self, harness: &Harness) -> Option<(Vec<Expression>, Expression)> {
         self.written(harness)?.kind.condition()?.clauses().into_iter().nth(self.clause)
@@ -73,7 +69,7 @@ impl Finding {
     /// one that was called last.
     #[doc(hidden)]
     pub fn annotated_function(&self) -> Option<SourceRange> {
-        let annotation = self.harness.programs.annotations().all.get(&self.notes.annotation.as_ref()?.id)?;
+        let annotation = self.harness.programs.annotations().all.get(&self.witness.annotation.as_ref()?.id)?;
         let Annotation { anchor, kind, .. } = &annotation.written;
         let function = self.harness.build.source(annotation.source).ast.function_at(Span::new(*anchor, anchor + 1));
         match function.filter(|_| !matches!(kind, Kind::IfUpdated(_) | Kind::IfAssigned(..))) {

@@ -11,28 +11,32 @@ use crate::{
     evm::{Outcome, Status},
     harness::Harness,
     input::{InstanceId, brief::short, print::amount},
-    oracle::{Expected, Grounds, Moved, Mover, Notes, OutOfOrder, Share, Weight},
+    oracle::{Expected, Grounds, Moved, Mover, OutOfOrder, Share},
+    witness::Witness,
     world::{Account, World},
 };
 use alloy_primitives::Address;
 
 /// One sentence, or two; The values of the comparison that failed are told before it, where they are known.
-pub(super) fn because(harness: &Harness, weight: &Weight, notes: &Notes, comparison: &Comparison) -> String {
+pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Comparison) -> String {
     // The other grounds state the values themselves.
-    let proof = notes.proof.as_ref().filter(|_| matches!(weight.grounds, Grounds::Always(_) | Grounds::Taken { .. }));
+    let proof = witness
+        .counterfactual
+        .as_ref()
+        .filter(|_| matches!(witness.values, Grounds::Always(_) | Grounds::Taken { .. }));
     let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
-    sentences.extend(notes.breach.iter().map(|breach| breach.loss.clone()));
-    sentences.push(told(harness, &weight.grounds, comparison));
-    sentences.extend(notes.annotation.as_ref().and_then(|it| it.parts(harness)));
-    if matches!(weight.grounds, Grounds::Wraps(_)) && notes.caveats.is_empty() {
+    sentences.extend(witness.blame.iter().map(|blame| blame.loss.clone()));
+    sentences.push(told(harness, &witness.values, comparison));
+    sentences.extend(witness.annotation.as_ref().and_then(|it| it.parts(harness)));
+    if matches!(witness.values, Grounds::Wraps(_)) && witness.caveats.is_empty() {
         sentences.push("Every user can do it.".to_owned());
     }
-    if weight.takes_call_back {
+    if witness.needs_callback {
         sentences
             .push("The same calls are safe without reentrancy: the re-entered function reads stale state.".to_owned());
     }
-    sentences.extend(notes.hint.clone());
-    let caveats = notes.caveats.iter().filter(|(level, _)| *level == weight.most);
+    sentences.extend(witness.hint.clone());
+    let caveats = witness.caveats.iter().filter(|(level, _)| *level == witness.most());
     sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
     sentences.join(" ")
 }

@@ -6,8 +6,9 @@ use crate::{
     evm::Branch,
     harness::Harness,
     input::{brief::short, print::on_one_line},
-    oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation, operands},
+    oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation},
     syntax::{BinaryComparison, arguments},
+    witness::operands::operands,
 };
 use alloy_primitives::{Address, I256};
 use std::cmp::Ordering;

@@ -16,13 +16,15 @@ use super::{
     wrapper::is_caused_by_wrapper,
 };
 use crate::{
+    attack::LastCall,
     code::{Line, Lines},
     compile::{SourceId, Span},
     evm::{BlockSet, BlockVisit, Executor},
     harness::{Checkpoints, Harness},
-    input::{Sequence, Setup, SetupStep, Transaction},
-    oracle::{Cause, LastCall, Notes, OracleSet, Violation},
+    input::{Sequence, Setup, SetupStep},
+    oracle::{Cause, OracleSet, Violation, function_place},
     project::Level,
+    witness::Witness,
 };
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
@@ -114,20 +116,22 @@ pub fn describe(
     if is_caused_by_wrapper(harness, &violation) {
         return Err(Unproven::NotClaimed);
     }
-    let (mut finding, mut attack) = describe_as_it_is(harness, oracles, sequence, violation, level, discovery)?;
-    let is_attack = attack.is_some();
+    let mut finding = describe_as_it_is(harness, oracles, sequence, violation, level, discovery)?;
+    let is_attack = finding.witness.sequence.is_some();
     for _ in 0..MAX_ATTACKS {
-        let Some(transactions) = attack.clone().filter(|attack| *attack != finding.sequence.transactions) else {
+        let Some(transactions) =
+            finding.witness.sequence.clone().filter(|attack| *attack != finding.sequence.transactions)
+        else {
             break;
         };
         let shown_by = Sequence { transactions, ..finding.sequence.clone() };
         // In the world of this sequence it may not succeed.
         let Ok(attacked) = describe_as_it_is(harness, oracles, shown_by, violation, level, discovery) else { break };
-        (finding, attack) = attacked;
+        finding = attacked;
     }
-    if finding.notes.breach.is_some() {
+    if finding.witness.blame.is_some() {
         // Its explanation and its law are about the attack, and about no other sequence.
-        return if attack.as_ref() == Some(&finding.sequence.transactions) {
+        return if finding.witness.sequence.as_ref() == Some(&finding.sequence.transactions) {
             Ok(finding)
         } else {
             Err(Unproven::NotClaimed)
@@ -137,14 +141,10 @@ pub fn describe(
     let merged = is_attack.then(|| merged_repeats(harness, &finding.sequence)).flatten();
     let merged =
         merged.and_then(|merged| describe_as_it_is(harness, oracles, merged, violation, level, discovery).ok());
-    Ok(merged
-        .map(|(merged, _)| merged)
-        .filter(|merged| merged.most <= finding.most)
-        .unwrap_or(finding)
-        .capped_for_wrapper())
+    Ok(merged.filter(|merged| merged.most <= finding.most).unwrap_or(finding).capped_for_wrapper())
 }
 
-/// The finding that a sequence shows, with the transactions that show it best, if not its own.
+/// The finding that a sequence shows. Its witness may have better transactions.
 fn describe_as_it_is(
     harness: &Arc<Harness>,
     oracles: &mut OracleSet,
@@ -152,7 +152,7 @@ fn describe_as_it_is(
     violation: Violation,
     level: Level,
     discovery: Discovery,
-) -> Result<(Finding, Option<Vec<Transaction>>), Unproven> {
+) -> Result<Finding, Unproven> {
     if !harness.calls.allows_all(&sequence) {
         return Err(Unproven::NotClaimed);
     }
@@ -182,26 +182,27 @@ fn describe_as_it_is(
     }
     let last = sequence.transactions.last().zip(before.zip(start));
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
-    let (weight, notes) = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
-    let breach = notes.breach.as_ref();
-    let call_site = breach.map(|it| it.place).or_else(|| call_site(harness, executor.observation(), violation.place));
+    let witness = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
+    let blame = witness.blame.as_ref();
+    let faulty = blame.zip(witness.sequence.as_ref()).map(|(it, calls)| function_place(harness, calls[it.fault].call));
+    let call_site = faulty.or_else(|| call_site(harness, executor.observation(), violation.place));
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
-    let what = breach.map_or_else(|| told_cause(harness, violation.cause), |it| it.title.to_owned());
-    let annotation = notes.annotation.as_ref();
+    let what = blame.map_or_else(|| told_cause(harness, violation.cause), |it| it.title.to_owned());
+    let annotation = witness.annotation.as_ref();
     let what = annotation.and_then(|it| it.title(harness)).unwrap_or(what);
     let comparison =
-        annotation.map_or_else(|| compared(harness, &violation, &weight.grounds), |it| it.comparison(harness));
-    let failing_check = failing_check(harness, executor.observation(), &weight.grounds);
+        annotation.map_or_else(|| compared(harness, &violation, &witness.values), |it| it.comparison(harness));
+    let failing_check = failing_check(harness, executor.observation(), &witness.values);
     let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &passed), &violation);
     let finding = Finding {
         id: identity::id(harness, &violation),
         violation,
-        level: level.max(weight.most),
-        most: weight.most,
+        level: level.max(witness.most()),
+        most: witness.most(),
         ignored: ignored(&harness.build, &violation, &[]),
-        because: because(harness, &weight, &notes, &comparison),
-        notes: Arc::new(Notes { failing_check, ..notes }),
+        because: because(harness, &witness, &comparison),
+        witness: Arc::new(Witness { failing_check, ..witness }),
         comparison,
         contract: harness.compiled().name.clone(),
         file: source.name.clone(),
@@ -223,7 +224,7 @@ fn describe_as_it_is(
         stored: None,
         harness: harness.clone(),
     };
-    Ok((finding, weight.attack))
+    Ok(finding)
 }
 
 /// The lines of these blocks, in order.

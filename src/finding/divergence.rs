@@ -9,12 +9,12 @@ use crate::{
     experiment::{Amount, Asset, Divergence, magnitude},
     harness::Harness,
     input::InstanceId,
-    oracle::Proof,
+    witness::Counterfactual,
 };
 use alloy_primitives::{Address, U256};
 
 /// Describes the first observable that violates the relation and has a value to show.
-pub(super) fn describe(harness: &Harness, proof: &Proof) -> Option<String> {
+pub(super) fn describe(harness: &Harness, proof: &Counterfactual) -> Option<String> {
     let account = |address: Address| sender(&|it| name(harness, it), address);
     let (actual, other) = proof.divergences.iter().find_map(|divergence| match *divergence {
         Divergence::Balance { asset, ref accounts, changes } => {
@@ -38,7 +38,7 @@ pub(super) fn describe(harness: &Harness, proof: &Proof) -> Option<String> {
         }
         _ => None,
     })?;
-    Some(format!("{actual}; {}, {other}.", proof.counterfactual))
+    Some(format!("{actual}; {}, {other}.", proof.condition))
 }
 
 /// The variable that differs between two words of a slot, and its two values.

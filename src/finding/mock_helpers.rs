@@ -7,6 +7,7 @@ use crate::{
     evm::{Call, CallTarget, Executor, Snapshot, Status},
     harness::{Harness, HarnessKind, Step},
     input::{InstanceId, Transaction, Value},
+    names,
     project::Products,
 };
 use alloy_primitives::{Address, U256, keccak256};
@@ -59,7 +60,7 @@ impl MockCalls {
         if approves || balances.iter().any(|(account, change)| *account != call.sender && change.is_lt()) {
             self.seizing.push(index);
         } else if balances.iter().all(|(_, change)| change.is_eq())
-            && !harness.calls.function(call.call).name.to_lowercase().contains("mint")
+            && !names::MINTS.is_in(&harness.calls.function(call.call).name)
         {
             // A helper that calls other contracts acts as a user, such as a borrower with a callback.
             let blocks = &step.executor.observation().blocks;

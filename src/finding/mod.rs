@@ -44,7 +44,7 @@ pub(crate) use self::{
     story::name as account_name,
     summary::summarise,
 };
-pub use crate::deprecated::finding::*;
+pub use crate::compat::finding::*;
 pub(crate) use compared::Compared;
 
 pub use compared::{ComparedValue, Comparison};

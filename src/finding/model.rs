@@ -13,8 +13,9 @@ use crate::{
     evm::BlockSet,
     harness::Harness,
     input::Sequence,
-    oracle::{Notes, OracleMeta, Place, StoredRead, Violation, is_layout_change},
+    oracle::{OracleMeta, Place, StoredRead, Violation, is_layout_change},
     project::{Config, Level},
+    witness::Witness,
 };
 use std::{
     path::PathBuf,
@@ -95,8 +96,8 @@ pub struct Finding {
     pub(crate) summary: Story,
     /// The project's own code that leads to a violation in a dependency. `file`, `path`, `span` and `lines` are then of this place.
     pub(crate) call_site: Option<Place>,
-    /// The deciding experiment, the caveats and the related locations.
-    pub(crate) notes: Arc<Notes>,
+    /// Why the sequence shows a bug.
+    pub(crate) witness: Arc<Witness>,
     /// Where it began to be false, if it is a property of every state.
     pub turning_point: Option<TurningPoint>,
     /// What a test stores before the last call, where an older build wrote what is read.
@@ -113,31 +114,31 @@ impl Finding {
 
     /// The place that tells it apart from others: the function at fault, or else that of its violation.
     pub(super) fn own_place(&self) -> Place {
-        self.notes.breach.as_ref().map_or(self.violation.place, |it| it.place)
+        self.call_site.filter(|_| self.witness.blame.is_some()).unwrap_or(self.violation.place)
     }
 
     /// The file and line in a dependency where it fails, if it is shown elsewhere.
     pub fn dependency_line(&self) -> Option<(&str, u32)> {
         let Place { source, span, .. } =
-            self.call_site.filter(|_| self.notes.breach.is_none()).and(Some(self.violation.place))?;
+            self.call_site.filter(|_| self.witness.blame.is_none()).and(Some(self.violation.place))?;
         let source = self.harness.build.source(source);
         Some((&source.name, source.lines.line(span.start)))
     }
 
     /// Other code that contributes to the bug, each with its role.
     pub fn related(&self) -> &[(SourceRange, &'static str)] {
-        &self.notes.related
+        &self.witness.related
     }
 
     /// The assertion or call at which a test fails.
     #[doc(hidden)]
     pub fn failing_check(&self) -> Option<SourceRange> {
-        self.notes.failing_check
+        self.witness.failing_check
     }
 
     /// Whether its level was lowered for a reason that another sequence may not have.
     pub(crate) fn is_provisional(&self) -> bool {
-        !self.notes.caveats.is_empty()
+        !self.witness.caveats.is_empty()
     }
 
     /// The story with its setup in one step, repeated calls once, and only the state that the last call uses.

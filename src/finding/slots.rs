@@ -1,7 +1,7 @@
 //! Names of storage slots, from the contract's layout and from the hashes that a run computed for mappings and arrays. A
 //! slot without a known name is shown by its number.
 
-use crate::{evm::Preimage, input::brief::short, oracle::sentinel::sentinel_near};
+use crate::{evm::Preimage, input::brief::short, witness::sentinel::sentinel_near};
 use alloy_primitives::{Address, B256, U256};
 use foundry_compilers::artifacts::{Storage, StorageLayout, StorageType};
 use serde_json::Value;

@@ -25,7 +25,7 @@ mod techniques;
 #[doc(hidden)]
 pub mod verdict;
 
-pub use crate::deprecated::fuzz::*;
+pub use crate::compat::fuzz::*;
 
 pub use crate::corpus::Share;
 pub use campaign::Campaign;

@@ -2,17 +2,18 @@
 //! `multicall(data)`, or in a struct with a target and its data. Lists that belong together, such as targets and their data, are
 //! equally long.
 
+use super::{
+    calls::CallId,
+    encode::{decode, encode},
+    generate::Generator,
+    interface::FunctionKind,
+    mutate::mutate,
+    types::{Parameter, Type},
+    value::{MAX_BYTES, Value, arguments},
+};
+use crate::names;
 use alloy_primitives::Address;
-use rand::seq::IndexedRandom;
-use rand::{Rng, RngExt};
-
-use super::calls::CallId;
-use super::encode::{decode, encode};
-use super::generate::Generator;
-use super::interface::FunctionKind;
-use super::mutate::mutate;
-use super::types::{Parameter, Type};
-use super::value::{MAX_BYTES, Value, arguments};
+use rand::{Rng, RngExt, seq::IndexedRandom};
 
 /// Of so many calls with bytes, one hands on a call; chosen by hand.
 const HANDED_ON: u32 = 4;
@@ -157,7 +158,7 @@ fn is_data(parameter: &Parameter) -> bool {
         Type::Array(inner) => **inner == Type::Bytes,
         _ => false,
     };
-    is_bytes && !parameter.name.to_lowercase().contains("sig")
+    is_bytes && !names::SIGNATURES.is_in(&parameter.name)
 }
 
 fn is_address(ty: &Type) -> bool {

@@ -2,7 +2,7 @@
 //! `fallback`, and the constructor. It does not know addresses, code or storage, and it holds no values.
 
 #[allow(deprecated)]
-pub use crate::deprecated::input::Kind;
+pub use crate::compat::input::Kind;
 
 use alloy_json_abi::{JsonAbi, Param, StateMutability};
 

@@ -43,7 +43,7 @@ pub mod words;
 #[cfg(test)]
 mod properties;
 
-pub use crate::deprecated::input::*;
+pub use crate::compat::input::*;
 
 pub use adapt::Adaptation;
 pub use calls::{CallId, CallRules, CallTable, Delays, Instance, InstanceId, Origin, Property};

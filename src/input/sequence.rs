@@ -1,6 +1,6 @@
 //! A [`Sequence`] is what the fuzzer runs and what a finding shows: a setup, then transactions one after another.
 
-pub use crate::deprecated::sequence::*;
+pub use crate::compat::sequence::*;
 
 use super::{setup::Setup, transaction};
 

@@ -8,7 +8,10 @@ use super::{
     types::{Parameter, Type},
     value::Value,
 };
-use crate::evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, SIGNERS, has_placeholder, placeholder_r};
+use crate::{
+    evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, SIGNERS, has_placeholder, placeholder_r},
+    names,
+};
 use alloy_primitives::{Address, U256};
 use rand::{Rng, RngExt};
 
@@ -26,7 +29,7 @@ fn element(ty: &Type) -> &Type {
 }
 
 fn is_named_signature(parameter: &Parameter) -> bool {
-    parameter.name.to_lowercase().contains("sig")
+    names::SIGNATURES.is_in(&parameter.name)
 }
 
 /// The positions of `r` and `v` in `(v, r, s)`, `(r, s, v)` or `(r, vs)`. Each may be an array.

@@ -2,7 +2,7 @@
 //! short arrays, text that people write. It does not change values (that is `mutate`) and knows no calls.
 
 #[allow(deprecated)]
-pub use crate::deprecated::input::Source;
+pub use crate::compat::input::Source;
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //! can read one and set it without knowing types. Setting a word does exactly that, or refuses.
 
 #[allow(deprecated)]
-pub use crate::deprecated::input::Part;
+pub use crate::compat::input::Part;
 
 use alloy_primitives::{Address, B256, Function, I256, U256};
 

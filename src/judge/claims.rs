@@ -1,6 +1,6 @@
 //! Gain from one entitlement that pays more than once: in another call, in one batch, or to another account.
 
-use super::{exploit::Exploit, gain::has_unseen_payment};
+use super::gain::has_unseen_payment;
 use crate::{
     attack::{
         Lab, books,
@@ -13,11 +13,12 @@ use crate::{
         Law, OUTSIDER, Override, Run, Scenario, Select, Term, magnitude, map_accounts,
     },
     input::{EnvStep, InstanceId, Transaction},
+    witness::Witness,
 };
 use alloy_primitives::{Address, U256};
 
 /// The last call repeats the one before it and pays again. The amount is its recipient's due and not the caller's choice, and nothing records it.
-pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, at) = (&lab.harness.calls, scenario.last());
     let [.., first, call] = &scenario.calls[..] else { return None };
     let is_repeated =
@@ -57,12 +58,12 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Ex
         asset.text(lab.harness, due)
     );
     (is_claim && (is_open || recipient == call.sender && (has_stake || is_allotted()))).then(|| {
-        Exploit::new(scenario.clone(), law, "a claim can be repeated", loss, "Deduct the claim before paying it.")
+        Witness::new(scenario.clone(), law, "a claim can be repeated", loss, "Deduct the claim before paying it.")
     })
 }
 
 /// The last call has one entry twice. It pays more than two calls with that entry do, and books nothing more for it.
-pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let call = scenario.calls.last().filter(|it| is_user(it.sender) && is_plain(&lab.harness.calls, it))?;
     let is_uniform =
         call.arguments.iter().filter_map(|it| it.as_array()).all(|items| items.iter().all(|it| *it == items[0]));
@@ -92,11 +93,11 @@ pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Ex
         asset.text(lab.harness, magnitude(due))
     );
     let remedy = "Mark each entry as used before the next.";
-    Some(Exploit::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy))
+    Some(Witness::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy))
 }
 
 /// An account claims, passes its position on, and the new holder is paid for the same time. So is the next one.
-pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, [.., first, handover, second]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
     let (holder, heir, at) = (first.sender, second.sender, scenario.last());
     let is_fair = holder != heir
@@ -145,7 +146,7 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Expl
     );
     let remedy = "Settle both accounts before their positions change.";
     is_multiplied.then(|| {
-        Exploit::new(scenario.clone(), law, "a claim can be repeated from another account", loss, remedy)
+        Witness::new(scenario.clone(), law, "a claim can be repeated from another account", loss, remedy)
             .blaming(at - 1)
     })
 }

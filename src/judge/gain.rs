@@ -1,7 +1,6 @@
 //! Gain: an attacker ends with more of one asset and no less of any other. Only the ledger counts, so the gain is cashed in. It may be a
 //! reward or arbitrage, so a control experiment must show where it comes from.
 
-use super::exploit::Exploit;
 use crate::{
     attack::{
         Lab,
@@ -18,6 +17,7 @@ use crate::{
         Law, Record, Scenario, Select, Term, Transfer, magnitude,
     },
     input::{CallTable, Deed, EnvStep, FunctionKind, InstanceId, Origin, Transaction},
+    witness::Witness,
     world::is_actor,
 };
 use alloy_primitives::{Address, U256};
@@ -32,7 +32,7 @@ const VICTIM_SHARE: u64 = 10;
 type Cause = (&'static str, usize, &'static str);
 
 /// The last sender gains within one block. If other calls are in the way, it is judged without them.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let found = gain(lab, scenario)?;
     explained(lab, scenario, found).or_else(|| {
         let own =
@@ -45,7 +45,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
     })
 }
 
-fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Exploit> {
+fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Witness> {
     let (table, attacker) = (&lab.harness.calls, scenario.calls.last()?.sender);
     // The attacker may be given tokens and approve them first. The gain counts only its own calls.
     let mut is_funding = |it: &Record| {
@@ -87,7 +87,7 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Expl
         lab.name(victim)
     );
     let law = Law::AtMost(holding, Term::Number(initial));
-    Some(Exploit { from, fault, ..Exploit::new(scenario.clone(), law, title, loss, remedy) })
+    Some(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from))
 }
 
 /// The contract believes a contract that the caller names, and pays out deposits.
@@ -238,7 +238,7 @@ pub(super) fn has_unseen_payment(lab: &mut Lab<'_>, record: &Record) -> bool {
 
 /// The attacker's deposit and donation leave the last depositor, who pays more than both, with no more shares than the attacker.
 /// No exit is needed, so this also judges a vault that queues its withdrawals.
-pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, [.., enter, gift, deposit]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
     let (attacker, victim, from) = (enter.sender, deposit.sender, scenario.last() - 2);
     let is_fair = is_user(attacker)
@@ -267,7 +267,7 @@ pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit
         && lab.as_planned(scenario, |lab, it| {
             lab.success(it, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
         }))
-    .then(|| Exploit::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from))
+    .then(|| Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from))
 }
 
 /// Whether a deposit has a second number, which may limit its slippage.

@@ -1,6 +1,5 @@
 //! A call whose gas grows each time an unprivileged account repeats a call, until no block holds it.
 
-use super::exploit::Exploit;
 use crate::{
     attack::{
         Lab,
@@ -11,6 +10,7 @@ use crate::{
         Intervention::{Repeat, Replace},
         Law, Run, Scenario,
     },
+    witness::Witness,
 };
 use alloy_primitives::U256;
 
@@ -22,7 +22,7 @@ const MIN_GROWTH: u64 = 2_100;
 const MAX_TRIED: usize = 3;
 
 /// The exploit in which each repetition of a free call adds as much gas to the last one.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let table = &lab.harness.calls;
     let earlier = run.records[..scenario.last()].iter().enumerate().rev();
     let cheap =
@@ -44,12 +44,12 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option
     let name = &table.function(scenario.calls[at].call).name;
     let loss =
         format!("Each call of `{name}` adds {growth} gas to it. After {calls} more, no transaction can pay for it.");
-    let exploit = Exploit::new(
+    let exploit = Witness::new(
         scenario.clone(),
         Law::Succeeds,
         "anyone can make this function run out of gas",
         loss,
         "Work through the list in parts.",
     );
-    Some(Exploit { law: None, ..exploit }.lowered("that many calls were not run, and the code may limit them"))
+    Some(Witness { law: None, ..exploit }.lowered("that many calls were not run, and the code may limit them"))
 }

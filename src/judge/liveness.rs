@@ -1,6 +1,6 @@
 //! Liveness: after an unprivileged account's calls, a call that worked reverts or pays less, however long its sender waits.
 
-use super::{exploit::Exploit, interference::Interference, privilege::asks_mock_authority};
+use super::{interference::Interference, privilege::asks_mock_authority};
 use crate::{
     attack::{
         Lab, books,
@@ -16,6 +16,7 @@ use crate::{
         Law, Override, Run, Scenario, Select,
     },
     input::{Deed, EnvStep, InstanceId, Transaction},
+    witness::Witness,
     world::users,
 };
 use alloy_primitives::U256;
@@ -24,7 +25,7 @@ const DONATION: &str = "a donation blocks this function";
 const NO_EXACT_BALANCE: &str = "Anyone can raise a balance, so do not require an exact one.";
 
 /// The last call reverts or pays less because of calls that cost the attacker next to nothing.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let table = &lab.harness.calls;
     let is_harmed = |lab: &mut Lab<'_>, it: &Interference| !it.run.succeeded() || it.shortfall(lab).is_some();
     let found = Interference::of(lab, scenario).filter(|it| is_harmed(lab, it))?;
@@ -40,7 +41,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
     let anyone =
         Vec::from_iter(found.positions.iter().map(|at| Replace(*at, vec![by_outsider(table, &scenario.calls[*at])])));
     Interference::as_planned(lab, &lab.vary(scenario, &anyone), is_harmed).then(|| {
-        Exploit::new(scenario.clone(), law, title, loss, "Restrict this function.").blaming(found.positions[0])
+        Witness::new(scenario.clone(), law, title, loss, "Restrict this function.").blaming(found.positions[0])
     })
 }
 
@@ -106,7 +107,7 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
 
 /// A withdrawal or a transfer panics in the contract, for any amount and however late, because of the calls of a user who took nothing
 /// and left the victim's own entries alone. Those calls have broken a total that both share.
-pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
     let (victim, contract) = (call.sender, table.main().address);
     let is_fair = panics(&run.last().outcome)
@@ -140,13 +141,13 @@ pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) ->
     );
     let remedy = "Keep each total equal to the sum of its parts.";
     is_final.then(|| {
-        Exploit::new(scenario.clone(), Law::Succeeds, "one user can lock the funds of another", loss, remedy)
+        Witness::new(scenario.clone(), Law::Succeeds, "one user can lock the funds of another", loss, remedy)
             .blaming(fault)
     })
 }
 
 /// The attacker only gives an asset away, and an equality then fails.
-fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<Exploit> {
+fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<Witness> {
     let (asset, amount) = spent(&lab.ledger_of(&found.run, found.attacker), found.attacker)?;
     // A call that writes other storage makes a deposit or a bid.
     let is_gift = found.attack().all(|it| {
@@ -161,12 +162,12 @@ fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
         lab.name(found.victim)
     );
     (is_gift && !found.run.succeeded() && is_final(lab, scenario, &found.run, &found.honest))
-        .then(|| Exploit::new(scenario.clone(), Law::Succeeds, DONATION, loss, NO_EXACT_BALANCE))
+        .then(|| Witness::new(scenario.clone(), Law::Succeeds, DONATION, loss, NO_EXACT_BALANCE))
 }
 
 /// The exploit in which ether that no function accepted blocks the withdrawal in which `honest` ends. An `assert` about the
 /// balance is left to the `assertion` oracle.
-pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run) -> Option<Exploit> {
+pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &honest.last().transaction);
     received(lab.runner.ledger(honest.last()), call.sender).filter(|_| is_plain(table, call))?;
     let contract = callee(table, call);
@@ -180,7 +181,7 @@ pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run)
         lab.name(call.sender)
     );
     (is_refused && is_final(lab, &attack, &run, honest))
-        .then(|| Exploit::new(scenario.clone(), Law::SurvivesGift(contract), DONATION, loss, NO_EXACT_BALANCE))
+        .then(|| Witness::new(scenario.clone(), Law::SurvivesGift(contract), DONATION, loss, NO_EXACT_BALANCE))
 }
 
 /// Whether the attack's last call fails at an equality that `honest` passes, whichever call the victim makes first.
@@ -196,7 +197,7 @@ fn is_final(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, honest: &Run) -> bo
 }
 
 /// The attacker made itself a recipient of the victim's call, and rejects the payment.
-pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Option<Exploit> {
+pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, attack.calls.last()?);
     let attacker = call.reaction.as_ref().filter(|it| it.deed == Deed::Refuse)?.account;
     if attack.calls.iter().any(|it| it.sender != attacker && it.names(attacker, table)) || attacker == call.sender {
@@ -216,6 +217,6 @@ pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Option<Exploit> {
     );
     let remedy = "Let each recipient withdraw in a call of its own.";
     is_open.then(|| {
-        Exploit::new(attack.clone(), Law::Succeeds, "a recipient that reverts blocks this function", loss, remedy)
+        Witness::new(attack.clone(), Law::Succeeds, "a recipient that reverts blocks this function", loss, remedy)
     })
 }

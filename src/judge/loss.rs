@@ -1,6 +1,6 @@
 //! Loss: an account's assets or claims fall in a call that it neither sent nor signed.
 
-use super::{exploit::Exploit, privilege::asks_mock_authority};
+use super::privilege::asks_mock_authority;
 use crate::{
     attack::{
         Lab,
@@ -13,12 +13,13 @@ use crate::{
     evm::selectors::APPROVE,
     experiment::{Asset, Intervention::Replace, Law, Query, Record, Run, Scenario, Term, Transfer},
     input::{EnvStep, InstanceId, Transaction},
+    witness::Witness,
     world::{ACTORS, World, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, U256};
 
 /// The last call takes another account's tokens, or the claim that its deposit gave it.
-pub(crate) fn judge(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Witness> {
     let exploit = tokens(lab, run).or_else(|| run.records.iter().rev().find_map(|it| claim(lab, run, it)))?;
     (!asks_mock_authority(lab, run.last())).then_some(exploit)
 }
@@ -48,7 +49,7 @@ fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_
 }
 
 /// The attacker gets what a deposit was credited with, or the funds behind it, and the depositor can no longer withdraw it.
-fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Exploit> {
+fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Witness> {
     let (table, call, victim) = (&lab.harness.calls, &run.last().transaction, deposit.transaction.sender);
     let is_deposit =
         victim != call.sender && deposit.transaction.call.target == call.call.target && is_plain(table, call);
@@ -95,11 +96,11 @@ fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Exploit> {
         None => Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, before.last())?)),
     };
     let remedy = "Check that the caller owns the deposit, or has its owner's approval.";
-    (has < had).then(|| Exploit::new(scenario, law, "anyone can take another account's deposit", loss, remedy))
+    (has < had).then(|| Witness::new(scenario, law, "anyone can take another account's deposit", loss, remedy))
 }
 
 /// The last call takes tokens from an account that the attacker chooses, by its address or by the id of its token.
-fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
+fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
     let is_person = |it: Address| {
         is_customer(lab.harness, it) && (it == lab.harness.test_address() || lab.harness.world.people.contains(&it))
@@ -134,11 +135,11 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
         lab.name(call.sender)
     );
     let remedy = "Take tokens only from `msg.sender`, or check its allowance.";
-    Some(Exploit::new(scenario, law, "anyone can spend another account's tokens", loss, remedy))
+    Some(Witness::new(scenario, law, "anyone can spend another account's tokens", loss, remedy))
 }
 
 /// The attacker names another contract as the borrower of a loan, and that contract pays the fee each time.
-pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) -> Option<Exploit> {
+pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &last.last().transaction);
     let transfers = Vec::from_iter(Transfer::all(&last.last().outcome.logs));
     let (borrower, asset, fee) = transfers.iter().enumerate().find_map(|(at, lent)| {
@@ -164,7 +165,7 @@ pub(crate) fn forced_loan(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) ->
 }
 
 /// The exploit in which the last call costs a contract tokens, and its sender nothing.
-fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<Exploit> {
+fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?.clone());
     let loses = |lab: &mut Lab<'_>, scenario: &Scenario| {
         let run = lab.success(scenario, &[])?;
@@ -184,11 +185,11 @@ fn drained(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<Exp
         lab.name(call.sender)
     );
     let remedy = "Check the loan's initiator in the borrower's callback.";
-    Some(Exploit::new(scenario, law, "anyone can make a borrower pay for a loan", loss, remedy))
+    Some(Witness::new(scenario, law, "anyone can make a borrower pay for a loan", loss, remedy))
 }
 
 /// The contract forwards the attacker's `approve` call to a token that it manages.
-pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) -> Option<Exploit> {
+pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run) -> Option<Witness> {
     let (table, record) = (&lab.harness.calls, last.last());
     let (call, contract) = (&record.transaction, callee(table, &record.transaction));
     let approval = last.calls.iter().find(|it| it.caller == contract && it.selector() == Some(APPROVE))?;
@@ -225,7 +226,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
         });
     let loss = format!("{} can then take the contract's {}.", lab.name(spender), Asset::Erc20(token).name(lab.harness));
     let remedy = "Do not call an address and data that the caller chooses.";
-    works_for_all.then(|| Exploit::new(scenario, law, "anyone can make the contract approve them", loss, remedy))
+    works_for_all.then(|| Witness::new(scenario, law, "anyone can make the contract approve them", loss, remedy))
 }
 
 /// The law that an account's balance of a token does not fall.

@@ -1,18 +1,33 @@
-//! Judges decide whether a call sequence is an [`Exploit`], by the assets and the storage that it changes. They do not know how it was
+//! Judges decide whether a call sequence is an exploit, by the assets and the storage that it changes. They do not know how it was
 //! found. A judge that is given an exploit's own calls returns them unchanged.
 
+pub(crate) mod arithmetic;
+pub(crate) mod attacker;
+pub(crate) mod block;
+pub(crate) mod callee;
+pub(crate) mod caveats;
+pub(crate) mod checks;
 pub(crate) mod claims;
-mod exploit;
 pub(crate) mod gain;
 pub(crate) mod growth;
+pub(crate) mod hijack;
 mod interference;
+pub(crate) mod isolation;
+pub(crate) mod jump;
 pub(crate) mod liveness;
 pub(crate) mod loss;
+mod payout;
 pub(crate) mod privilege;
+pub(crate) mod reentry;
+pub(crate) mod restrictions;
+pub(crate) mod reverts;
+mod search;
 pub(crate) mod settings;
 pub(crate) mod signatures;
 pub(crate) mod solvency;
+pub(crate) mod stale;
 pub(crate) mod stranded;
+pub(crate) mod theft;
 pub(crate) mod unguarded;
 
-pub(crate) use exploit::{Exploit, Judge, first_exploit, if_succeeds};
+pub(crate) use search::{Judge, first_exploit, if_succeeds};

@@ -1,6 +1,5 @@
 //! Privilege: an attacker gains a role if its own calls, and no holder's, take it past a check of `msg.sender`.
 
-use super::exploit::Exploit;
 use crate::{
     attack::{
         Lab, books,
@@ -14,8 +13,10 @@ use crate::{
         Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
     input::{Deed, EnvStep, FunctionKind, InstanceId, Origin, Reaction, Transaction},
+    names::is_called_initializer,
     project::Level,
-    world::{World, attacker, is_called_initializer, is_deployer, users},
+    witness::Witness,
+    world::{World, attacker, is_deployer, users},
 };
 use alloy_primitives::{Address, U256, uint};
 use std::rc::Rc;
@@ -29,7 +30,7 @@ const PROXY_SLOTS: [U256; 3] = uint!([
 const REMEDY: &str = "Restrict this function to the role's holder.";
 
 /// The last sender takes a role, or uses one that it took.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     standard_role(lab, scenario, run).or_else(|| guarded_call(lab, scenario, run))
 }
 
@@ -41,7 +42,7 @@ pub(crate) fn is_restricted(lab: &mut Lab<'_>, record: &Record) -> bool {
 }
 
 /// The last call changes the owner of ERC-173 or a slot of ERC-1967.
-fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Exploit> {
+fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Witness> {
     let (harness, contract) = (lab.harness, lab.harness.calls.main().address);
     // A proxy may also write its own default there.
     let upgrades = |run: &Run| {
@@ -55,7 +56,7 @@ fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Expl
     if upgrades(last) {
         let scenario = alone(lab, whole, &|_, run| upgrades(run))?;
         let loss = "The attacker then controls the proxy's code, and all that it holds.".to_owned();
-        let exploit = Exploit::new(scenario, Law::Reverts, "anyone can upgrade the contract", loss, REMEDY);
+        let exploit = Witness::new(scenario, Law::Reverts, "anyone can upgrade the contract", loss, REMEDY);
         return rated(lab, exploit, &|_, run| upgrades(run));
     }
     harness.interface().by_signature("owner()")?;
@@ -68,11 +69,11 @@ fn standard_role(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Expl
     };
     let scenario = changes(lab, last).then(|| alone(lab, whole, &changes))??;
     let loss = "`owner()` changes, although the owner made no call.".to_owned();
-    rated(lab, Exploit::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes)
+    rated(lab, Witness::new(scenario, law.clone(), "anyone can change the owner", loss, REMEDY), &changes)
 }
 
 /// The last call passes a check that, after setup, only a privileged account passes.
-fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Exploit> {
+fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Witness> {
     let call = Transaction { env: EnvStep::default(), ..last.last().transaction.clone() };
     let at_start = lab.scenario_of(vec![call.clone()]).filter(|_| call.reaction.is_none() && whole.calls.len() > 1)?;
     let denied = lab.runner.run(&at_start).filter(|run| !has_effect(run.last()))?;
@@ -95,11 +96,11 @@ fn guarded_call(lab: &mut Lab<'_>, whole: &Scenario, last: &Run) -> Option<Explo
         "`{function}` is reserved for {holder}, but then succeeds for {}. No holder of the role granted it.",
         lab.name(call.sender)
     );
-    let mut exploit = Exploit::new(scenario, Law::Reverts, "anyone can take a privileged role", loss, REMEDY);
+    let mut exploit = Witness::new(scenario, Law::Reverts, "anyone can take a privileged role", loss, REMEDY);
     // A guard that returns without reverting gives a test nothing to observe.
     exploit.law = exploit.law.filter(|_| !denied.succeeded());
     let rated = rated(lab, exploit, &passes)?;
-    Some(Exploit { level: if is_exclusive && held.is_some() { rated.level } else { Level::Warning }, ..rated })
+    Some(Witness { level: if is_exclusive && held.is_some() { rated.level } else { Level::Warning }, ..rated })
 }
 
 /// Whether the calls before the last one overwrite a stored copy of an account's address.
@@ -173,7 +174,7 @@ fn vacant_guard(
 }
 
 /// A call that only a privileged account may make also works from a contract that this account calls.
-pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
+pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Option<Witness> {
     let (table, outer) = (&lab.harness.calls, &last.last().transaction);
     let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
     let direct = Transaction { sender: outer.sender, reaction: None, ..inner.clone() };
@@ -193,7 +194,7 @@ pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Option<Exploit> {
     let loss = format!("Any contract that {} calls can make this call in its name.", lab.name(relayed.sender));
     let law = Law::AtMost(Term::Stored(attacker, attacker::SUCCESS_SLOT).plus(1), Term::Number(attacker::SUCCEEDED));
     let attack = lab.vary(&scenario, &[Replace(scenario.last(), vec![relayed])]);
-    Some(Exploit::new(attack, law, "`tx.origin` is used for authorisation", loss, "Check `msg.sender`."))
+    Some(Witness::new(attack, law, "`tx.origin` is used for authorisation", loss, "Check `msg.sender`."))
 }
 
 /// Whether the last call affects others: it takes funds, destroys the contract, sets a parameter or edits another account.
@@ -231,8 +232,8 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
 }
 
 /// Blames the call that first writes the attacker's address, and sets the level by what the attack needs.
-fn rated(lab: &mut Lab<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Exploit> {
-    let (harness, scenario) = (lab.harness, &exploit.scenario);
+fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Option<Witness> {
+    let (harness, scenario) = (lab.harness, &lab.scenario_of(exploit.sequence.clone()?)?);
     let run = lab.runner.run(scenario)?;
     let attacker = run.last().transaction.sender;
     let ledger = lab.ledger_of(&run, attacker);
@@ -267,11 +268,9 @@ fn rated(lab: &mut Lab<'_>, exploit: Exploit, goal: Goal<'_>) -> Option<Exploit>
         (level, format!("it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"))
     });
     let is_free = scenario.calls.iter().all(|call| call.value.is_zero());
-    Some(Exploit {
-        from: 0,
-        fault,
-        caveat,
+    Some(Witness {
+        caveats: Vec::from_iter(caveat),
         level: if is_free && !is_initializer { Level::Error } else { Level::Warning },
-        ..exploit
+        ..exploit.blaming(fault).starting(0)
     })
 }

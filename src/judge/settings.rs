@@ -2,7 +2,6 @@
 //! again. That is a bug if the slot decides what others pay or get, or if another function guards it.
 
 use super::{
-    exploit::Exploit,
     interference::Interference,
     privilege::{asks_mock_authority, guard},
 };
@@ -14,6 +13,7 @@ use crate::{
     },
     experiment::{Law, Record, Run, Scenario, Term},
     input::{EnvStep, InstanceId, Transaction},
+    witness::Witness,
     world::is_deployer,
 };
 use alloy_primitives::{Address, U256};
@@ -48,7 +48,7 @@ pub(super) fn overwritten(lab: &mut Lab<'_>, record: &Record, other: Transaction
 }
 
 /// The attacker changes a setting, and the victim's call then pays the attacker or leaves the victim with less.
-pub(crate) fn abuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn abuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let harm = |lab: &mut Lab<'_>, it: &Interference| {
         let [paid, anyway] = [&it.run, &it.honest].map(|run| received(lab.runner.ledger(run.last()), it.attacker));
         let (attacker, victim) = (lab.name(it.attacker), lab.name(it.victim));
@@ -66,11 +66,11 @@ pub(crate) fn abuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
     let (law, title, loss) = harm(lab, &found)?;
     let is_proved = found.attack().all(|it| !open_settings(lab, it).is_empty())
         && Interference::as_planned(lab, scenario, |lab, it| harm(lab, it).is_some());
-    is_proved.then(|| Exploit::new(scenario.clone(), law, title, loss, REMEDY).blaming(found.positions[0]))
+    is_proved.then(|| Witness::new(scenario.clone(), law, title, loss, REMEDY).blaming(found.positions[0]))
 }
 
 /// The last call overwrites a setting that an earlier call made through a restricted function.
-pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let table = &lab.harness.calls;
     let (last, earlier) = run.records.split_last()?;
     let (written, attacker) = (last.before.changes(&last.after), last.transaction.sender);
@@ -92,6 +92,6 @@ pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) 
         lab.name(attacker)
     );
     let law = Law::Equal(Term::Stored(contract, slot), Term::Number(last.before.slot(contract, slot)));
-    let exploit = Exploit::new(scenario.clone(), law, "anyone can overwrite a restricted setting", loss, REMEDY);
+    let exploit = Witness::new(scenario.clone(), law, "anyone can overwrite a restricted setting", loss, REMEDY);
     lab.as_planned(scenario, |lab, it| lab.success(it, &[]).is_some()).then_some(exploit)
 }

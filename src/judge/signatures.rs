@@ -1,7 +1,6 @@
 //! Signatures: one approval takes effect twice, or for values that it does not cover. Two calls carry the same approval exactly if
 //! they pass the same digest to `ecrecover`, however the signature is encoded.
 
-use super::exploit::Exploit;
 use crate::{
     attack::{
         Lab,
@@ -16,6 +15,7 @@ use crate::{
     },
     experiment::{Intervention::Replace, Law, Run, Scenario, magnitude},
     input::{Field, Transaction, Type},
+    witness::Witness,
     world::users,
 };
 use alloy_primitives::{Address, B256, U256};
@@ -72,7 +72,7 @@ impl SignedRun {
 }
 
 /// An earlier call of the same function had the approval of the last one.
-pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let second = SignedRun::of(lab, scenario)?;
     let (last, earlier) = second.run.records.split_last()?;
     let from = earlier.iter().rposition(|it| {
@@ -83,9 +83,8 @@ pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
         true => "Sign a nonce, and mark it as used.",
         false => "Mark the digest or a signed nonce as used, and not the signature: that has several encodings.",
     };
-    let exploit = |loss| Exploit {
-        from,
-        ..Exploit::new(scenario.clone(), Law::Reverts, "a signature can be used twice", loss, remedy)
+    let exploit = |loss| {
+        Witness::new(scenario.clone(), Law::Reverts, "a signature can be used twice", loss, remedy).starting(from)
     };
     Some(match second.payout(lab) {
         Some(payout) => exploit(format!("With the same signature, {payout} again.")),
@@ -95,7 +94,7 @@ pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
 }
 
 /// With the same approval, another argument gives away something else, or moves a deadline.
-pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRun) -> Option<Exploit> {
+pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRun) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
     let (function, payout) = (table.function(call.call), first.payout(lab)?);
     // The account that the signature names may choose for itself.
@@ -124,11 +123,11 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
         "Here {payout}, and the same signature is valid for another `{}`.",
         function.inputs[usize::from(index)].name
     );
-    Some(Exploit::new(scenario.clone(), Law::Reverts, "an argument is not signed", loss, "Include it in the digest."))
+    Some(Witness::new(scenario.clone(), Law::Reverts, "an argument is not signed", loss, "Include it in the digest."))
 }
 
 /// The digest is made without the contract's address. A domain separator that the deployment computed may hold it.
-pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun) -> Option<Exploit> {
+pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun) -> Option<Witness> {
     let (run, contract) = (&signed.run, callee(&lab.harness.calls, scenario.calls.last()?));
     let mut parts = vec![run.preimages.iter().find(|it| it.hash == signed.approvals[0].1)?];
     for preimage in run.preimages.iter().rev() {
@@ -144,13 +143,13 @@ pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun
     let loss = format!("On each instance that trusts this signer, {}.", signed.payout(lab).filter(|_| !is_bound)?);
     let remedy = "Include `address(this)` and `block.chainid` in the digest.";
     Some(
-        Exploit::new(scenario.clone(), Law::Reverts, "a signature is valid on other instances", loss, remedy)
+        Witness::new(scenario.clone(), Law::Reverts, "a signature is valid on other instances", loss, remedy)
             .lowered("it needs a second deployment"),
     )
 }
 
 /// An invalid signature passes as that of the zero address.
-pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, signer) = (&lab.harness.calls, SIGNERS[0].address);
     let mut invalid = invalid(table, scenario.calls.last()?);
     invalid.put_in_place(signer, Address::ZERO, table);
@@ -169,7 +168,7 @@ pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Expl
     let loss =
         "`ecrecover` returns zero for it, so anyone can act as the zero address and take what that holds.".to_owned();
     (check.left.is_zero() && check.right.is_zero()).then(|| {
-        Exploit::new(
+        Witness::new(
             attack,
             Law::Reverts,
             "an invalid signature is accepted",

@@ -1,6 +1,5 @@
 //! Solvency: the contract has paid out nothing but claims, and lacks the funds for another.
 
-use super::exploit::Exploit;
 use crate::{
     attack::{
         Lab, books,
@@ -8,10 +7,11 @@ use crate::{
     },
     experiment::{Intervention, Law, Override, Scenario, Select},
     input::EnvStep,
+    witness::Witness,
 };
 
 /// The last call is a depositor's withdrawal. It reverts after the withdrawals of others, and succeeds with more funds.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let (table, victim) = (&lab.harness.calls, scenario.calls.last()?.sender);
     // Interest over time explains a shortfall, and so does an owner's setting.
     let is_fair = scenario.calls.iter().all(|it| is_plain(table, it) && it.env == EnvStep::default());
@@ -54,7 +54,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
         lab.name(victim)
     );
     let remedy = "The contract credits more than it receives.";
-    let exploit = Exploit::new(scenario.clone(), Law::Succeeds, "not all users can withdraw", loss, remedy);
+    let exploit = Witness::new(scenario.clone(), Law::Succeeds, "not all users can withdraw", loss, remedy);
     (has_deposit && !has_traded && lacks_funds(lab, scenario) && lab.as_planned(scenario, lacks_funds))
-        .then_some(Exploit { from, ..exploit })
+        .then_some(exploit.starting(from))
 }

@@ -1,6 +1,5 @@
 //! Solvency: a call passes on a part of its ether, and no code can ever send the rest.
 
-use super::exploit::Exploit;
 use crate::{
     attack::{
         Lab,
@@ -14,6 +13,7 @@ use crate::{
     },
     input::{CallId, InstanceId, Transaction},
     lookahead::Lookahead,
+    witness::Witness,
 };
 
 /// The repetitions of a payment in which a pot would have been paid out. Heuristic.
@@ -21,7 +21,7 @@ const REPETITIONS: usize = 8;
 
 /// Each payment leaves as much behind, whatever the contract holds. The last call runs every instruction that can send ether in its
 /// function, and no other function reaches one.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, last) = (&lab.harness.calls, run.last());
     let (call, contract) = (&last.transaction, table.main().address);
     let kept = last.after.balance(contract).checked_sub(last.before.balance(contract))?;
@@ -50,7 +50,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option
         Term::Ether(contract),
         Term::Number(last.before.balance(contract).saturating_add(dust(call.value))),
     );
-    Some(Exploit::new(scenario.clone(), law, "a part of each payment is locked", loss, "Pass on or refund all of it."))
+    Some(Witness::new(scenario.clone(), law, "a part of each payment is locked", loss, "Pass on or refund all of it."))
 }
 
 /// The block at which the dispatcher enters a function. `None` for a fallback.

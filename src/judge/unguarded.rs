@@ -1,7 +1,6 @@
 //! Privilege without a guard: a free call that never looks at its sender does what a contract with roles reserves for them.
 
 use super::{
-    exploit::Exploit,
     gain::has_unseen_payment,
     privilege::{asks_mock_authority, guard},
     settings::{REMEDY, open_settings, overwritten},
@@ -17,13 +16,14 @@ use crate::{
     evm::CallKind,
     experiment::{Asset, Intervention::Repeat, Law, OUTSIDER, Run, Scenario, Term, magnitude},
     input::{EnvStep, InstanceId, Transaction},
+    witness::Witness,
     world::{ACTORS, World},
 };
 use alloy_primitives::U256;
 use std::rc::Rc;
 
 /// The last call mints, sets a value or flips a switch, for anyone.
-pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
     let is_free =
         call.call.target == InstanceId::MAIN && is_plain(table, call) && !table.function(call.call).is_payable();
@@ -32,12 +32,10 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option
         true => mint(lab, run),
         false if ignores_sender(lab, run) => setting(lab, scenario, run).or_else(|| switch(lab, scenario, run)),
         false => None,
-    };
-    exploit.filter(|it| {
-        !asks_mock_authority(lab, run.last())
-            && !has_unseen_payment(lab, run.last())
-            && lab.as_planned(&it.scenario, |lab, it| lab.success(it, &[]).is_some())
-    })
+    }?;
+    let attack = lab.scenario_of(exploit.sequence.clone()?)?;
+    let is_real = !asks_mock_authority(lab, run.last()) && !has_unseen_payment(lab, run.last());
+    (is_real && lab.as_planned(&attack, |lab, it| lab.success(it, &[]).is_some())).then_some(exploit)
 }
 
 /// Whether an outsider's copy of the last call does the same, and neither compares its sender, looks it up nor passes it on.
@@ -75,7 +73,7 @@ fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
 }
 
 /// Right after the setup, an outsider mints as much of the contract's token as it asks for, again and again.
-fn mint(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
+fn mint(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
     let (table, token) = (&lab.harness.calls, lab.harness.calls.main().address);
     let minted = |lab: &mut Lab<'_>, run: &Run| {
         let [(asset, to, amount)] = Vec::from_iter(lab.runner.ledger(run.last()).entries())[..] else { return None };
@@ -99,11 +97,11 @@ fn mint(lab: &mut Lab<'_>, run: &Run) -> Option<Exploit> {
         asset.text(lab.harness, amount),
         appointment(lab, run)?
     );
-    Some(Exploit::new(lab.scenario_of(vec![at_once])?, Law::Reverts, "anyone can mint", loss, REMEDY))
+    Some(Witness::new(lab.scenario_of(vec![at_once])?, Law::Reverts, "anyone can mint", loss, REMEDY))
 }
 
 /// The call overwrites an open setting with its argument.
-fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, last) = (&lab.harness.calls, run.last());
     let open = Some(open_settings(lab, last)).filter(|it| !it.is_empty())?;
     let mut chosen = variants(table, &last.transaction).flat_map(|other| overwritten(lab, last, other));
@@ -116,11 +114,11 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit>
         appointment(lab, run)?
     );
     let law = Law::Equal(Term::Stored(contract, slot), Term::Number(last.before.slot(contract, slot)));
-    Some(Exploit::new(scenario.clone(), law, "anyone can overwrite a setting", loss, REMEDY))
+    Some(Witness::new(scenario.clone(), law, "anyone can overwrite a setting", loss, REMEDY))
 }
 
 /// The call does nothing but what a restricted call undoes exactly, and needs neither a wait nor a payment.
-fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, last) = (&lab.harness.calls, run.last());
     let changes = last.before.changes(&last.after);
     let is_switch = last.transaction.arguments.is_empty()
@@ -135,5 +133,5 @@ fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> 
     let loss =
         format!("Its opposite, `{}`, is reserved for {}.", table.function(undoing.call).name, lab.name(undoing.sender));
     let law = Law::Equal(Term::Stored(contract, slot), Term::Number(old));
-    Some(Exploit::new(scenario.clone(), law, "anyone can undo a restricted call", loss, REMEDY))
+    Some(Witness::new(scenario.clone(), law, "anyone can undo a restricted call", loss, REMEDY))
 }

@@ -22,7 +22,7 @@ mod targets;
 #[cfg(test)]
 mod tests;
 
-pub use crate::deprecated::lookahead::*;
+pub use crate::compat::lookahead::*;
 
 use crate::{
     code::{BlockId, Exit, ProgramId, Programs, Stage},

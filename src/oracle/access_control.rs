@@ -5,8 +5,6 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -18,8 +16,9 @@ use crate::{
     evm::Status,
     experiment::Record,
     input::CallId,
-    judge::{Exploit, first_exploit, if_succeeds, loss, privilege, settings, unguarded},
+    judge::{first_exploit, if_succeeds, loss, privilege, settings, unguarded},
     project::Level,
+    witness::{Cause, Violation, Witness},
 };
 
 const META: OracleMeta = oracle_meta! {
@@ -51,8 +50,8 @@ impl Oracle for AccessControl {
         }
     }
 
-    fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let (scenario, lab) = (trial.scenario()?, &mut trial.lab);
+    fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        let scenario = lab.scenario()?;
         let run = lab.success(&scenario, &[])?;
         let is_by_user = is_user(run.last().transaction.sender);
         let judges =
@@ -63,12 +62,12 @@ impl Oracle for AccessControl {
         };
         let exploit = (shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| search(lab, run.last())))
             .or_else(|| is_by_user.then(|| unguarded::judge(lab, &scenario, &run))?);
-        Some(exploit?.weight(trial))
+        Some(exploit?.weight(lab))
     }
 }
 
 /// Tries to make an ordinary call without the right to, or to profit from it.
-fn search(lab: &mut Lab<'_>, last: &Record) -> Option<Exploit> {
+fn search(lab: &mut Lab<'_>, last: &Record) -> Option<Witness> {
     let ordinary = (has_effect(last) || last.transaction.arguments.iter().any(|it| it.as_bytes().is_some()))
         .then(|| Ordinary::of(lab))??;
     let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {

@@ -1,23 +1,20 @@
 //! `annotation`: a comment that says what must hold is false, or cannot be evaluated.
 
 use super::{
-    evidence::{Evidence, Replay, StoredWord},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    proof::BrokenAnnotation,
-    triage::flatten,
-    trial::Trial,
-    violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
+    attack::flatten,
     code::Programs,
     compile::{Build, NodeKind, SourceRange, Span},
     evm::{Check, CheckResult, SlotWrite},
     harness::Harness,
     project::Level,
+    witness::{BrokenAnnotation, Cause, Evidence, Grounds, Place, PlaceKind, Replay, Violation},
 };
 
 const META: OracleMeta = oracle_meta! {
@@ -61,7 +58,7 @@ impl Oracle for AnnotationHolds {
             CheckResult::Broken { clause, operands, write } => (usize::from(*clause), operands, *write),
             CheckResult::Error(error) => {
                 let (what, remedy) = error.describe();
-                trial.notes.hint = Some(format!("Here {what}: {remedy}."));
+                trial.witness.hint = Some(format!("Here {what}: {remedy}."));
                 return Some(Weight::at_most(Level::Information, Grounds::Always("These calls are not checked.")));
             }
             _ => return None,
@@ -69,10 +66,10 @@ impl Oracle for AnnotationHolds {
         let known = harness.programs.annotations().all.get(&check.id)?.operands.as_ref().ok()?;
         let operands = operands.iter().filter_map(|(at, word)| Some((known.get(usize::from(*at))?.clone(), *word)));
         trial
-            .notes
+            .witness
             .related
             .extend(write.and_then(|it| range_of(harness, it)).map(|it| (it, "the last write to what it reads")));
-        trial.notes.annotation = Some(BrokenAnnotation {
+        trial.witness.annotation = Some(BrokenAnnotation {
             id: check.id,
             account: check.account,
             contract: harness.programs.get(check.program?).contract,
@@ -106,14 +103,4 @@ fn range_of(harness: &Harness, write: SlotWrite) -> Option<SourceRange> {
     let (program, pc) = write.at?;
     let (source, span) = harness.programs.get(program).range(pc)?;
     Some((source, harness.build.source(source).ast.smallest(span, |node| node.kind == NodeKind::Write)?.span))
-}
-
-impl BrokenAnnotation {
-    /// The assertion that the last call does not leave the word of the write that broke it.
-    pub(crate) fn stored(&self, replay: &Replay<'_>) -> Option<Evidence> {
-        let SlotWrite { address, slot, value, .. } = self.write?;
-        let is_left = replay.after.slot(address, slot) == value && replay.before.slot(address, slot) != value;
-        let instance = replay.harness.calls.at(address).filter(|_| is_left)?;
-        Some(Evidence::Stores(StoredWord { instance, slot, word: value }))
-    }
 }

@@ -2,25 +2,23 @@
 //! type. It is proven by having each user do it, and by other words, which lead somewhere else.
 
 use super::{
-    attack,
-    evidence::{Evidence, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::{
-        attacker::{self, StrangerPower, Strangers},
-        jump,
-    },
-    trial::Trial,
-    violation::Violation,
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     code::Programs,
     compile::{Build, Comments, Source},
     evm::{FailureKind, Instruments},
+    judge::{
+        attacker::{self, StrangerPower, Strangers},
+        jump,
+    },
     project::Level,
+    witness::{Evidence, Grounds, Replay, Violation},
     world::is_deployer,
 };
 
@@ -62,7 +60,7 @@ impl Oracle for ArbitraryJump {
             }
             _ => false,
         };
-        attack::tell_of_others(execution, violations, is_sought, "call can go on anywhere in the code");
+        call_sites::report_unprivileged(execution, violations, is_sought, "call can go on anywhere in the code");
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

@@ -3,15 +3,10 @@
 //! gives the search the distance of each write from that slot; how the search gets closer is not known here.
 
 use super::{
-    evidence::{Evidence, Replay},
     execution::Execution,
-    interface::{Needs, Oracle, WriteGoal},
+    interface::{Needs, Oracle, Trial, WriteGoal},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
-    sentinel::{distance_from_sentinel, sentinel_near},
-    triage::attacker::{self, StrangerPower},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -19,7 +14,12 @@ use crate::{
     code::ProgramId,
     compile::{Ast, Node, NodeKind},
     evm::{CallKind, FailureKind, Instruments, Observation, WriteWatch},
+    judge::attacker::{self, StrangerPower},
     project::Level,
+    witness::{
+        Cause, Evidence, Replay, Violation,
+        sentinel::{distance_from_sentinel, sentinel_near},
+    },
 };
 use alloy_primitives::U256;
 

@@ -3,23 +3,22 @@
 
 use super::{
     assertion_mode, check,
-    evidence::{Evidence, Expected, Replay},
     execution::Execution,
     intent,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
     property::{called_property, fails, is_assertion},
-    triage::{checks, flatten, isolation},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
+    attack::flatten,
     compile::NodeKind,
     evm::Status,
     harness::{Harness, HarnessKind},
+    judge::{checks, isolation},
     project::Level,
+    witness::{Cause, Evidence, Expected, Grounds, Replay, Violation},
 };
 
 const META: OracleMeta = oracle_meta! {

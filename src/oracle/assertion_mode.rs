@@ -4,7 +4,6 @@ use super::{
     check,
     execution::Execution,
     property::{called, name_of},
-    violation::{Cause, Place, PlaceKind},
     violations::Violations,
 };
 use crate::{
@@ -14,6 +13,7 @@ use crate::{
     harness::Harness,
     project::crytic::{CryticConfig, Tool},
     syntax::Definition,
+    witness::{Cause, Place, PlaceKind},
 };
 use revm::context::result::HaltReason;
 

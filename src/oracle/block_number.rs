@@ -3,17 +3,17 @@
 
 use super::{
     block_payment::BlockPayment,
-    evidence::{Evidence, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::block::Mover,
-    trial::Trial,
-    violation::Violation,
     violations::Violations,
     weight::Weight,
 };
-use crate::{input::CallTable, project::Level};
+use crate::{
+    input::CallTable,
+    project::Level,
+    witness::{Evidence, Mover, Replay, Violation},
+};
 
 const META: OracleMeta = oracle_meta! {
     id: "block-number",

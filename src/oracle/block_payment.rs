@@ -1,20 +1,18 @@
 //! What the oracles `timestamp` and `block-number` share: payouts and random numbers that a block value decides.
 
 use super::{
-    attack,
-    evidence::{Evidence, Getter, Replay},
+    call_sites,
     execution::Execution,
-    interface::Needs,
-    triage::block::{self, Draw, Mover},
-    trial::Trial,
-    violation::{Cause, Violation},
+    interface::{Needs, Trial},
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     evm::{FailureKind, Instruments, Status},
     experiment::{Intervention, Override, Run},
+    judge::block::{self, Draw},
     project::Level,
+    witness::{Cause, Evidence, Getter, Grounds, Mover, Replay, Violation},
 };
 
 const DRAWN: Cause = Cause::Other("block value is a predictable source of randomness");
@@ -39,8 +37,8 @@ impl BlockPayment {
             return;
         }
         let pays = |kind| matches!(kind, FailureKind::CallOut { pays: true, .. });
-        attack::tell(execution, violations, pays, self.pays_ether);
-        attack::tell(execution, violations, attack::is_first_move(), self.pays_tokens);
+        call_sites::report(execution, violations, pays, self.pays_ether);
+        call_sites::report(execution, violations, call_sites::is_first_move(), self.pays_tokens);
         if let Some(place) = violations.block_read(execution, self.mover) {
             violations.add(place, DRAWN);
         }
@@ -67,7 +65,7 @@ impl BlockPayment {
             Draw::StoresWord => trial.lower(Level::Information, "the stored hash may only be an id"),
             Draw::ReturnsNumber => trial.lower(Level::Information, "the number is only returned"),
         }
-        trial.notes.related = sources;
+        trial.witness.related = sources;
         let because = "Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must \
                        not serve as a secret or a random number.";
         Some(Weight::at_most(Level::Warning, Grounds::Always(because)))

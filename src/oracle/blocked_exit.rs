@@ -6,8 +6,6 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -16,8 +14,9 @@ use crate::{
     evm::{Branch, Edge, Instruments, Status},
     experiment::{Run, Scenario},
     input::CallId,
-    judge::{Exploit, first_exploit, growth, liveness, solvency, stranded},
+    judge::{first_exploit, growth, liveness, solvency, stranded},
     project::Level,
+    witness::{Cause, Violation, Witness},
 };
 use alloy_primitives::map::HashSet;
 
@@ -59,8 +58,8 @@ impl Oracle for BlockedExit {
         }
     }
 
-    fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let (scenario, lab) = (trial.scenario()?, &mut trial.lab);
+    fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        let scenario = lab.scenario()?;
         let run = lab.runner.run(&scenario)?;
         let judges = [liveness::refusal, solvency::judge, liveness::judge];
         let exploit = (judges.into_iter().find_map(|judge| judge(lab, &scenario)))
@@ -70,7 +69,7 @@ impl Oracle for BlockedExit {
             .or_else(|| (lab.may_search && run.succeeded()).then(|| search(lab, &scenario, &run))?)
             .or_else(|| liveness::forced_ether(lab, &scenario, &run))
             .or_else(|| (run.succeeded() && has_loop(&run.branches)).then(|| growth::judge(lab, &scenario, &run))?)?;
-        Some(exploit.weight(trial))
+        Some(exploit.weight(lab))
     }
 }
 
@@ -81,7 +80,7 @@ fn has_loop(branches: &[Branch]) -> bool {
 }
 
 /// Tries to block a call that succeeds.
-fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Exploit> {
+fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     first_exploit(lab, |lab| refusals(lab, scenario, run), liveness::refusal).or_else(|| {
         let ordinary = Ordinary::of(lab)?;
         first_exploit(lab, |lab| ordinary.donations(lab), liveness::judge).or_else(|| {

@@ -1,22 +1,17 @@
 //! Failing checks: the code that is common to the oracles that report them. Which check belongs to which oracle is not known
 //! here.
 
-use super::{
-    evidence::{Evidence, Replay},
-    execution::Execution,
-    triage::{
-        attacker::{self, StrangerPower},
-        caveats, checks, flatten,
-    },
-    trial::Trial,
-    violation::{Cause, Violation},
-    violations::Violations,
-    weight::{Grounds, Weight},
-};
+use super::{execution::Execution, interface::Trial, violations::Violations, weight::Weight};
 use crate::{
+    attack::flatten,
     code::PANIC_SELECTOR,
     evm::{CALL_GAS, CREATE_GAS, Call, CallKind, CallNode, CallTarget, Outcome, Status},
+    judge::{
+        attacker::{self, StrangerPower},
+        caveats, checks,
+    },
     project::Level,
+    witness::{Cause, Evidence, Grounds, Replay, Violation},
 };
 use alloy_primitives::U256;
 

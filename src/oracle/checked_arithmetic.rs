@@ -3,16 +3,16 @@
 
 use super::{
     check,
-    evidence::{Evidence, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
-use crate::project::Level;
+use crate::{
+    project::Level,
+    witness::{Cause, Evidence, Replay, Violation},
+};
 
 const META: OracleMeta = oracle_meta! {
     id: "checked-arithmetic",

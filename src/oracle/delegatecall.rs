@@ -2,24 +2,22 @@
 //! the same calls with another address: what is delegated to moves with it.
 
 use super::{
-    attack,
-    evidence::{Evidence, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::{
-        attacker::{self, StrangerPower, Strangers},
-        caveats,
-    },
-    trial::Trial,
-    violation::Violation,
     violations::Violations,
     weight::Weight,
 };
 use crate::{
     evm::{FailureKind, Instruments},
     input::FunctionKind,
+    judge::{
+        attacker::{self, StrangerPower, Strangers},
+        caveats,
+    },
     project::Level,
+    witness::{Evidence, Replay, Violation},
 };
 
 const META: OracleMeta = oracle_meta! {
@@ -46,7 +44,7 @@ impl Oracle for Delegatecall {
         // The contracts of the world were there before anybody chose; whoever chooses can choose another one as well.
         let is_of_the_world = |code| execution.harness.is_some_and(|harness| harness.calls.at(code).is_some());
         let is_sought = |kind| matches!(kind, FailureKind::Delegate { code, .. } if !is_of_the_world(code));
-        attack::tell_of_others(execution, violations, is_sought, "delegatecall can run anyone's code");
+        call_sites::report_unprivileged(execution, violations, is_sought, "delegatecall can run anyone's code");
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

@@ -1,14 +1,12 @@
 //! The function through which a transaction enters the fuzzed contract, and its place.
 
-use super::{
-    execution::Execution,
-    violation::{Place, PlaceKind},
-};
+use super::execution::Execution;
 use crate::{
     compile::Span,
     evm::CallTarget,
     harness::Harness,
     input::{CallId, Function},
+    witness::{Place, PlaceKind},
 };
 
 /// The state-changing function of the fuzzed contract that a transaction calls, directly or through a user's contract.
@@ -26,7 +24,7 @@ pub(super) fn dispatched<'a>(execution: &Execution<'a>) -> Option<(&'a Harness, 
 }
 
 /// The head of a function up to its parameters, or the contract's name if a dependency defines it.
-pub(super) fn function_place(harness: &Harness, call: CallId) -> Place {
+pub(crate) fn function_place(harness: &Harness, call: CallId) -> Place {
     let own = harness.definition(call).filter(|(source, _)| !harness.build.source(*source).foreign);
     let Some((source, span)) = own else { return contract_place(harness) };
     let length = span.text(&harness.build.source(source).text).find('(').map_or(span.len(), |at| at as u32);

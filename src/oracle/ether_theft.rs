@@ -2,24 +2,22 @@
 //! phishing (SWC-115) or front-running (SWC-114).
 
 use super::{
-    attack,
-    evidence::{Evidence, Getter, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::{
-        hijack::{self, Copied, Trick},
-        theft::{self, Theft},
-    },
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     evm::{Branch, CallTarget, FailureKind, Instruments, Status},
     harness::Harness,
+    judge::{
+        hijack::{self, Copied, Trick},
+        theft::{self, Theft},
+    },
     project::Level,
+    witness::{Cause, Evidence, Getter, Grounds, Replay, Violation},
     world::{INITIAL_BALANCE, users},
 };
 use alloy_primitives::Address;
@@ -66,7 +64,7 @@ impl Oracle for EtherTheft {
             let is_called = |of: Address| matches!(execution.call.target, CallTarget::Account(at, _) if at == of);
             let is_meant = |to: Address| contract.is_none_or(|contract| to == contract && is_called(contract));
             let is_sought = |kind| matches!(kind, FailureKind::CallOut { to, pays: true, .. } if is_meant(to));
-            attack::tell(execution, violations, is_sought, TRICKED);
+            call_sites::report(execution, violations, is_sought, TRICKED);
         }
         if execution.call.scripted.is_some() {
             return;
@@ -76,14 +74,14 @@ impl Oracle for EtherTheft {
             to == sender && users().any(|user| user == to) && execution.balance_after(to) > INITIAL_BALANCE
         };
         let is_sought = |kind| matches!(kind, FailureKind::CallOut { to, pays: true, .. } if has_profit(to));
-        attack::tell_of_others(execution, violations, is_sought, TAKEN);
+        call_sites::report_unprivileged(execution, violations, is_sought, TAKEN);
         if users().any(|user| user == sender) {
-            attack::tell(execution, violations, attack::is_first_move(), TOKENS_TAKEN);
+            call_sites::report(execution, violations, call_sites::is_first_move(), TOKENS_TAKEN);
         }
         // Whoever knows what a hash was made of is paid.
         let is_hash = |branch: &Branch| branch.left == branch.right && branch.left.bit_len() > MIN_HASH_BITS;
         if execution.observation().branches.iter().any(is_hash) {
-            attack::tell_of_others(execution, violations, is_sought, COPIED);
+            call_sites::report_unprivileged(execution, violations, is_sought, COPIED);
         }
     }
 

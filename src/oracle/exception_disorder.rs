@@ -2,20 +2,18 @@
 //! same call with a callee that succeeds and says the same: nothing else is different.
 
 use super::{
-    attack,
-    evidence::{Evidence, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::callee,
-    trial::Trial,
-    violation::Violation,
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     evm::{FailureKind, Instruments, Status},
+    judge::callee,
     project::Level,
+    witness::{Evidence, Grounds, Replay, Violation},
     world::is_actor,
 };
 
@@ -45,7 +43,7 @@ impl Oracle for ExceptionDisorder {
         }
         // People who refuse are no contracts of the project.
         let is_sought = |kind| matches!(kind, FailureKind::FailedCall { to, .. } if !is_actor(to));
-        attack::tell(execution, violations, is_sought, "failure of the called contract goes unnoticed");
+        call_sites::report(execution, violations, is_sought, "failure of the called contract goes unnoticed");
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

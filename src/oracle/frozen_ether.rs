@@ -2,14 +2,11 @@
 //! is proven by lookahead, over all code that a call can reach.
 
 use super::{
-    evidence::{Evidence, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Place, Violation},
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     code::{Instruction, Program, ProgramId, Programs, Stage, disassemble},
@@ -19,6 +16,7 @@ use crate::{
     lookahead::Lookahead,
     project::Level,
     syntax::Definition,
+    witness::{Cause, Evidence, Grounds, Place, Replay, Violation},
     world::is_deployer,
 };
 use revm::bytecode::opcode;

@@ -1,55 +1,35 @@
 //! Names and comments that say what the author intends. They lower a finding's level and never hide it.
 
-use super::violation::Place;
 use crate::{
     compile::{Build, OperationKind, Span},
     evm::Wrap,
     harness::{Harness, HarnessKind},
-    project::{PlaceNames, name_words},
+    names,
+    project::PlaceNames,
     syntax::Comments,
+    witness::Place,
 };
 
-const HARNESSES: [&str; 11] = [
-    "echidna",
-    "medusa",
-    "crytic",
-    "halmos",
-    "fuzz",
-    "fuzzing",
-    "harness",
-    "invariant",
-    "invariants",
-    "property",
-    "properties",
-];
-const NAMES: [&str; 7] = ["wrap", "wrapping", "unchecked", "unsafe", "overflow", "overflowing", "raw"];
-const ACCUMULATORS: [&str; 3] = ["cumulative", "cumulatives", "growth"];
 /// Bits of a packed timestamp. Heuristic.
 const MAX_CLOCK_BITS: u16 = 40;
-const WRAPS: [&str; 8] =
-    ["overflow", "overflows", "underflow", "underflows", "wrap", "wraps", "wrapping", "wraparound"];
-const APPROVES: [&str; 7] =
-    ["desired", "acceptable", "intended", "intentional", "intentionally", "expected", "purpose"];
-/// The last one is the end of "isn't" and the like.
-const NEGATES: [&str; 5] = ["no", "not", "never", "cannot", "t"];
 
 /// Whether the fuzzed contract was written for a fuzzer, so that each `assert` in it is a property.
 pub(crate) fn is_harness(harness: &Harness) -> bool {
     let (file, name) = harness.build.qualified_name(harness.contract);
     harness.kind() != HarnessKind::Contract
         || harness.is_in_assertion_mode()
-        || has_any(name, &HARNESSES)
-        || !file.starts_with('/') && has_any(file, &HARNESSES)
+        || names::HARNESSES.is_in(name)
+        || !file.starts_with('/') && names::HARNESSES.is_in(file)
 }
 
 /// Why wrapping looks intended at a place, if it does.
 pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<String> {
     let PlaceNames { function, expression, .. } = place.names(build);
-    let is_clock = wrap.ty.bits <= MAX_CLOCK_BITS && has_any(expression, &["time", "timestamp"]);
-    if wrap.kind != OperationKind::Narrow && (is_clock || has_any(expression, &ACCUMULATORS)) {
+    let is_clock = wrap.ty.bits <= MAX_CLOCK_BITS && names::CLOCKS.is_in(expression);
+    if wrap.kind != OperationKind::Narrow && (is_clock || names::ACCUMULATORS.is_in(expression)) {
         return Some("the operands' names suggest an accumulator or a clock that is meant to wrap".to_owned());
     }
-    if has_any(function, &NAMES) {
+    if names::WRAPPING.is_in(function) {
         return Some(format!("the name `{function}` suggests that wrapping is intended"));
     }
     let source = build.source(place.source);
@@ -65,10 +45,6 @@ pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<Strin
 }
 
 fn approves(comment: &str) -> bool {
-    has_any(comment, &WRAPS)
-        && comment.split([',', ';', '.']).any(|it| has_any(it, &APPROVES) && !has_any(it, &NEGATES))
-}
-
-fn has_any(text: &str, words: &[&str]) -> bool {
-    name_words(text).iter().any(|word| words.contains(&word.as_str()))
+    names::WRAPS.is_in(comment)
+        && comment.split([',', ';', '.']).any(|it| names::APPROVES.is_in(it) && !names::NEGATES.is_in(it))
 }

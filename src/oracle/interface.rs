@@ -1,21 +1,17 @@
 //! The interface of oracles. Which oracles there are is not known here.
 
-use super::{
-    evidence::{Evidence, Replay},
-    execution::Execution,
-    meta::OracleMeta,
-    trial::Trial,
-    violation::Violation,
-    violations::Violations,
-    weight::Weight,
-};
+use super::{execution::Execution, meta::OracleMeta, violations::Violations, weight::Weight};
 use crate::{
     code::{ProgramId, Programs},
     compile::Build,
     evm::Instruments,
     input::CallTable,
+    witness::{Evidence, Replay, Violation},
 };
 use alloy_primitives::U256;
+
+/// The context in which an oracle triages one violation.
+pub use crate::attack::Lab as Trial;
 
 /// A judge of transactions.
 pub trait Oracle: Send + Sync + std::fmt::Debug {

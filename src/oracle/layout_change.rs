@@ -2,17 +2,18 @@
 //! builds, not transactions: whoever has both compares their layouts, runs the new code on the old storage, and makes the finding.
 
 use super::{
-    evidence::{Evidence, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     layout_collision::LAYOUT_COLLISION,
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
     weight::Weight,
 };
-use crate::{compile::SourceRange, project::Level};
+use crate::{
+    compile::SourceRange,
+    project::Level,
+    witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
+};
 
 const META: OracleMeta = oracle_meta! {
     id: "layout-change",

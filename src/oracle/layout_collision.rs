@@ -3,12 +3,9 @@
 //! variable too, it is meant for that one, and nothing is claimed.
 
 use super::{
-    evidence::{Evidence, Getter, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -18,6 +15,7 @@ use crate::{
     evm::{FailureKind, Instruments},
     input::InstanceId,
     project::Level,
+    witness::{Cause, Evidence, Getter, Place, PlaceKind, Replay, Violation},
 };
 use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;

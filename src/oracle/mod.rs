@@ -8,89 +8,75 @@ mod arbitrary_jump;
 pub(crate) mod arbitrary_write;
 mod assertion;
 mod assertion_mode;
-mod attack;
 mod block_number;
 mod block_payment;
 mod blocked_exit;
+mod call_sites;
 mod check;
 mod checked_arithmetic;
-mod compat;
 mod compiler_check;
 mod delegatecall;
 mod entry;
 mod ether_theft;
-mod evidence;
 mod exception_disorder;
 mod execution;
 mod frozen_ether;
-mod getter;
 mod intent;
 mod interface;
 mod layout_change;
 mod layout_collision;
 mod meta;
-mod operands;
 mod overflow;
 mod place;
 mod profit;
-mod proof;
 mod property;
 mod reentrancy;
 mod requirement;
 mod self_destruct;
-pub(crate) mod sentinel;
 mod set;
 mod settings;
 mod signature_replay;
 mod slot_collision;
+mod stated;
 mod timestamp;
 mod token_standard;
-mod triage;
-mod trial;
 mod unchecked_call;
 mod uninitialized_storage;
-mod violation;
 mod violations;
 mod weight;
 
-pub use crate::deprecated::oracle::*;
-
 pub(crate) use self::{
     annotation::ANNOTATION,
+    entry::function_place,
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
-    operands::operands,
     place::{Located, MergedCode, TracedFrames},
-    proof::{BrokenAnnotation, Notes, Proof},
     set::{SAMPLED, fails_tests, is_stated},
-    triage::callbacks::OpenCall,
-    trial::LastCall,
 };
 pub use self::{
-    evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},
     execution::Execution,
-    interface::{Needs, Oracle, WriteGoal},
+    interface::{Needs, Oracle, Trial, WriteGoal},
     meta::OracleMeta,
-    sentinel::SENTINEL_SLOT,
     set::OracleSet,
     settings::SETTINGS,
-    triage::{
-        arithmetic::{Arrival, Difference},
-        attacker::{StrangerPower, Strangers},
-        block::{Moved, Mover},
-        checks::ComparedWord,
-        reentry::Reentry,
-        stale::OutOfOrder,
-        stated::{StatedComparison, StatedSides},
-        theft::{Share, Theft},
-    },
-    trial::Trial,
-    violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
-    weight::{Grounds, Overwriting, Weight},
+    weight::Weight,
 };
 use crate::project::Config;
+pub use crate::{
+    compat::oracle::*,
+    judge::{
+        attacker::{StrangerPower, Strangers},
+        reentry::Reentry,
+        theft::Theft,
+    },
+    witness::{
+        Arrival, Cause, Compared, ComparedWord, Difference, Evidence, Expected, Getter, Grounds, Moved, Mover,
+        OutOfOrder, Overwriting, Place, PlaceKind, Replay, SENTINEL_SLOT, Share, StatedComparison, StatedSides,
+        StoredRead, StoredWord, Violation,
+    },
+};
 
 /// All oracles, in the order in which they are asked, and in which documents and settings list them.
 static ORACLES: &[&dyn Oracle] = &[

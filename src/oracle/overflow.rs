@@ -6,27 +6,25 @@
 //! Amounts of more than [`MAX_BITS`] bits that no caller passes, and times that are decades away, are not reported.
 
 use super::{
-    evidence::{Evidence, Replay},
     execution::Execution,
     intent,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
     place::{Located, MergedCode, Path},
-    triage::{
-        arithmetic::{self, Arrival},
-        attacker::{self, StrangerPower, Strangers},
-        caveats,
-    },
-    trial::Trial,
-    violation::{Cause, Place, Violation},
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     code::{ArithmeticSite, Program, Programs},
     compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, SourceRange},
     evm::{Call, CallTarget, Failure, FailureKind, Instruments, START, Wrap},
+    judge::{
+        arithmetic,
+        attacker::{self, StrangerPower, Strangers},
+        caveats,
+    },
     project::Level,
+    witness::{Arrival, Cause, Evidence, Grounds, Place, Replay, Violation},
     world::is_deployer,
 };
 use alloy_primitives::U256;

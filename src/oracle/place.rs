@@ -20,14 +20,12 @@ pub(crate) use self::{
 };
 
 use self::invalid::{FoundPlace, Invalids};
-use super::{
-    execution::Execution,
-    violation::{Cause, Place},
-};
+use super::execution::Execution;
 use crate::{
     code::{BlockId, ProgramId},
     compile::{Ast, Jump, Node, NodeKind, SourceRange, Span},
     evm::{Failure, FailureKind},
+    witness::{Cause, Place},
 };
 use std::collections::BTreeMap;
 

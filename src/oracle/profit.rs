@@ -5,8 +5,6 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -18,8 +16,9 @@ use crate::{
     evm::{CallTarget, FailureKind, Instruments, Status},
     experiment::Transfer,
     input::{CallId, InstanceId, Parameter, Type},
-    judge::{Exploit, Judge, claims, first_exploit, gain},
+    judge::{Judge, claims, first_exploit, gain},
     project::Level,
+    witness::{Cause, Violation, Witness},
     world::is_actor,
 };
 
@@ -84,8 +83,8 @@ impl Oracle for Profit {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let (scenario, lab) = (trial.scenario()?, &mut trial.lab);
+    fn weigh(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        let scenario = lab.scenario()?;
         let attacker = scenario.calls.last()?.sender;
         let is_one_call = scenario.calls.iter().filter(|call| call.sender == attacker).count() == 1;
         let wants_one_call = violation.cause == ONE_CALL;
@@ -97,7 +96,7 @@ impl Oracle for Profit {
         let exploit = ((is_one_call == wants_one_call).then(|| gain::judge(lab, &scenario)).flatten())
             .or_else(|| others.iter().find_map(|judge| judge(lab, &scenario)))
             .or_else(|| search(lab, wants_one_call));
-        Some(exploit?.weight(trial))
+        Some(exploit?.weight(lab))
     }
 }
 
@@ -106,7 +105,7 @@ fn is_chosen(parameter: &Parameter) -> bool {
     matches!(parameter.ty, Type::Address | Type::Contract { .. } | Type::Array(_))
 }
 
-fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Exploit> {
+fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Witness> {
     let ordinary = Ordinary::of(lab).filter(|it| it.last().call.target == InstanceId::MAIN)?;
     if wants_one_call {
         return first_exploit(lab, |lab| ordinary.doubled_entries(lab), claims::doubled_claim)

@@ -3,22 +3,22 @@
 
 use super::{
     check,
-    evidence::{Evidence, Expected, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::{checks, flatten, isolation, stated},
-    trial::Trial,
-    violation::{Cause, Place, PlaceKind, Violation},
+    stated,
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
+    attack::flatten,
     compile::{NodeKind, Span},
     evm::{Call, CallTarget, Outcome, Status},
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, PropertyKind},
+    judge::{checks, isolation},
     project::Level,
+    witness::{Cause, Evidence, Expected, Grounds, Place, PlaceKind, Replay, Violation},
 };
 use revm::context::result::HaltReason;
 

@@ -3,26 +3,23 @@
 //! that a function returns meanwhile and that never holds is a warning, and a word that those calls do not leave is for information.
 
 use super::{
-    attack,
-    evidence::{Evidence, Getter, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    proof::Proof,
-    triage::{
-        reentry::{self, Reentry},
-        stale::{self, OutOfOrder},
-    },
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     evm::{CallNode, FailureKind, Instruments, Status},
     experiment::{Experiment, Intervention, Observable, Relation},
     input::{Deed, Reaction},
+    judge::{
+        reentry::{self, Reentry},
+        stale,
+    },
     project::Level,
+    witness::{Cause, Counterfactual, Evidence, Getter, Grounds, OutOfOrder, Replay, Violation},
     world::{ACTORS, INITIAL_BALANCE, attacker, is_actor, users},
 };
 use alloy_primitives::{Address, U256};
@@ -81,7 +78,7 @@ impl Oracle for Reentrancy {
             FailureKind::CallOut { to, pays: true, may_act: true, .. } => is_actor(to),
             _ => false,
         };
-        attack::tell(execution, violations, is_sought, PAID);
+        call_sites::report(execution, violations, is_sought, PAID);
         // Who has no code could call back, and who reacts did.
         let may_call_back = |to: Address| match execution.call.scripted.as_deref() {
             Some(scripted) => scripted.account == to && execution.called_back(to),
@@ -91,19 +88,19 @@ impl Oracle for Reentrancy {
             FailureKind::CallOut { to, pays: true, speaks: false, may_act: true, .. } => may_call_back(to),
             _ => false,
         };
-        attack::tell(execution, violations, is_paid, NOTED);
+        call_sites::report(execution, violations, is_paid, NOTED);
         let is_called = |kind| match kind {
             FailureKind::CallOut { to, may_act: true, .. } => may_call_back(to),
             _ => false,
         };
-        attack::tell(execution, violations, is_called, OUT_OF_ORDER);
+        call_sites::report(execution, violations, is_called, OUT_OF_ORDER);
         // They accept what is asked of them, or call back.
         let scripted = execution.call.scripted.as_deref().filter(|scripted| !attacker::lets_calls_fail(scripted));
         let hooked =
             scripted.filter(|scripted| attacker::only_answers(scripted) || execution.called_back(scripted.account));
         if let Some(hooked) = hooked {
             let is_hook = |kind| matches!(kind, FailureKind::CallOut { to, speaks: true, may_act: true, .. } if to == hooked.account);
-            attack::tell(execution, violations, is_hook, HOOKED);
+            call_sites::report(execution, violations, is_hook, HOOKED);
         }
     }
 
@@ -167,6 +164,6 @@ impl Replay<'_> {
             observables: &[Observable::Storage],
             relation: Relation::Equal,
         };
-        Proof::new("without the callback", experiment.run(&mut runner)?).evidence(self)
+        Counterfactual::new("without the callback", experiment.run(&mut runner)?).evidence(self)
     }
 }

@@ -2,20 +2,18 @@
 //! by every sender, and right after the setup: none of them is accepted, and the contract that refuses looks at nothing else.
 
 use super::{
-    attack,
-    evidence::{Evidence, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::refused,
-    trial::Trial,
-    violation::Violation,
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     evm::{FailureKind, Instruments, Status},
+    judge::reverts,
     project::Level,
+    witness::{Evidence, Grounds, Replay, Violation},
 };
 
 const META: OracleMeta = oracle_meta! {
@@ -42,13 +40,13 @@ impl Oracle for Requirement {
         // Whoever catches it says what happens then.
         let is_sought =
             |kind| execution.outcome.status == Status::Revert && matches!(kind, FailureKind::Refused { .. });
-        attack::tell(execution, violations, is_sought, "called contract always refuses this");
+        call_sites::report(execution, violations, is_sought, "called contract always refuses this");
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "The callee reverted for every argument and sender tried. It depends only on the call \
                        itself, so no other state can make it succeed.";
-        refused::is_always_refused(trial, violation).then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
+        reverts::always_reverts(trial, violation).then(|| Weight::at_most(Level::Warning, Grounds::Always(because)))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

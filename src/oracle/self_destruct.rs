@@ -2,20 +2,18 @@
 //! ether as well, it is theft.
 
 use super::{
-    attack,
-    evidence::{Evidence, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::attacker::{self, StrangerPower, Strangers},
-    trial::Trial,
-    violation::Violation,
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     evm::{FailureKind, Instruments},
+    judge::attacker::{self, StrangerPower, Strangers},
     project::Level,
+    witness::{Evidence, Grounds, Replay, Violation},
 };
 
 const META: OracleMeta = oracle_meta! {
@@ -40,7 +38,7 @@ impl Oracle for SelfDestruct {
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let is_sought = |kind| matches!(kind, FailureKind::Destroy { .. });
-        attack::tell_of_others(execution, violations, is_sought, "contract can be destroyed by anyone");
+        call_sites::report_unprivileged(execution, violations, is_sought, "contract can be destroyed by anyone");
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

@@ -4,24 +4,21 @@
 use super::{
     annotation::ANNOTATION,
     execution::Execution,
-    interface::{Oracle, WriteGoal},
+    interface::{Oracle, Trial, WriteGoal},
     place::Places,
-    proof::Notes,
     property::{PROPERTY, called_property},
-    triage::caveats,
-    trial::{LastCall, Trial},
-    violation::Violation,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    attack::{Lab, Roles},
+    attack::{LastCall, Roles},
     code::Programs,
     compile::Build,
     evm::{Executor, Instruments, Outcome},
     harness::{Harness, HarnessKind},
     input::{CallTable, MadeCalls, Sequence, Transaction},
+    judge::caveats,
     project::{Config, Level, Products},
+    witness::{Violation, Witness},
 };
 use std::sync::Arc;
 
@@ -188,7 +185,7 @@ impl OracleSet {
         harness: &Harness,
         sequence: &Sequence,
         last: Option<LastCall<'_>>,
-    ) -> Option<(Weight, Notes)> {
+    ) -> Option<Witness> {
         let (oracle, ..) = self.oracles.iter().find(|(oracle, ..)| oracle.meta().id == violation.oracle).copied()?;
         let has_consent = |calls: &[Transaction]| {
             harness.calls.signs
@@ -204,8 +201,7 @@ impl OracleSet {
         let roles = self.roles.clone();
         let mut judge =
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
-        let lab = Lab::new(harness, executor, sequence, last.as_ref().map(|it| it.start.clone()), &roles, &products);
-        let mut trial = Trial { lab, judge: &mut judge, last, made: &made, notes: Notes::default() };
+        let mut trial = Trial::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
         trial.may_search = may_search;
         let weight = oracle.weigh(violation, &mut trial).filter(|it| {
             let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
@@ -215,7 +211,7 @@ impl OracleSet {
         let weight = weight.filter(|_| is_stated(violation.oracle) || !trial.runner.is_exhausted());
         if let Some(weight) = weight
             .as_ref()
-            .filter(|it| it.most < Level::Information && trial.notes.breach.is_none() && !trial.runner.is_exhausted())
+            .filter(|it| it.most < Level::Information && trial.witness.blame.is_none() && !trial.runner.is_exhausted())
         {
             caveats::impossible_answers(
                 &mut trial,
@@ -223,15 +219,13 @@ impl OracleSet {
                 violation,
             );
         }
-        let (runs, notes) = (trial.runner.runs(), std::mem::take(&mut trial.notes));
+        let (runs, witness) = (trial.runner.runs(), std::mem::take(&mut trial.witness));
         let is_exhausted = trial.runner.is_exhausted();
         drop(trial);
         self.exhausted += u64::from(is_exhausted);
         self.trial_runs += runs;
         self.runs += runs;
-        weight.map(|weight| {
-            (Weight { most: notes.caveats.iter().map(|it| it.0).fold(weight.most, Level::max), ..weight }, notes)
-        })
+        weight.map(|weight| witness.weighing(weight))
     }
 
     /// Notes a call that led to a new state: trials make it again while another one is open.

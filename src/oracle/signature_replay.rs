@@ -5,8 +5,6 @@ use super::{
     execution::Execution,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -20,10 +18,11 @@ use crate::{
     experiment::Scenario,
     input::{CallId, CallTable},
     judge::{
-        Exploit, first_exploit,
+        first_exploit,
         signatures::{SignedRun, twice, unbound, uncovered, zero_signer},
     },
     project::Level,
+    witness::{Cause, Violation, Witness},
 };
 
 const META: OracleMeta = oracle_meta! {
@@ -61,16 +60,16 @@ impl Oracle for SignatureReplay {
         }
     }
 
-    fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let (scenario, lab) = (trial.scenario()?, &mut trial.lab);
+    fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        let scenario = lab.scenario()?;
         let found = zero_signer(lab, &scenario).or_else(|| misuse(lab, &scenario));
-        let is_harmless = lab.may_search && found.as_ref().is_none_or(|it| it.caveat.is_some());
+        let is_harmless = lab.may_search && found.as_ref().is_none_or(|it| !it.caveats.is_empty());
         let funded = is_harmless.then(|| with_funds(lab, &scenario)).flatten().and_then(|it| misuse(lab, &it));
-        Some(found.into_iter().chain(funded).min_by_key(|it| it.caveat.is_some())?.weight(trial))
+        Some(found.into_iter().chain(funded).min_by_key(|it| !it.caveats.is_empty())?.weight(lab))
     }
 }
 
-fn misuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Exploit> {
+fn misuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
     let signed = SignedRun::needed(lab, scenario)?;
     let replays = |lab: &mut Lab<'_>| replays(&lab.harness.calls, scenario, !signed.grants().is_empty());
     (twice(lab, scenario).or_else(|| first_exploit(lab, replays, twice)))

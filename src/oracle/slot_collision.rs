@@ -8,15 +8,12 @@
 //! where the caller chooses the slot, which is `arbitrary-write`.
 
 use super::{
-    evidence::{Evidence, Getter, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
-    trial::Trial,
-    violation::{Cause, Place, PlaceKind, Violation},
     violations::Violations,
-    weight::{Grounds, Overwriting, Weight},
+    weight::Weight,
 };
 use crate::{
     code::{OwnerKind, ProgramClaims, ProgramId, Programs, RawSlot, SlotOwner, Stage},
@@ -24,6 +21,7 @@ use crate::{
     evm::{Failure, FailureKind, Instruments, PlacedWrite, Snapshot},
     input::InstanceId,
     project::Level,
+    witness::{Cause, Evidence, Getter, Grounds, Overwriting, Place, PlaceKind, Replay, Violation},
 };
 use alloy_primitives::Address;
 use revm::bytecode::opcode;

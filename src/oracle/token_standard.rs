@@ -3,11 +3,8 @@
 use super::{
     entry::{dispatched, function_place},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::restrictions::{bypassed_lock, idle_pause},
-    trial::Trial,
-    violation::{Cause, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -15,9 +12,10 @@ use crate::{
     attack::calls::call_of,
     experiment::{Conformance, Intervention::Replace, Law},
     input::{CallId, CallTable, Function, FunctionKind, Interface, Transaction, Value},
-    judge::Exploit,
+    judge::restrictions::{bypassed_lock, idle_pause},
     project::Level,
     spec::{FunctionRules, STANDARDS, Standard},
+    witness::{Cause, Violation, Witness},
     world::{is_actor, users},
 };
 
@@ -66,7 +64,7 @@ impl Oracle for TokenStandard {
         }
         let rules = Vec::from_iter(rules_of(trial.harness.interface(), table.function(last.calls[0].call)));
         let exploit = variants(trial, &rules, &last.calls[0])?.into_iter().find_map(|calls| {
-            let run = trial.lab.runner.run(&trial.lab.vary(&last, &[Replace(0, calls.clone())]))?;
+            let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
             let digest = trial.runner.last_digest();
             let broken = |it: &Rules| Conformance::new(&mut trial.runner, *it, run.last(), digest).broken();
             let (rule, law, breach) = rules.iter().find_map(broken)?;
@@ -78,7 +76,7 @@ impl Oracle for TokenStandard {
                 trial.lower(Level::Information, "no tokens are at risk in this contract");
             }
             let (title, harm) = (&rule.title, &rule.harm);
-            Some(Exploit::new(trial.vary(&scenario, &[Replace(scenario.last(), calls)]), law, title, breach, harm))
+            Some(Witness::new(trial.vary(&scenario, &[Replace(scenario.last(), calls)]), law, title, breach, harm))
         });
         let exploit = exploit.or_else(|| {
             let is_action = table.function(last.calls[0].call).can_change_state();
@@ -109,7 +107,7 @@ fn names_function(rules: &[Rules]) -> bool {
 /// The call, then the same with the arguments that the rules try, and for an NFT after an approval.
 fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
     let table = &trial.harness.calls;
-    let run = trial.lab.runner.run(&trial.last_call()?)?;
+    let run = trial.runner.run(&trial.last_call()?)?;
     let mut all = vec![call.clone()];
     for (rules, arguments) in rules.iter().flat_map(|rules| rules.1.tries.iter().map(move |it| (*rules, it))) {
         let changed = Conformance::new(&mut trial.runner, rules, run.last(), None).assigned(arguments);

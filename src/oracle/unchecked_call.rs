@@ -2,20 +2,18 @@
 //! with a callee that refuses: it takes the same path, and ends in the same way.
 
 use super::{
-    attack,
-    evidence::{Evidence, Replay},
+    call_sites,
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    triage::callee,
-    trial::Trial,
-    violation::Violation,
     violations::Violations,
-    weight::{Grounds, Weight},
+    weight::Weight,
 };
 use crate::{
     evm::{CallKind, FailureKind, Instruments, Status},
+    judge::callee,
     project::Level,
+    witness::{Evidence, Grounds, Replay, Violation},
     world::attacker,
 };
 
@@ -59,7 +57,7 @@ impl Oracle for UncheckedCall {
                 }
                 _ => false,
             };
-            attack::tell(execution, violations, is_sought, words);
+            call_sites::report(execution, violations, is_sought, words);
         }
     }
 

@@ -1,12 +1,9 @@
 //! `uninitialized-storage`: a write through a local storage pointer that was never assigned changes a state variable (SWC-109).
 
 use super::{
-    evidence::{Evidence, Getter, Replay},
     execution::Execution,
-    interface::{Needs, Oracle},
+    interface::{Needs, Oracle, Trial},
     meta::{OracleMeta, oracle_meta},
-    trial::Trial,
-    violation::{Cause, Place, Violation},
     violations::Violations,
     weight::Weight,
 };
@@ -15,6 +12,7 @@ use crate::{
     compile::{Build, Contract, NodeKind},
     evm::{SlotWrite, Snapshot, Status},
     project::Level,
+    witness::{Cause, Evidence, Getter, Place, Replay, Violation},
 };
 
 const META: OracleMeta = oracle_meta! {

@@ -3,10 +3,12 @@
 use super::{
     execution::Execution,
     place::{Located, Places, Sought},
-    triage::block::{self, Mover},
-    violation::{Cause, Place, Violation},
 };
-use crate::compile::NodeKind;
+use crate::{
+    compile::NodeKind,
+    judge::block,
+    witness::{Cause, Mover, Place, Violation},
+};
 use revm::bytecode::opcode;
 
 /// The verdicts of all oracles on one transaction, while they are asked one after another.

@@ -55,8 +55,7 @@ mod warning;
 mod world;
 mod yaml;
 
-pub use crate::deprecated::project::*;
-pub(crate) use products::words as name_words;
+pub use crate::compat::project::*;
 
 use std::path::{Path, PathBuf};
 

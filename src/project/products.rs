@@ -3,42 +3,7 @@
 //! of the project count, whatever the folders above it are called.
 
 use super::exclude::Globs;
-
-/// Words that make a folder one of support.
-const FOLDERS: [&str; 28] = [
-    "test",
-    "tests",
-    "testing",
-    "tester",
-    "testers",
-    "mock",
-    "mocks",
-    "mocked",
-    "stub",
-    "stubs",
-    "fake",
-    "fakes",
-    "spec",
-    "specs",
-    "certora",
-    "harness",
-    "harnesses",
-    "example",
-    "examples",
-    "sample",
-    "samples",
-    "script",
-    "scripts",
-    "echidna",
-    "medusa",
-    "halmos",
-    "fuzz",
-    "fuzzing",
-];
-
-/// Words that make a contract one of support where its name begins or ends with them.
-const NAMES: [&str; 11] =
-    ["test", "tests", "tester", "mock", "mocks", "mocked", "harness", "echidna", "example", "stub", "fake"];
+use crate::names;
 
 /// The rules by which a contract is a product.
 #[derive(Debug, Clone)]
@@ -62,7 +27,7 @@ impl Products {
         for (end, _) in file.match_indices('/') {
             let folder = &file[..end];
             let name = folder.rsplit('/').next().unwrap_or(folder);
-            if words(name).iter().any(|word| FOLDERS.contains(&word.as_str())) {
+            if names::SUPPORT_FOLDERS.is_in(name) {
                 return Some(folder);
             }
         }
@@ -70,31 +35,10 @@ impl Products {
         if name.ends_with(".t.sol") || name.ends_with(".s.sol") {
             return Some(file);
         }
-        let words = words(contract);
-        let is_support = |word: Option<&String>| word.is_some_and(|word| NAMES.contains(&word.as_str()));
+        let words = names::words(contract);
+        let is_support = |word: Option<&String>| word.is_some_and(|word| names::SUPPORT_CONTRACTS.has(word));
         (is_support(words.first()) || is_support(words.last())).then_some(contract)
     }
-}
-
-/// The words of a name, in lower case: `TestContracts`, `test-contracts` and `test_contracts` have two.
-pub(crate) fn words(name: &str) -> Vec<String> {
-    let mut words: Vec<String> = Vec::new();
-    let (mut open, mut before) = (false, ' ');
-    for letter in name.chars() {
-        let begins = letter.is_uppercase() && !before.is_uppercase();
-        if !letter.is_alphabetic() {
-            open = false;
-        } else if open && !begins {
-            if let Some(word) = words.last_mut() {
-                word.extend(letter.to_lowercase());
-            }
-        } else {
-            words.push(letter.to_lowercase().collect());
-            open = true;
-        }
-        before = letter;
-    }
-    words
 }
 
 #[cfg(test)]

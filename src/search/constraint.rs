@@ -5,12 +5,10 @@ use crate::{
     code::ProgramId,
     corpus::Objective,
     evm::{Branch, Edge, Observation, Operator, SlotWrite},
-    oracle::{
-        arbitrary_write::proven,
-        sentinel::{distance_from_sentinel, sentinel_near},
-    },
+    oracle::arbitrary_write::proven,
     solve::{Difference, Integer, Relation},
     tuning::Tuning,
+    witness::sentinel::{distance_from_sentinel, sentinel_near},
 };
 use alloy_primitives::U256;
 

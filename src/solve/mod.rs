@@ -14,7 +14,7 @@ mod repair;
 mod secant;
 mod work_budget;
 
-pub use crate::deprecated::solve::*;
+pub use crate::compat::solve::*;
 
 pub use curve::curve;
 pub use difference::{Difference, Relation};

@@ -19,6 +19,7 @@ use crate::{
     code::{Kept, Programs, Stage},
     compile::{Build, ContractId, TRANSFERRED_TOKEN},
     input::{BlockReads, CallTable, Fitting, Function, FunctionKind, Instance, InstanceId, Interface, Parameter, Type},
+    names,
     project::WorldConfig,
 };
 use alloy_json_abi::JsonAbi;
@@ -48,9 +49,6 @@ pub(super) struct Choice<'a> {
 
 /// Contracts of the project that are tried where any contract may do; chosen by hand.
 const MAX_ANYTHING: usize = 2;
-
-/// What parameters are called that take the address of code to be delegated to.
-const CODE_NAMES: [&str; 8] = ["impl", "logic", "code", "target", "singleton", "master", "delegate", "library"];
 
 /// The instances of a world, the main one first.
 #[derive(Debug, Clone, PartialEq)]
@@ -582,7 +580,7 @@ fn enum_members(internal: &str, choice: Choice<'_>) -> Option<u16> {
 fn parameter_of_implementation(constructor: &Function) -> Option<String> {
     let addresses = constructor.inputs.iter().filter(|input| input.ty.is_address());
     let names: Vec<&str> = addresses.map(|input| input.name.as_str()).collect();
-    let is_called_so = |name: &&&str| CODE_NAMES.iter().any(|word| name.to_lowercase().contains(word));
+    let is_called_so = |name: &&&str| names::IMPLEMENTATIONS.is_in(name);
     let only = || if let [only] = names[..] { Some(only) } else { None };
     names.iter().find(is_called_so).copied().or_else(only).filter(|name| !name.is_empty()).map(str::to_owned)
 }

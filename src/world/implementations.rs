@@ -3,26 +3,11 @@
 use crate::{
     code::{Programs, Stage, forwards_calls},
     compile::{Build, ContractId},
+    names,
 };
 use alloy_json_abi::StateMutability;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
-
-/// Ends of names of proxies, and of what is behind them.
-const PROXY_WORDS: [&str; 12] = [
-    "proxy",
-    "delegator",
-    "delegate",
-    "dispatcher",
-    "shell",
-    "forwarder",
-    "logic",
-    "implementation",
-    "impl",
-    "library",
-    "upgradeable",
-    "v",
-];
 
 /// The contracts whose code a contract may be meant to run in its own place, if it does so with that at an address that its constructor
 /// takes: those of a like name, as `Vault` and `VaultProxy` have, or else the only other one in its source.
@@ -93,13 +78,9 @@ pub(crate) fn are_namesakes(one: &str, other: &str) -> bool {
 
 /// The name of a contract without what says that it is a proxy, or what is behind one.
 fn stem(name: &str) -> String {
-    let mut stem = name.to_lowercase();
-    loop {
-        let bare = stem.trim_end_matches(|it: char| it.is_ascii_digit());
-        let shorter = PROXY_WORDS.iter().find_map(|word| bare.strip_suffix(word)).map(str::to_owned);
-        match shorter {
-            Some(shorter) => stem = shorter,
-            None => return stem,
-        }
+    let (mut stem, mut words) = (name.to_lowercase(), names::words(name));
+    while let Some(word) = words.pop_if(|it| names::PROXIES.has(it)) {
+        stem.truncate(stem.rfind(&word).unwrap_or(stem.len()));
     }
+    stem
 }

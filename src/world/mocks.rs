@@ -1,7 +1,7 @@
 //! The built-in [`Mock`]s: standard tokens, a price feed and a sender of ether. They are compiled ahead of time (`mocks.sol`, `mocks.json`), so they work
 //! with whichever compiler a project uses.
 
-use crate::input::Interface;
+use crate::{input::Interface, names};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::Bytes;
 use foundry_compilers::artifacts::StorageLayout;
@@ -72,15 +72,14 @@ impl Mock {
 
     /// The mock that implements a contract type.
     pub(super) fn implementing(name: &str, abi: &JsonAbi) -> Option<Self> {
-        let name = name.to_lowercase();
         // Some projects declare an empty `IERC20` so that all transfers go through a library.
         if abi.functions.is_empty() {
-            return name.ends_with("erc20").then_some(Self::Erc20);
+            return name.to_lowercase().ends_with("erc20").then_some(Self::Erc20);
         }
         // ERC-20 and ERC-721 share the selectors of `transferFrom`, `approve` and `balanceOf`.
         let mut inputs = abi.functions().flat_map(|function| &function.inputs);
         let is_nft = name.contains("721")
-            || name.contains("nft")
+            || names::NFTS.is_in(name)
             || inputs.any(|input| matches!(input.name.trim_matches('_'), "id" | "tokenId"));
         let fits = |mock: &Self| {
             let own = &mock.artifact().abi;
@@ -94,7 +93,7 @@ impl Mock {
         let is_meant = |mock: &Self| match mock {
             Self::Erc20 | Self::Usdc => !is_nft,
             // Many vaults also have `deposit()` and `withdraw(uint256)`.
-            Self::Weth => ["weth", "wrapped", "native"].iter().any(|word| name.contains(word)),
+            Self::Weth => names::WRAPPED_ETHER.is_in(name),
             Self::Erc721 | Self::Erc1155 | Self::PriceFeed => true,
             Self::FeeToken | Self::CallbackToken | Self::EtherForcer => false,
         };

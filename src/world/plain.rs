@@ -5,6 +5,7 @@ use super::ground::World;
 use crate::{
     evm::START,
     input::{Generator, Parameter, Type, Value},
+    names::{ENDS, FEW, MOMENTS, PARTS, PERIODS, PRICES, STARTS, Words, words},
 };
 use alloy_primitives::{Address, I256, U256};
 use std::collections::BTreeSet;
@@ -23,46 +24,6 @@ const ITEMS: usize = 2;
 pub(super) const PERIOD: u64 = 86_400;
 /// Seconds until something ends; chosen by hand.
 const UNTIL_END: u64 = 30 * PERIOD;
-
-/// The words in names of what begins, ends, lasts, is a part of something, or is counted in few.
-const STARTS: [&str; 8] = ["start", "starts", "started", "starting", "begin", "begins", "opening", "launch"];
-const ENDS: [&str; 13] = [
-    "end",
-    "ends",
-    "ending",
-    "closing",
-    "deadline",
-    "expiry",
-    "expiration",
-    "expires",
-    "finish",
-    "until",
-    "maturity",
-    "release",
-    "unlock",
-];
-const PERIODS: [&str; 11] = [
-    "period", "duration", "delay", "interval", "timeout", "window", "cooldown", "cliff", "grace", "lifetime",
-    "timelock",
-];
-const PARTS: [&str; 13] = [
-    "fee",
-    "fees",
-    "bps",
-    "bips",
-    "percent",
-    "percentage",
-    "ratio",
-    "rate",
-    "share",
-    "penalty",
-    "commission",
-    "tax",
-    "royalty",
-];
-const FEW: [&str; 8] = ["threshold", "quorum", "required", "confirmations", "signatures", "id", "version", "index"];
-/// The words that tell a moment, by themselves or beside others.
-const MOMENTS: [&str; 5] = ["time", "timestamp", "date", "at", "on"];
 
 /// Replaces the words of a value by plain ones.
 pub(super) struct Plain<'a> {
@@ -101,7 +62,7 @@ impl<'a> Plain<'a> {
                     .unwrap_or_else(|| by_size(*bits));
             }
             (Value::Int(word, bits), Type::Int(_)) => {
-                let is_price = words(name).iter().any(|word| matches!(word.as_str(), "price" | "answer"));
+                let is_price = PRICES.is_in(name);
                 let number = self.amount.or(is_price.then(|| U256::from(PRICE)));
                 *word = number.filter(|number| number.bit_len() < *bits).map_or(*word, I256::from_raw);
             }
@@ -144,40 +105,24 @@ fn by_size(bits: usize) -> U256 {
 /// The number that a name asks for.
 fn number(name: &str, bits: usize) -> Option<U256> {
     let words = words(name);
-    let has = |any: &[&str]| words.iter().any(|word| any.contains(&word.as_str()));
+    let has = |any: &Words| words.iter().any(|word| any.has(word));
     let last = words.last()?.as_str();
-    let is_moment = MOMENTS.contains(&last);
-    let is_block = last == "block" || has(&["number"]) && has(&["block"]);
+    let is_moment = MOMENTS.has(last);
+    let is_block = last == "block" || ["block", "number"].iter().all(|it| words.iter().any(|word| word == it));
     let number = match () {
         () if has(&PERIODS) => PERIOD,
         () if is_block && has(&STARTS) => START.number,
         () if is_block && has(&ENDS) => START.number + UNTIL_END / 12,
-        () if has(&STARTS) && (is_moment || STARTS.contains(&last)) => START.timestamp,
-        () if has(&ENDS) && (is_moment || ENDS.contains(&last)) => START.timestamp + UNTIL_END,
+        () if has(&STARTS) && (is_moment || STARTS.has(last)) => START.timestamp,
+        () if has(&ENDS) && (is_moment || ENDS.has(last)) => START.timestamp + UNTIL_END,
         () if matches!(last, "timestamp" | "date") => START.timestamp,
         () if has(&PARTS) => PLAIN_NUMBER,
         () if last == "decimals" => DECIMALS,
-        () if FEW.contains(&last) => 1,
+        () if FEW.has(last) => 1,
         () => return None,
     };
     // A type without room for a moment does not hold one.
     (bits >= 32 || number < 1_000).then(|| U256::from(number))
-}
-
-/// The words of a name, in lower case: `_startDate` has `start` and `date`.
-fn words(name: &str) -> Vec<String> {
-    let mut words: Vec<String> = Vec::new();
-    let mut before = ' ';
-    for letter in name.chars() {
-        if letter.is_ascii_alphabetic() {
-            if !before.is_ascii_alphabetic() || (before.is_ascii_lowercase() && letter.is_ascii_uppercase()) {
-                words.push(String::new());
-            }
-            words.last_mut().expect("a word has begun").push(letter.to_ascii_lowercase());
-        }
-        before = letter;
-    }
-    words
 }
 
 #[cfg(test)]
@@ -215,12 +160,5 @@ mod tests {
             assert_eq!(told(name), plain, "{name}");
         }
         assert_eq!(number("start", 16), None, "no room for a moment");
-    }
-
-    #[test]
-    fn names_have_words() {
-        for (name, of) in [("_startDate", "start date"), ("MAX_FEE", "max fee"), ("t0", "t"), ("__", "")] {
-            assert_eq!(words(name).join(" "), of);
-        }
     }
 }

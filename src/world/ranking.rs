@@ -14,6 +14,7 @@ use super::{
 use crate::{
     code::Programs,
     input::{CallTable, InstanceId, Setup, SetupStep, Transaction},
+    names,
 };
 use alloy_primitives::Bytes;
 use std::sync::Arc;
@@ -197,7 +198,7 @@ impl Grants {
             let SetupStep::Call(call) = step else { return false };
             self.unfunded
                 && self.calls.iter().any(|grant| grant.call.target == call.call.target)
-                && plan.calls.function(call.call).name.to_lowercase().contains("mint")
+                && names::MINTS.is_in(&plan.calls.function(call.call).name)
                 && !call.names(plan.calls.main().address, &plan.calls)
         };
         let kept = plan.setup.steps().iter().filter(|step| !is_dropped(step)).cloned();

@@ -1,11 +1,12 @@
 //! Wiring: the calls that make the instances of a world known to each other, and that initialize them. They are found by trying.
 //! A call wires if it stores the address of an instance where there was nothing; a call of an initializer, if it succeeds once.
 
-use super::{action::Action, codeless::replace_codeless, draft::Draft, initializer::is_called_initializer};
+use super::{action::Action, codeless::replace_codeless, draft::Draft};
 use crate::{
     compile::{ContractId, NodeKind},
     evm::{Snapshot, Status},
     input::{CallId, Field, Function, FunctionKind, InstanceId, Transaction},
+    names::is_called_initializer,
 };
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;

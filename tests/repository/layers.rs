@@ -8,7 +8,8 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
-const LAYERS: [&str; 24] = [
+const LAYERS: [&str; 26] = [
+    "names",
     "tuning",
     "budget",
     "syntax",
@@ -23,6 +24,7 @@ const LAYERS: [&str; 24] = [
     "solve",
     "lookahead",
     "experiment",
+    "witness",
     "attack",
     "judge",
     "oracle",
@@ -37,7 +39,7 @@ const LAYERS: [&str; 24] = [
 
 fn imports() -> Imports {
     // Aliases of moved items cross layers. The `deprecated` lint keeps the engine from using them.
-    Imports::of_crate(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).without("deprecated")
+    Imports::of_crate(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).without("compat")
 }
 
 fn layer(module: &str) -> usize {

@@ -36,7 +36,7 @@ fn comments_of_every_form_are_read() {
         ("// bellwether-ignore assertion: meant\nx", "1: assertion: meant"),
         ("x; // bellwether-ignore assertion, compiler-check: a: b", "1: assertion+compiler-check: a: b"),
         ("\n/* bellwether-ignore assertion: meant */ x", "2: assertion: meant"),
-        ("/**\n * Notes.\n * bellwether-ignore assertion: meant\n */\nx", "3: assertion: meant"),
+        ("/**\n * Witness.\n * bellwether-ignore assertion: meant\n */\nx", "3: assertion: meant"),
         ("a; // b\r/**\r * bellwether-ignore assertion: meant\r */\rx", "3: assertion: meant"),
         ("/// bellwether-ignore assertion:meant\r\nx", "1: assertion: meant"),
     ] {
@@ -95,7 +95,7 @@ fn a_comment_is_about_its_line_the_next_line_or_a_declaration() {
         ("// bellwether-ignore assertion: r\nb;\nhere;", false),
         ("here;\n// bellwether-ignore assertion: r\nb;", false),
         ("// bellwether-ignore assertion: r\nfunction f() {\n b;\n here;\n}", true),
-        ("// bellwether-ignore assertion: r\n/// Notes.\ncontract A {\n function f() {\n here;\n} }", true),
+        ("// bellwether-ignore assertion: r\n/// Witness.\ncontract A {\n function f() {\n here;\n} }", true),
         ("here; // bellwether-ignore assertion: r\nfunction f() {}", true),
         ("a; // bellwether-ignore assertion: r\nfunction f() { here; }", false),
     ] {

@@ -11,8 +11,9 @@ use crate::{
     evm::CallTarget,
     finding::model::Finding,
     input::print::solidity_string,
-    oracle::{BrokenAnnotation, Replay},
+    oracle::Replay,
     spec::{Class, Expression, Kind},
+    witness::BrokenAnnotation,
 };
 use alloy_json_abi::Function;
 use alloy_primitives::{Address, I256, U256, U512, hex};

@@ -29,9 +29,8 @@ use crate::{
         CallId, FunctionKind, InstanceId, Origin, Sequence, SetupStep, Transaction,
         print::{on_one_line, solidity_string},
     },
-    oracle::{BrokenAnnotation, Cause, Evidence, Expected, Getter, is_stated},
+    oracle::{Cause, Evidence, Expected, Getter, is_stated},
     project::{Layout, Project, SolcChoice},
-    spec::Kind,
     syntax::tokens::pragmas,
     world::{ACTORS, Actor},
 };
@@ -82,18 +81,8 @@ impl Plan {
         let sequence = inheriting::sequence(finding);
         let replay =
             Replayed::of(&finding.harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
-        let law = finding.notes.breach.as_ref().and_then(|breach| breach.law.clone()).map(Assertion::Obeys);
-        let annotation = finding.notes.annotation.as_ref();
-        let is_on_write = |it: &&BrokenAnnotation| {
-            it.written(&finding.harness).is_some_and(|it| matches!(it.kind, Kind::IfUpdated(_) | Kind::IfAssigned(..)))
-        };
-        let stored = annotation.filter(is_on_write).and_then(|it| it.stored(&replay.last));
-        let evidence = match finding.stored {
-            None if annotation.is_some() => stored.unwrap_or(Evidence::Broken(Expected::True)),
-            None if law.is_some() => Evidence::Broken(Expected::True),
-            Some(stored) => Evidence::Reads(stored),
-            None => replay.evidence(finding)?,
-        };
+        let law = finding.witness.law.clone().map(Assertion::Obeys);
+        let evidence = replay.evidence(finding)?;
         let title = format!("Finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
         // Calls with the project's own types say what they do.
         let story = if style.imports_types { String::new() } else { finding.summary().to_text() };
@@ -230,7 +219,7 @@ impl Plan {
             Provider::Source(id) => (name, import_path(path, &harness.build.source(id).path)),
             Provider::SupportFile => (name, suite.support.clone()),
         };
-        let pin = match finding.and_then(|it| Some((it, it.notes.annotation.as_ref()?))) {
+        let pin = match finding.and_then(|it| Some((it, it.witness.annotation.as_ref()?))) {
             Some(broken) if matches!(evidence, Evidence::Broken(_)) => Some(
                 annotation::pin(broken, &replay.last, &message, &|account| writer.address(account))
                     .map_err(|why| RegressionError::NotVisible { why })?,
@@ -328,8 +317,9 @@ fn expectations(finding: Option<&Finding>, transactions: &[Transaction], evidenc
         // A pinned call may follow calls that only one build accepts.
         return preparing.iter().map(|_| Expect::Any).chain([Expect::Finding(evidence)]).collect();
     };
-    if let Some(breach) = &finding.notes.breach {
-        let expect = |at| if at + breach.free_calls < transactions.len() { Expect::Success } else { Expect::Any };
+    if let Some(blame) = &finding.witness.blame {
+        let free_calls = finding.sequence.transactions.len().saturating_sub(blame.from);
+        let expect = |at| if at + free_calls < transactions.len() { Expect::Success } else { Expect::Any };
         return (0..preparing.len()).map(expect).chain([Expect::Finding(evidence)]).collect();
     }
     let is_exploit = matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle);

@@ -96,7 +96,7 @@ impl<'a> Replayed<'a> {
     ///
     /// If no test can detect it.
     pub(super) fn evidence(&self, finding: &Finding) -> Result<Evidence, RegressionError> {
-        if let Some(evidence) = finding.notes.proof.as_ref().and_then(|proof| proof.evidence(&self.last)) {
+        if let Some(evidence) = finding.stored.map(Evidence::Reads).or_else(|| finding.witness.evidence(&self.last)) {
             return Ok(evidence);
         }
         let violation = &finding.violation;

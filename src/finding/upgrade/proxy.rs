@@ -7,9 +7,10 @@ use crate::{
     compile::ContractId,
     finding::model::{Discovery, Finding},
     harness::Harness,
+    names::is_called_initializer,
     oracle::proxy_overlap,
     project::{Config, Level},
-    world::{are_namesakes, is_called_initializer},
+    world::are_namesakes,
 };
 use std::{collections::BTreeSet, sync::Arc};
 

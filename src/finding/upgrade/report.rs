@@ -55,7 +55,7 @@ pub(super) fn finding(
         shrunk: true,
         summary: story.clone(),
         call_site: None,
-        notes: Arc::default(),
+        witness: Arc::default(),
         story,
         turning_point: None,
         stored: read,

@@ -3,6 +3,7 @@
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
+    attack::LastCall,
     budget::{Interrupted, QUICK_BLOCKS, catch, within},
     compile::{Build, ContractId, SourceRange},
     corpus::State,
@@ -10,7 +11,7 @@ use crate::{
     fuzz::event::Event,
     harness::Harness,
     input::{Adaptation, Sequence, Transaction},
-    oracle::{self, LastCall, OracleSet, Violation},
+    oracle::{self, OracleSet, Violation},
     project::{Level, Products},
 };
 use std::sync::Arc;
@@ -250,7 +251,7 @@ impl Session {
     ) -> bool {
         let is_claimed = oracles
             .weigh(&violation, &self.harness, sequence, last)
-            .is_some_and(|(weight, notes)| notes.caveats.is_empty() || !self.findings.reports(&violation, weight.most));
+            .is_some_and(|it| it.caveats.is_empty() || !self.findings.reports(&violation, it.most()));
         let runs = oracles.take_trial_runs();
         self.shared.count_trial_runs(runs);
         if !is_claimed {

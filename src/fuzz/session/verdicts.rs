@@ -205,7 +205,7 @@ impl Results<'_> {
 
     fn status(&self, test: CallId, record: &CallRecord) -> TestStatus {
         if let Some(finding) = self.failure(test) {
-            if finding.notes.is_undecided {
+            if finding.witness.is_undecided {
                 return TestStatus::NotRun(UNDECIDED.to_owned());
             }
             let location = |it: &Finding| (it.violation.oracle, it.violation.place);

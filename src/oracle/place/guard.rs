@@ -5,8 +5,8 @@ use super::standing::Walker;
 use crate::{
     code::BlockId,
     compile::{Build, ContractKind, Node, NodeKind, SourceRange},
-    oracle::violation::Place,
     syntax::Definition,
+    witness::Place,
 };
 
 /// Whether a place is in a pure function of a library.

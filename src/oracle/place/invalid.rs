@@ -14,10 +14,8 @@ use crate::{
     code::{Block, BlockId, Exit, Program, ProgramId},
     compile::{Build, NodeKind, SourceRange, Span},
     evm::Failure,
-    oracle::{
-        execution::Execution,
-        violation::{Cause, Place},
-    },
+    oracle::execution::Execution,
+    witness::{Cause, Place},
 };
 use alloy_primitives::U256;
 use revm::bytecode::opcode;

@@ -13,8 +13,8 @@ use crate::{
     code::{BlockId, Program, ProgramId, Programs, Stage},
     compile::{Build, Node, NodeKind, SourceRange, Span},
     evm::BlockVisit,
-    oracle::violation::Place,
     syntax::tokens::tokens,
+    witness::Place,
 };
 use std::{
     cmp::Reverse,

@@ -5,13 +5,12 @@ use crate::{
     input::{BlockReads, CallTable, Interface},
     oracle::{
         block_number::BlockNumber,
-        evidence::{Evidence, Replay},
-        interface::Needs,
+        interface::{Needs, Trial},
         meta::OracleMeta,
         timestamp::Timestamp,
-        violation::{Cause, Place, PlaceKind},
     },
     project::Level,
+    witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
 };
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes, U256};

@@ -9,11 +9,9 @@ use crate::{
     code::Stage,
     compile::{ContractId, TRANSFERRED_TOKEN},
     input::{Function, InstanceId},
+    names::{self, is_called_initializer},
     spec::hook,
-    world::{
-        blueprint::Blueprint, inference::infer_types, initializer::is_called_initializer, mocks::Mock,
-        wanted_type::ANYTHING,
-    },
+    world::{blueprint::Blueprint, inference::infer_types, mocks::Mock, wanted_type::ANYTHING},
 };
 use revm::bytecode::opcode::{BALANCE, SELFBALANCE};
 use std::{
@@ -118,7 +116,7 @@ impl Alternatives {
         }
         let mut options = vec![repeated([mock, Mock::Usdc]), repeated([Mock::Usdc, mock])];
         let first = self.all.interfaces[0].constructor.inputs.iter().find(|input| input.ty.is_contract());
-        if first.is_some_and(|input| ["usdc", "usdt"].iter().any(|name| input.name.to_lowercase().contains(name))) {
+        if first.is_some_and(|input| names::STABLECOINS.is_in(&input.name)) {
             options.reverse();
         }
         options.extend((count > 1).then(|| repeated([mock; 2])));

@@ -3,11 +3,11 @@
 
 use super::{repay::repay, stage::Stage};
 use crate::{
+    attack::callbacks::OpenCall,
     corpus::State,
     evm::{Executor, Observation, Status},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context, unanswered::Unanswered},
     input::{Deed, Reaction, Transaction},
-    oracle::OpenCall,
     search::KeepState,
     world::{is_deployer, users},
 };

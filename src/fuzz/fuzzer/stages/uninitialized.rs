@@ -7,8 +7,9 @@ use crate::{
     experiment::map_accounts,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{InstanceId, Setup, SetupStep, Transaction, Value},
+    names::is_called_initializer,
     search::KeepState,
-    world::{is_actor, is_called_initializer, users},
+    world::{is_actor, users},
 };
 use alloy_primitives::U256;
 use std::sync::Arc;

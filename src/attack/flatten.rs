@@ -1,0 +1,65 @@
+//! Flattens a callback: the same two calls, made one after the other.
+
+use super::lab::Lab;
+use crate::{
+    experiment::{
+        Intervention::{self, React, Replace},
+        Scenario,
+    },
+    harness::Harness,
+    input::{Deed, EnvStep, Reaction, Transaction},
+    witness::Violation,
+};
+use alloy_primitives::U256;
+
+/// Whether the violation disappears in every order without reentrancy, and without the callback.
+pub(crate) fn needs_callback(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+    let Some(open) = lab.sequence.transactions.iter().position(Transaction::calls_back) else { return false };
+    let Some(scenario) = lab.scenario() else { return false };
+    let mut flat = orders(lab.harness, &scenario, open).into_iter().chain([React(open, None)]);
+    !flat.any(|order| lab.shows(&scenario, &[order], violation))
+}
+
+/// The callback after the call at `open`, and before it.
+pub(crate) fn orders(harness: &Harness, scenario: &Scenario, open: usize) -> Vec<Intervention> {
+    let both = |[outer, inner]: [Transaction; 2]| [vec![outer.clone(), inner.clone()], vec![inner, outer]];
+    pairs(harness, &scenario.calls[open]).into_iter().flat_map(both).map(|calls| Replace(open, calls)).collect()
+}
+
+/// Whether the last call fails unless the callee calls back, as a flash loan does.
+pub(crate) fn expects_callback(lab: &mut Lab<'_>, scenario: &Scenario) -> bool {
+    let pairs = pairs(lab.harness, &scenario.calls[scenario.last()]).into_iter();
+    !pairs
+        .flat_map(|[outer, inner]| [vec![outer.clone()], vec![inner, outer]])
+        .any(|calls| succeeds(lab, scenario, calls))
+}
+
+/// Whether these calls end with a success in the place of the last one.
+pub(crate) fn succeeds(lab: &mut Lab<'_>, scenario: &Scenario, calls: Vec<Transaction>) -> bool {
+    lab.success(scenario, &[Replace(scenario.last(), calls)]).is_some()
+}
+
+/// A call and its callback as two transactions. The attacker has no code, or accepts every call as hooks require. Where
+/// `tx.origin` is read, the callback is also made with the origin that it had.
+pub(crate) fn pairs(harness: &Harness, open: &Transaction) -> Vec<[Transaction; 2]> {
+    let Some(reaction) = open.reaction.as_deref().filter(|_| open.calls_back()) else { return Vec::new() };
+    let reacting = |call: &Transaction, deed| Transaction {
+        reaction: Some(Box::new(Reaction { deed, ..*reaction })),
+        ..call.clone()
+    };
+    let outer = Transaction { reaction: None, ..open.clone() };
+    let first = open.call_back().unwrap_or(&outer).clone();
+    let inner = Transaction { sender: reaction.account, env: EnvStep::default(), reaction: None, ..first };
+    let rest = Vec::from_iter(open.callback_calls().skip(1).cloned());
+    if !rest.is_empty() {
+        // The later calls of the callback stay in it, since they may repay a loan.
+        return vec![[open.with_callback_calls(rest.into_iter()), inner]];
+    }
+    let mut pairs = vec![[outer.clone(), inner.clone()], [&outer, &inner].map(|call| reacting(call, Deed::Answer))];
+    if harness.reads_origin() {
+        let relay = reacting(&inner, Deed::Call(Box::new(inner.clone())));
+        let relay = Transaction { sender: outer.sender, value: U256::ZERO, at: Some(inner.sender), ..relay };
+        pairs.extend([outer.clone(), reacting(&outer, Deed::Answer)].map(|outer| [outer, relay.clone()]));
+    }
+    pairs
+}

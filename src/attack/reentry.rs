@@ -1,0 +1,97 @@
+//! Inserts callbacks into the last call, and prepares the deposits that they need.
+
+use super::{books, callbacks::OpenCall, lab::Lab};
+use crate::{
+    experiment::{
+        Intervention::{Insert, React},
+        Scenario, map_amounts,
+    },
+    input::{Deed, FunctionKind, Reaction, Transaction, Value},
+    witness::Violation,
+    world::{World, users},
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// Internal balances of the attacker that callbacks pass, and their most bits. Heuristic.
+const MAX_HELD: (usize, usize) = (2, 128);
+
+/// The user that is called at the violation, as an account that only accepts the call.
+pub(crate) fn called(lab: &mut Lab<'_>, scenario: &Scenario, violation: &Violation) -> Option<Reaction> {
+    if let Some(reaction) = scenario.calls.last()?.reaction.as_deref() {
+        return Some(Reaction { deed: Deed::Answer, ..*reaction });
+    }
+    let callee = lab.sighting(scenario, violation)?.failure.kind.decisive()?;
+    users().any(|user| user == callee).then(|| Reaction::new(callee, Deed::Answer))
+}
+
+/// The scenario with each callback that the callee may make during the last call.
+pub(crate) fn callbacks(
+    lab: &mut Lab<'_>,
+    scenario: &Scenario,
+    callee: &Reaction,
+    accomplice: Address,
+) -> Vec<Scenario> {
+    let Some(run) = lab.runner.run(scenario) else { return Vec::new() };
+    let (harness, person, before) = (lab.harness, callee.account, &run.last().before);
+    let contracts: Vec<_> = harness.calls.instances().iter().map(|it| it.address).chain(before.created()).collect();
+    let words =
+        books::keys(person, &run.preimages).flat_map(|slot| contracts.iter().map(move |it| before.slot(*it, slot)));
+    let held: BTreeSet<U256> = words.filter(|word| (1..=MAX_HELD.1).contains(&word.bit_len())).collect();
+    let held = &Vec::from_iter(held.into_iter().take(MAX_HELD.0));
+    let paid_in = scenario.calls.iter().map(|call| call.value).max().unwrap_or_default();
+    let open = OpenCall {
+        harness,
+        outer: &run.last().transaction,
+        before: Some(before),
+        person,
+        accomplice,
+        paid_in,
+        held,
+        made: lab.made,
+    };
+    let calls = open.calls_back().into_iter().chain(open.paying_calls_back()).map(|call| Deed::Call(Box::new(call)));
+    let reacting = |deed| lab.vary(scenario, &[React(scenario.last(), Some(Reaction { deed, ..*callee }))]);
+    [Deed::Repeat].into_iter().chain(calls).map(reacting).collect()
+}
+
+/// The distinct scenarios whose last call gets as far as calling another account.
+pub(crate) fn viable(lab: &mut Lab<'_>, scenarios: Vec<Scenario>) -> Vec<Scenario> {
+    let mut viable: Vec<Scenario> = Vec::new();
+    for scenario in scenarios {
+        if viable.iter().all(|it| it.calls != scenario.calls)
+            && lab.runner.run(&scenario).is_some_and(|it| it.calls.len() > 1)
+        {
+            viable.push(scenario);
+        }
+    }
+    viable
+}
+
+/// The scenario whose last call asks for a fraction of the attacker's ether deposits.
+pub(crate) fn withdrawing(lab: &Lab<'_>, scenario: &Scenario, attacker: Address, divisor: u8) -> Scenario {
+    let own = scenario.calls[..scenario.last()].iter().filter(|call| call.sender == attacker);
+    let (amount, mut changed) = (own.fold(U256::ZERO, |sum, call| sum.saturating_add(call.value)), scenario.clone());
+    map_amounts(&lab.harness.calls, &mut changed.calls[scenario.last()], |_| amount / U256::from(divisor));
+    changed
+}
+
+/// Prepares callbacks into other contracts: each of them holds ether and may spend the attacker's tokens.
+pub(crate) fn funded_and_approved(lab: &Lab<'_>, scenario: &Scenario, attacker: Address) -> Option<Scenario> {
+    let (table, amount) = (&lab.harness.calls, scenario.calls.iter().map(|call| call.value).max()?);
+    let mut calls = Vec::new();
+    for call in table.state_changing().iter().filter(|call| !table.is_created(call.target)) {
+        let plain = Transaction::with_nothing(*call, attacker, table);
+        if table.function(*call).kind == FunctionKind::Receive {
+            calls.push(Transaction { sender: World::owner(), value: amount.saturating_add(amount), ..plain });
+        } else if table.function(*call).signature == "approve(address,uint256)" {
+            let spenders =
+                table.deployed().filter(|(id, _)| *id != call.target).map(|(_, it)| Value::Address(it.address));
+            calls.extend(
+                spenders.map(|it| Transaction { arguments: vec![it, Value::Uint(amount, 256)], ..plain.clone() }),
+            );
+        }
+    }
+    (table.deployed().count() > 1)
+        .then(|| withdrawing(lab, &lab.vary(scenario, &[Insert(scenario.last(), calls)]), attacker, 2))
+}

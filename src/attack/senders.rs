@@ -1,0 +1,55 @@
+//! Gives the calls of a sequence to an attacker.
+
+use crate::{
+    experiment::{Scenario, map_accounts},
+    input::{CallTable, Transaction},
+    world::{World, is_deployer, users},
+};
+use alloy_primitives::Address;
+
+/// Whose calls the attacker makes.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) enum Role {
+    Everyone,
+    LastSender,
+    LastCall,
+    /// All calls without value. The deployer makes the others.
+    Callers,
+    /// Those of the last sender, who makes the attacker's calls in return, so that a victim remains.
+    Swapped,
+}
+
+pub(crate) const ROLES: [Role; 5] = [Role::Everyone, Role::LastSender, Role::LastCall, Role::Callers, Role::Swapped];
+
+/// The users that send none of these calls.
+pub(crate) fn bystanders(calls: &[Transaction]) -> impl Iterator<Item = Address> {
+    users().filter(|user| calls.iter().all(|call| call.sender != *user))
+}
+
+/// The scenario with `user` in a role.
+pub(crate) fn recast(table: &CallTable, scenario: &Scenario, role: Role, user: Address) -> Scenario {
+    let mut recast = scenario.clone();
+    let Some(last) = scenario.calls.last().map(|call| call.sender) else { return recast };
+    let map = |account: Address| match role {
+        Role::LastSender | Role::Swapped if account == last => user,
+        Role::Swapped if account == user && users().any(|it| it == last) => last,
+        Role::Everyone | Role::Callers | Role::LastCall if scenario.calls.iter().any(|it| it.sender == account) => user,
+        _ => account,
+    };
+    for (at, call) in recast.calls.iter_mut().enumerate() {
+        let is_recast = match role {
+            Role::Everyone => true,
+            Role::LastSender => call.sender == last,
+            Role::LastCall => at == scenario.last(),
+            Role::Callers => call.value.is_zero() || !is_deployer(call.sender),
+            Role::Swapped => [last, user].contains(&call.sender) || !call.names(last, table),
+        };
+        if is_recast {
+            map_accounts(table, call, &map);
+            if role == Role::Callers && !call.value.is_zero() {
+                call.sender = World::owner();
+            }
+        }
+    }
+    recast
+}

@@ -1,0 +1,110 @@
+//! Replaces a wrapped result by the nearest value of its type, and compares the effects.
+
+use crate::{
+    attack::Lab,
+    compile::OperationKind,
+    evm::{Failure, FailureKind, Status, Wrap},
+    experiment::{
+        Divergence, Experiment, Intervention, Observable, Override, Relation, Run, Runner, Scenario, Select,
+        map_amounts,
+    },
+    harness::Harness,
+    input::Transaction,
+    witness::{Arrival, Counterfactual, Difference, Place, Violation},
+    world::is_deployer,
+};
+use alloy_primitives::U256;
+use revm::context::result::HaltReason;
+
+/// Bits from which on a number that is equal to a part of a hash is that part, and not equal by chance. Heuristic.
+const MIN_HASH_BITS: u16 = 32;
+
+/// The effect of the wrapped result, if it has one that the code does not test for.
+pub(crate) fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Option<Difference> {
+    let scenario = lab.last_call()?;
+    let failure = lab.sighting(&scenario, violation)?.failure;
+    let (difference, proof) = saturate(&mut lab.runner, &scenario, &failure, violation.place)?;
+    lab.prove(proof);
+    Some(difference)
+}
+
+/// Compares a one-call scenario with the run in which the instruction of a failure saturates.
+pub(crate) fn saturate(
+    runner: &mut Runner<'_>,
+    scenario: &Scenario,
+    failure: &Failure,
+    place: Place,
+) -> Option<(Difference, Counterfactual)> {
+    let FailureKind::Wrap(wrap) = failure.kind else { return None };
+    let experiment = Experiment {
+        scenario,
+        interventions: &[Intervention::Override(0, Override::Saturate(failure.program, failure.pc))],
+        observables: &[Observable::Storage, Observable::Ledger, Observable::Events, Observable::Calls],
+        relation: Relation::Equal,
+    };
+    let mut compared = experiment.run(runner)?;
+    let (wrapped, exact) = (&compared.actual, &compared.counterfactual);
+    // A loop that ends because its counter wraps is meant to.
+    let is_endless = matches!(exact.last().outcome.status, Status::Halt(HaltReason::OutOfGas(_)));
+    if !wrapped.succeeded() || is_endless || is_tested(wrapped, exact, &wrap) || is_of_a_hash(wrapped, &wrap) {
+        return None;
+    }
+    let is_refused = !exact.succeeded();
+    let is_guard = !is_refused && always_holds(runner.harness, place);
+    if is_guard {
+        // The exact difference is negative, so the guard would have stopped the call.
+        compared =
+            Experiment { interventions: &[Intervention::Drop(Select::At(vec![0]))], ..experiment }.run(runner)?;
+    }
+    let arrival = match *compared.divergences.first()? {
+        Divergence::Slot { .. } | Divergence::Balance { .. } if is_refused => Arrival::Refused,
+        Divergence::Slot { .. } if is_guard => Arrival::AlwaysHolds,
+        _ if is_refused || is_guard => return None,
+        Divergence::Slot { account: address, slot, words: [wrapped, exact] } => {
+            Arrival::Stored { address, slot, wrapped, exact }
+        }
+        Divergence::Balance { .. } => Arrival::Paid,
+        Divergence::Events(_) => Arrival::Logged,
+        _ => Arrival::Passed,
+    };
+    Some((
+        Difference { wrap, arrival, preimages: compared.actual.preimages.clone() },
+        Counterfactual::new("with exact arithmetic", compared),
+    ))
+}
+
+/// Whether the violation stays once the deployer's arguments are capped at `bits` bits.
+pub(crate) fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transaction>, violation: &Violation) -> bool {
+    let (most, mut capped) = (!(U256::MAX << bits), calls.clone());
+    for call in capped.iter_mut().filter(|call| is_deployer(call.sender)) {
+        map_amounts(&lab.harness.calls, call, |amount| amount.min(most));
+    }
+    capped == calls
+        || lab.starts().into_iter().any(|start| lab.shows(&Scenario::new(start, capped.clone()), &[], violation))
+}
+
+/// Whether it is a difference that is compared with zero: the exact one is below, and nothing of its type is.
+fn always_holds(harness: &Harness, place: Place) -> bool {
+    let operations = &harness.build.source(place.source).ast.operations;
+    operations.iter().any(|operation| operation.always_holds && operation.span == place.span)
+}
+
+/// Whether the first branch that the runs take differently is an overflow check: it compares the result with an operand.
+fn is_tested(wrapped: &Run, exact: &Run, wrap: &Wrap) -> bool {
+    let pairs = wrapped.branches.iter().zip(&exact.branches);
+    let mut parted =
+        pairs.filter(|(one, other)| (one.program, one.pc, one.taken) != (other.program, other.pc, other.taken));
+    // A truncation has one operand.
+    let computed_from = if wrap.kind == OperationKind::Narrow { &wrap.operands[..1] } else { &wrap.operands[..] };
+    let tests = |left: U256, right: U256| left == wrap.word() && computed_from.contains(&right);
+    parted.next().is_some_and(|(branch, _)| tests(branch.left, branch.right) || tests(branch.right, branch.left))
+}
+
+/// Whether an operand is a hash, which is as random after an overflow.
+fn is_of_a_hash(wrapped: &Run, wrap: &Wrap) -> bool {
+    // The compiler truncates lazily, so an operand may be the whole hash.
+    let mask = U256::MAX >> (256 - usize::from(wrap.from.bits));
+    let mut hashes = wrapped.preimages.iter().map(|preimage| U256::from_be_bytes(preimage.hash.0) & mask);
+    let is_operand = |hash: U256| wrap.operands.iter().any(|operand| *operand & mask == hash);
+    wrap.from.bits >= MIN_HASH_BITS && hashes.any(is_operand)
+}

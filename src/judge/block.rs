@@ -1,0 +1,203 @@
+//! Shifts a call to other blocks that a proposer or the sender can choose.
+
+use crate::{
+    attack::{Lab, Sighting, books::has_part},
+    code::{BlockId, Program},
+    compile::SourceRange,
+    evm::{Call, Executor, FailureKind, Moment, Preimage, Status, block_hash},
+    experiment::{Asset, Divergence, Intervention, Override, Record, Runner, magnitude},
+    input::Transaction,
+    witness::{Counterfactual, Moved, Mover, Violation},
+    world::{ACTORS, World, is_actor},
+};
+use alloy_primitives::{Address, B256, U256};
+use revm::bytecode::opcode;
+use std::{
+    cmp::Ordering,
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
+
+/// Earlier calls that are tried as the draw which decides a later payout. Heuristic.
+const MAX_DRAWS: usize = 2;
+/// Blocks after which `blockhash` returns zero.
+const HASH_WINDOW: i64 = 256;
+/// The seconds or blocks by which a proposer or a sender can shift a call. Heuristic.
+const MOST: i64 = 15;
+
+/// The bits of a random number that was reduced to a range. Heuristic.
+const DRAW_BITS: usize = 32;
+
+/// A block in which the last call pays other accounts, and the transactions that show it. The recipient must alternate
+/// from block to block, or depend on a hash of block values: a deadline changes it only once.
+pub(crate) fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> Option<(Moved, Vec<Transaction>)> {
+    let scenario = lab.scenario().filter(|it| it.calls[it.last()].reaction.is_none())?;
+    // Equal deposits come from different accounts, so that there are several possible winners.
+    let (senders, mut spread) = (World::senders(), scenario.clone());
+    for (at, call) in spread.calls.iter_mut().enumerate().filter(|(_, call)| !call.value.is_zero()) {
+        call.sender = senders[scenario.calls[..at].iter().filter(|it| it.call == call.call).count() % senders.len()];
+    }
+    let spread = (spread.calls != scenario.calls).then_some(spread);
+    [scenario].into_iter().chain(spread).find_map(|scenario| {
+        let Sighting { run, failure } = lab.sighting(&scenario, violation)?;
+        let token = if let FailureKind::TokenMove { token, .. } = failure.kind { Some(token) } else { None };
+        let reads: Vec<_> = lab.runner.executor.observation().reads.iter().map(|it| (it.address, it.slot)).collect();
+        let writes = |at: &usize| run.records[*at].before.differs_at(&run.records[*at].after, reads.iter().copied());
+        let mut deciding =
+            [scenario.last()].into_iter().chain((0..scenario.last()).rev().filter(writes).take(MAX_DRAWS));
+        let moved = deciding.find_map(|at| sweep(lab, mover, token, &run.records[at..]))?;
+        Some((moved, scenario.calls))
+    })
+}
+
+/// What a call does with a pseudo-random value. The first is the most serious.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Draw {
+    /// It stores a small number, such as a roll or a count of wins.
+    StoresNumber,
+    /// It stores a wide one, which may be a seed or only an id.
+    StoresWord,
+    ReturnsNumber,
+}
+
+/// The draw that the executor's last call makes: a stored or returned word that rises and falls over the next blocks.
+pub(crate) fn draw(executor: &mut Executor, mover: Mover) -> Option<Draw> {
+    let (call, before) = (executor.call()?.clone(), executor.before().clone());
+    let (mut slots, mut ends, mut returned) = (BTreeSet::new(), Vec::new(), Vec::new());
+    for by in 0..=MOST {
+        let outcome = executor.run(&before, &Call { moment: mover.moved(call.moment, by), ..call.clone() });
+        if outcome.status == Status::Success {
+            slots.extend(before.changes(executor.after()).into_iter().map(|it| (it.0, it.1)));
+            ends.push(executor.after().clone());
+            returned.extend(outcome.output.get(..32).map(U256::from_be_slice));
+        }
+    }
+    let stored = slots.into_iter().filter_map(|(account, slot)| {
+        let bits = random_bits(&Vec::from_iter(ends.iter().map(|end| end.slot(account, slot))))?;
+        Some(if bits <= DRAW_BITS { Draw::StoresNumber } else { Draw::StoresWord })
+    });
+    stored.min().or_else(|| random_bits(&returned).filter(|bits| *bits <= DRAW_BITS).map(|_| Draw::ReturnsNumber))
+}
+
+/// The number of bits in which the words differ, if they rise and fall repeatedly.
+fn random_bits(words: &[U256]) -> Option<usize> {
+    let count = |way| words.windows(2).filter(|pair| pair[0].cmp(&pair[1]) == way).count();
+    let differing = words.windows(2).fold(U256::ZERO, |bits, pair| bits | (pair[0] ^ pair[1]));
+    (count(Ordering::Less) > 1 && count(Ordering::Greater) > 1).then(|| differing.count_ones())
+}
+
+/// The block values that the executor's last call reads, and whether it uses one as entropy: it reads a block's hash or
+/// randomness, or hashes the value.
+pub(crate) fn sources(lab: &Lab<'_>, mover: Mover) -> (Vec<(SourceRange, &'static str)>, bool) {
+    let (seen, call) = (lab.runner.executor.observation(), lab.runner.executor.call());
+    let read = seen.blocks.iter().flat_map(|it| reads(lab.harness.programs.get(it.program), it.block, mover));
+    let read = BTreeSet::from_iter(read);
+    let is_entropy = read.iter().any(|it| [opcode::BLOCKHASH, opcode::DIFFICULTY].contains(&it.0))
+        || call.is_some_and(|call| hashes_block(mover, &seen.preimages, call.moment));
+    (read.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect(), is_entropy)
+}
+
+/// The instructions of a basic block that read what the mover changes, each with its opcode.
+pub(crate) fn reads(program: &Program, block: BlockId, mover: Mover) -> impl Iterator<Item = (u8, SourceRange)> {
+    let opcodes: &[u8] = match mover {
+        Mover::Seconds => &[opcode::TIMESTAMP],
+        Mover::Blocks => &[opcode::NUMBER, opcode::BLOCKHASH, opcode::DIFFICULTY],
+    };
+    let instructions = program.instructions_of(program.block(block)).iter().filter(|it| opcodes.contains(&it.opcode));
+    instructions.filter_map(|it| Some((it.opcode, program.range(it.pc)?)))
+}
+
+/// Shifts the block of the first of these calls, and looks at the recipients of the last.
+fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<Record>]) -> Option<Moved> {
+    let (shifted, mut scenario) = (&records[0], records[0].scenario());
+    lab.runner.run(&scenario)?;
+    let ((sources, is_hashed), is_draw) = (sources(lab, mover), records.len() > 1);
+    if sources.is_empty() || is_draw && draw(&mut lab.runner.executor, mover).is_none() {
+        return None;
+    }
+    scenario.calls.extend(records[1..].iter().map(|record| record.transaction.clone()));
+    let now = shifted.after.moment();
+    let mut paid = BTreeMap::new();
+    for (by, moment) in mover.others(now, shifted.before.moment()).chain([(0, now)]) {
+        let run = lab.runner.run(&lab.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]))?;
+        // The claim of a prize may revert for the loser.
+        if run.records[0].succeeded() {
+            paid.insert(by, (moment, recipients(&mut lab.runner, run.last(), token)));
+        }
+    }
+    let changes = |account| {
+        paid.values()
+            .zip(paid.values().skip(1))
+            .filter(|(one, next)| one.1.contains(account) != next.1.contains(account))
+            .count()
+    };
+    // A claim by a hashed id works in one block only, which makes two changes.
+    let needed = if is_draw { 3 } else { 2 - usize::from(is_hashed) };
+    let (_, here) = paid.get(&0).filter(|_| ACTORS.iter().any(|actor| changes(&actor.address) >= needed))?;
+    let (by, (moment, there)) =
+        paid.iter().filter(|(_, it)| it.1 != *here).min_by_key(|(by, _)| (by.abs(), **by < 0))?;
+    let who = *here.difference(there).chain(there.difference(here)).next()?;
+    // A test can move only its last call to another block.
+    if !is_draw {
+        lab.prove(Counterfactual::of(
+            "in another block",
+            Divergence::Recipient { account: who, token, block: *moment },
+        ));
+    }
+    lab.witness.related = sources;
+    Some(Moved { moment: *moment, by: *by, who, is_paid: here.contains(&who), token })
+}
+
+/// The actors that a transaction pays in ether or in a token. The sender's `msg.value` is left aside.
+pub(crate) fn recipients(runner: &mut Runner<'_>, record: &Record, token: Option<Address>) -> BTreeSet<Address> {
+    let (Transaction { sender, value, .. }, ledger) = (&record.transaction, runner.ledger(record));
+    let gains = ledger.entries().filter(|(asset, _, change)| asset.token() == token && change.is_positive());
+    let is_refunded = token.is_none() && record.succeeded() && magnitude(ledger.change(Asset::Ether, *sender)) < *value;
+    gains.map(|(_, account, _)| account).chain(is_refunded.then_some(*sender)).filter(|it| is_actor(*it)).collect()
+}
+
+/// Whether the last call hashes a block value other than to make a mapping key.
+fn hashes_block(mover: Mover, preimages: &[Preimage], now: Moment) -> bool {
+    let words = mover.words(now);
+    let has = |bytes: &[u8]| words.iter().any(|word| has_part(bytes, word.as_slice()));
+    let is_key = |bytes: &[u8]| bytes.len() == 64 && bytes[32..56] == [0; 24] && !has(&bytes[32..]);
+    let is_id = |hash: &B256| preimages.iter().any(|it| it.bytes.starts_with(&hash[..]) && is_key(&it.bytes));
+    preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes) && !is_id(&preimage.hash))
+}
+
+impl Mover {
+    /// Other blocks, each with how much later it is than `now`, the nearest first: none is earlier than the one before it.
+    pub(crate) fn others(self, now: Moment, before: Moment) -> impl Iterator<Item = (i64, Moment)> {
+        // After a long wait, also a block in which the hashes had not expired yet.
+        let waited = i64::try_from(now.number.saturating_sub(before.number)).unwrap_or(i64::MAX);
+        let in_time = (self == Self::Blocks && waited > HASH_WINDOW).then(|| HASH_WINDOW / 2 - waited);
+        let others = (1..=MOST).flat_map(|by| [by, -by]).chain(in_time).map(move |by| (by, self.moved(now, by)));
+        others.filter(move |(_, other)| other.timestamp >= before.timestamp && other.number >= before.number)
+    }
+
+    /// The block's values as words of 32 bytes, which contracts hash.
+    fn words(self, now: Moment) -> Vec<B256> {
+        let word = |number: u64| B256::from(U256::from(number));
+        match self {
+            Self::Seconds => vec![word(now.timestamp)],
+            Self::Blocks => {
+                let mut words = vec![word(now.number), block_hash(now.number.saturating_sub(1))];
+                // Zeros are everywhere.
+                words.extend((!now.prevrandao.is_zero()).then(|| B256::from(now.prevrandao)));
+                words
+            }
+        }
+    }
+
+    /// The block that is so much later.
+    fn moved(self, now: Moment, by: i64) -> Moment {
+        match self {
+            Self::Seconds => Moment { timestamp: now.timestamp.saturating_add_signed(by), ..now },
+            Self::Blocks => {
+                let number = now.number.saturating_add_signed(by);
+                let prevrandao = alloy_primitives::keccak256(number.to_be_bytes()).into();
+                Moment { number, prevrandao, ..now }
+            }
+        }
+    }
+}

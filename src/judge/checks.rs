@@ -1,0 +1,207 @@
+//! Whether a failed check only rejects its input: reruns the call with other arguments, and right after the setup.
+
+use crate::{
+    attack::{Lab, arguments::others, numbers},
+    code::{BlockId, Exit, ProgramId},
+    compile::{Node, SourceRange},
+    evm::{Branch, Failure, FailureKind, Outcome, SlotAccess, Snapshot},
+    experiment::{Intervention, Override},
+    input::{Origin, PropertyKind, Transaction},
+    syntax::Definition,
+    witness::{ComparedWord, Place, Violation, operands},
+    world::is_actor,
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// The spellings of `msg.sender`.
+const SENDERS: [&str; 3] = ["sender", "msgSender", "_msgSender"];
+
+/// The check that a violation failed at, as the code has it.
+struct FailedCheck {
+    program: ProgramId,
+    /// A block of the failing expression, if the source map shows one.
+    block: Option<BlockId>,
+    /// The slots that were read before it failed.
+    reads: BTreeSet<SlotAccess>,
+    /// The sides of the comparison that decided.
+    sides: Option<[ComparedWord; 2]>,
+    /// The same, if they are the operands of an `assert`.
+    operands: Option<[ComparedWord; 2]>,
+}
+
+/// The property that the last call states, and its outcome, if it shows the violation.
+pub(crate) fn last_outcome(lab: &mut Lab<'_>, violation: &Violation) -> Option<(Option<PropertyKind>, Outcome)> {
+    let kind = lab.harness.calls.property(lab.last.as_ref()?.transaction.call);
+    let outcome = lab.replay_last_step()?;
+    (lab.detect)(&lab.runner.executor, &outcome).iter().any(|(_, shown)| shown == violation).then_some((kind, outcome))
+}
+
+/// A call with other arguments that passes the check and only then does its work, so that the check guards its input.
+pub(crate) fn guarded_call(lab: &mut Lab<'_>, violation: &Violation) -> Option<Transaction> {
+    let other = other_arguments(lab, violation).ok()?;
+    let (before, failing) = lab.last.as_ref().map(|last| (last.before.clone(), last.transaction))?;
+    let [done, all] = [failing, &other].map(|call| {
+        lab.run(&before, call);
+        lab.runner.executor.observation().writes.len()
+    });
+    if all <= done || done == 0 {
+        return (all > done).then_some(other);
+    }
+    // Bookkeeping such as a checkpoint may come first, if the check compares an argument itself.
+    let sides = failed_check(lab, &before, failing, violation)?.sides?;
+    let words = failing.words(&lab.harness.calls);
+    sides.iter().any(|side| !side.word.is_zero() && words.iter().any(|(_, word)| *word == side.word)).then_some(other)
+}
+
+/// Whether the same call shows the violation right after the setup, or after the call that created its contract.
+pub(crate) fn fails_from_the_start(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+    let Some(last) = &lab.last else { return true };
+    let (start, transaction) = (last.start.clone(), last.transaction.clone());
+    let is_created = transaction.at.filter(|at| !start.has_code(*at) && last.before.has_code(*at));
+    let start = is_created
+        .and_then(|at| {
+            let run = lab.runner.run(&lab.scenario()?)?;
+            run.records.iter().map(|record| &record.after).find(|state| state.has_code(at)).cloned()
+        })
+        .unwrap_or(start);
+    lab.run(&start, &transaction).iter().any(|(_, shown)| shown == violation)
+}
+
+/// Whether the check compares with a variable that no call has written, so that the earlier calls only opened the way to it.
+pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
+    let (scenario, table) = (lab.minimal(violation)?, &lab.harness.calls);
+    let run = lab.runner.run(&scenario)?;
+    let (seen, check) = (lab.runner.executor.observation(), run.branches.last()?);
+    let SlotAccess { address, slot } = *seen.reads.last()?;
+    let word = scenario.start.slot(address, slot);
+    let is_untouched = run.records.iter().all(|it| it.before.slot(address, slot) == word)
+        && seen.writes.iter().all(|it| (it.address, it.slot) != (address, slot));
+    let other = if check.left == word { check.right } else { Some(check.left).filter(|_| check.right == word)? };
+    let is_given = other.is_zero() || numbers(table, &run.last().transaction).iter().any(|it| it.1 == other);
+    let larger =
+        Intervention::Override(scenario.last(), Override::Store(address, slot, other.saturating_add(U256::ONE)));
+    Some(is_untouched && is_given && (other == U256::MAX || !lab.shows(&scenario, &[larger], violation)))
+}
+
+/// Whether the check fails on a word that a stand-in or an attacker's contract has just returned.
+pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
+    let (table, last) = (&lab.harness.calls, lab.last_call()?);
+    let run = lab.runner.run(&last)?;
+    let (check, answer) = (run.branches.last()?, run.calls.iter().rfind(|it| it.success)?);
+    let is_made_up = is_actor(answer.target)
+        || table.at(answer.target).is_some_and(|it| table.instance(it).origin == Origin::StandIn);
+    Some(is_made_up && answer.output.chunks_exact(32).any(|it| U256::from_be_slice(it) == check.left.min(check.right)))
+}
+
+/// A call with other arguments that passes the check on the same state and reads the same slots.
+///
+/// # Errors
+///
+/// The number of calls that were tried.
+pub(crate) fn other_arguments(lab: &mut Lab<'_>, violation: &Violation) -> Result<Transaction, usize> {
+    let Some(last) = &lab.last else { return Err(0) };
+    let (before, transaction) = (last.before.clone(), last.transaction.clone());
+    let Some(check) = failed_check(lab, &before, &transaction, violation) else { return Err(0) };
+    let others = others(lab, &transaction, check.sides);
+    let tried = others.len();
+    others.into_iter().find(|other| passes(lab, &before, other, violation, &check)).ok_or(tried)
+}
+
+/// The two sides of the comparison in the failing expression; none if it is not one comparison of the called contract itself.
+pub(crate) fn sides(lab: &mut Lab<'_>, violation: &Violation) -> Option<[ComparedWord; 2]> {
+    let last = lab.last.as_ref()?;
+    let (before, transaction) = (last.before.clone(), last.transaction.clone());
+    asserted_condition(lab, violation)?;
+    failed_check(lab, &before, &transaction, violation)?.operands
+}
+
+/// The account that passes an assertion which only compares the sender with it.
+pub(crate) fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Option<Address> {
+    let last = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none())?;
+    let (before, transaction) = (last.before.clone(), last.transaction.clone());
+    let condition = asserted_condition(lab, violation)?;
+    if !condition.windows(2).any(|it| it == ["=", "="]) || !SENDERS.iter().any(|it| condition.contains(it)) {
+        return None;
+    }
+    let check = failed_check(lab, &before, &transaction, violation)?;
+    let sender: U256 = transaction.sender.into_word().into();
+    let accepted = match check.sides?.map(|side| side.word) {
+        [one, other] if one == sender => other,
+        [one, other] if other == sender => one,
+        _ => return None,
+    };
+    let accepted = Address::from_word(accepted.into());
+    let funded = before.with_balance(accepted, before.balance(accepted).max(transaction.value));
+    let by_accepted = Transaction { sender: accepted, ..transaction };
+    passes(lab, &funded, &by_accepted, violation, &check).then_some(accepted)
+}
+
+/// The tokens between the brackets of an `assert`.
+fn asserted_condition<'a>(lab: &Lab<'a>, violation: &Violation) -> Option<Vec<&'a str>> {
+    let source = lab.harness.build.source(violation.place.source);
+    match &Vec::from_iter(Definition::at(&source.text, violation.place.span).words())[..] {
+        ["assert", "(", condition @ .., ")"] => Some(condition.to_vec()),
+        _ => None,
+    }
+}
+
+/// The check at which a call fails.
+fn failed_check(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &Violation) -> Option<FailedCheck> {
+    let (failure, _) = lab.run(state, call).into_iter().find(|(_, shown)| shown == violation)?;
+    let observation = lab.runner.executor.observation();
+    let failure = observation.failures.get(failure)?;
+    // Under a test, the failing contract is never the outermost frame.
+    let program = lab.harness.programs.get(failure.program);
+    let mut blocks = failure.history.iter().rev().map(|block| program.block(*block));
+    let has_all = lab.harness.has_fixed_setup() && observation.length == observation.branches.len() as u64;
+    let deciding = blocks.find(|block| has_all && block.exit == Exit::Branch).map(|block| block.last);
+    let is_own =
+        |branch: &&Branch| branch.program == failure.program && (failure.depth == 0 || Some(branch.pc) == deciding);
+    let decided = observation.branches.iter().rfind(is_own);
+    let (build, assertion) = (&lab.harness.build, (violation.place.source, violation.place.span));
+    let operands = decided.filter(|_| observation.length == observation.branches.len() as u64);
+    Some(FailedCheck {
+        operands: operands
+            .and_then(|branch| operands::of_assertion(build, program, (&failure.history[..], branch), assertion)),
+        program: failure.program,
+        block: block_of(lab, failure, violation.place),
+        reads: observation.reads.iter().copied().collect(),
+        sides: decided.map(ComparedWord::of_branch),
+    })
+}
+
+/// The last block of an expression before its check. A call that passes enters it too.
+fn block_of(lab: &Lab<'_>, failure: &Failure, place: Place) -> Option<BlockId> {
+    let program = lab.harness.programs.get(failure.program);
+    let last_with = |is_it: &dyn Fn(SourceRange) -> bool| {
+        let has_it = |block: &&BlockId| {
+            let instructions = program.instructions_of(program.block(**block));
+            instructions.iter().filter_map(|instruction| program.range(instruction.pc)).any(is_it)
+        };
+        let decides = |block: &&BlockId| program.block(**block).exit == Exit::Branch;
+        failure.history.iter().rev().skip(1).skip_while(|block| !decides(block)).find(has_it).copied()
+    };
+    let build = &lab.harness.build;
+    last_with(&|(source, span)| source == place.source && place.span.contains(span)).or_else(|| {
+        // Merged code has the range of another expression of the same kind.
+        let own = build.source(place.source).ast.nodes.iter().rfind(|node| node.span == place.span)?;
+        let is_alike = |node: &Node| node.kind == own.kind;
+        last_with(&|(source, span)| build.source(source).ast.smallest(span, is_alike).is_some())
+    })
+}
+
+/// Whether a call passes the check, fails no other, and reads the same slots. Otherwise it only avoids the check.
+fn passes(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &Violation, check: &FailedCheck) -> bool {
+    let shows = lab.run(state, call).iter().any(|(_, shown)| shown == violation);
+    let observation = lab.runner.executor.observation();
+    let fails = |failure: &Failure| matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid);
+    let enters = |block| observation.blocks.iter().any(|seen| (seen.program, seen.block) == (check.program, block));
+    // A condition that ends early does not read the entry that the call then writes.
+    let writes =
+        |read: &SlotAccess| observation.writes.iter().any(|it| (it.address, it.slot) == (read.address, read.slot));
+    !shows
+        && !observation.failures.iter().any(fails)
+        && check.block.is_some_and(enters)
+        && check.reads.iter().all(|read| observation.reads.contains(read) || writes(read))
+}

@@ -1,0 +1,95 @@
+//! Attacks that take a payout meant for a victim's own call: `tx.origin` phishing and front-running.
+
+use crate::{
+    attack::{Lab, Sighting, books::has_part, senders::bystanders},
+    evm::FailureKind,
+    experiment::{
+        Asset,
+        Intervention::{self, Insert, Replace},
+        Override, Scenario,
+    },
+    input::{Deed, EnvStep, Reaction, Transaction},
+    witness::Violation,
+};
+use alloy_primitives::{Address, U256};
+
+/// Ether that an attacker's contract takes when the victim calls it.
+#[derive(Debug, Clone)]
+pub struct Trick {
+    /// The amount, in wei.
+    pub taken: U256,
+    /// The victim.
+    pub tricked: Address,
+    /// The transactions, of which the last one calls the attacker's contract.
+    pub attack: Vec<Transaction>,
+}
+
+/// Ether that an attacker takes by front-running a call.
+#[derive(Debug, Clone)]
+pub struct Copied {
+    /// The amount, in wei.
+    pub taken: U256,
+    /// The victim.
+    pub author: Address,
+    /// The transactions, of which the last one is the copy.
+    pub attack: Vec<Transaction>,
+}
+
+/// The attacker's contract is paid if the last sender calls it, and not if a third account does.
+pub(crate) fn phishing(lab: &mut Lab<'_>, violation: &Violation) -> Option<Trick> {
+    let last = lab.last.as_ref()?.transaction;
+    let inner = match &last.reaction {
+        None => last,
+        Some(reaction) => last.call_back().filter(|_| last.at == Some(reaction.account))?,
+    };
+    let scenario = (inner.value.is_zero() && last.value.is_zero()).then(|| lab.minimal(violation))??;
+    let [attacker, third, ..] = bystanders(&scenario.calls).collect::<Vec<_>>()[..] else { return None };
+    let mut inner = Transaction { sender: attacker, env: EnvStep::default(), ..inner.clone() };
+    inner.put_in_place(lab.sighting(&scenario, violation)?.failure.kind.decisive()?, attacker, &lab.harness.calls);
+    let [attack, control] = [last.sender, third].map(|sender| {
+        let reaction = Some(Box::new(Reaction::new(attacker, Deed::Call(Box::new(inner.clone())))));
+        let lure = Transaction { sender, env: last.env, at: Some(attacker), reaction, ..inner.clone() };
+        lab.vary(&scenario, &[Replace(scenario.last(), vec![lure])])
+    });
+    let (_, taken) = paid(lab, &attack, attacker, violation)?;
+    paid(lab, &control, attacker, violation).is_none().then_some(Trick {
+        taken,
+        tricked: last.sender,
+        attack: attack.calls,
+    })
+}
+
+/// A copy of a call that reveals a secret is paid, and the original then is not.
+pub(crate) fn front_running(lab: &mut Lab<'_>, violation: &Violation) -> Option<Copied> {
+    let scenario = reveals_secret(lab)?.then(|| lab.minimal(violation))??;
+    let (last, earlier) = scenario.calls.split_last()?;
+    let [author, attacker, ..] = bystanders(earlier).collect::<Vec<_>>()[..] else { return None };
+    let [original, copy] = [author, attacker].map(|sender| vec![Transaction { sender, ..last.clone() }]);
+    let at = scenario.last();
+    let [honest, attack] = [&original, &copy].map(|call| lab.vary(&scenario, &[Replace(at, call.clone())]));
+    paid(lab, &honest, author, violation)?;
+    let (payer, taken) = paid(lab, &attack, attacker, violation)?;
+    // A lack of ether must not be what stops the author.
+    let refill = Intervention::Override(at + 1, Override::Fund(Asset::Ether, payer, taken));
+    let too_late = lab.vary(&attack, &[Insert(at + 1, original), refill]);
+    paid(lab, &too_late, author, violation).is_none().then_some(Copied { taken, author, attack: attack.calls })
+}
+
+/// The payer and the amount, if the call at the violation pays this account.
+fn paid(lab: &mut Lab<'_>, scenario: &Scenario, recipient: Address, violation: &Violation) -> Option<(Address, U256)> {
+    let Sighting { run, failure } = lab.sighting(scenario, violation)?;
+    let FailureKind::CallOut { account, to, .. } = failure.kind else { return None };
+    let taken = lab.runner.ledger(run.last()).taken(Asset::Ether, &[recipient]);
+    (to == recipient && !taken.is_zero()).then_some((account, taken))
+}
+
+/// Whether the last call is the first to pass the preimage of a hash that it compares.
+fn reveals_secret(lab: &mut Lab<'_>) -> Option<bool> {
+    let run = lab.runner.run(&lab.last_call()?)?;
+    let (calls, comparisons) = (&lab.sequence.transactions, &lab.runner.executor.observation().comparisons);
+    Some(run.preimages.iter().filter(|it| !it.bytes.is_empty()).any(|preimage| {
+        comparisons.iter().any(|it| it.left == it.right && it.left == U256::from_be_bytes(preimage.hash.0))
+            && calls.iter().position(|it| has_part(&it.calldata(&lab.harness.calls), &preimage.bytes))
+                == Some(calls.len() - 1)
+    }))
+}

@@ -1,0 +1,268 @@
+//! Whether a callee always reverts: reruns the last call with other arguments and senders.
+
+use crate::{
+    attack::{
+        Lab,
+        arguments::{others, others_together},
+        books::has_part,
+    },
+    code::Stage,
+    compile::NodeKind,
+    evm::{Branch, Call, CallNode, CallTarget, FailureKind, Snapshot, Status},
+    harness::Action,
+    input::{CallId, InstanceId, Transaction},
+    witness::Violation,
+    world::ACTORS,
+};
+use alloy_primitives::{Address, Bytes, U256};
+use std::{
+    collections::{BTreeSet, VecDeque},
+    ops::Range,
+};
+
+/// The most slots of the caller that are changed to see whether an argument comes from storage. Heuristic.
+const MAX_READS: usize = 8;
+/// Masks for each byte of a slot. They change every packed variable, and one of them passes most checks. Heuristic.
+const CHANGES: [u8; 3] = [1, 2, 7];
+/// A number that survives both a division and a multiplication by an amount. Heuristic.
+const LARGE: U256 = U256::ONE.wrapping_shl(128);
+/// The most calls that are derived from comparisons. Heuristic.
+const MAX_COMPARED: usize = 64;
+/// Bytes of a selector.
+const SELECTOR: usize = 4;
+/// Bytes of a word.
+const WORD: usize = 32;
+
+/// Whether the callee reverts for every argument and sender, and depends only on calldata that does not come from storage.
+pub(crate) fn always_reverts(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+    let Some(last) = lab.last.as_ref().filter(|last| last.transaction.reaction.is_none()) else { return false };
+    let (before, transaction) = (last.before.clone(), last.transaction.clone());
+    lab.runner.executor.set_detailed(true);
+    let reverted = reverted_call(lab, &before, &transaction, violation);
+    let is_always =
+        reverted.is_some_and(|reverted| reverts_for_all_others(lab, &before, &transaction, violation, &reverted));
+    lab.runner.executor.set_detailed(false);
+    is_always
+}
+
+/// Whether the callee reverts for every call of the function, and for other values in the arguments that vary between them.
+fn reverts_for_all_others(
+    lab: &mut Lab<'_>,
+    before: &Snapshot,
+    transaction: &Transaction,
+    violation: &Violation,
+    reverted: &RevertedCall,
+) -> bool {
+    let by_others = ACTORS.iter().map(|actor| Transaction { sender: actor.address, ..transaction.clone() });
+    let mut others: Vec<Transaction> = others(lab, transaction, None).into_iter().chain(by_others).collect();
+    others.extend(others_together(lab, transaction));
+    others.retain(|other| other != transaction);
+    let mut inputs = Vec::new();
+    for other in &others {
+        let is_shown = lab.run(before, other).iter().any(|(_, shown)| shown == violation);
+        let nodes = lab.runner.executor.observation().calls.nodes();
+        for at in (0..nodes.len()).filter(|at| reverted.is_asked_by(&nodes[*at])) {
+            if reads_state(nodes, at) || (nodes[at].success && !is_shown) {
+                return false;
+            }
+            inputs.push(nodes[at].input.clone());
+        }
+    }
+    let may_differ = |word: usize| inputs.iter().any(|input| reverted.differs(input, word));
+    let differing: Vec<usize> = (0..reverted.words()).filter(|word| inputs.is_empty() || may_differ(*word)).collect();
+    match (inputs.is_empty(), differing.is_empty()) {
+        (false, false) => !accepts_others(lab, before, reverted, &differing),
+        _ if passes_on_arguments(lab, transaction, reverted) => false,
+        (true, _) if !transaction.arguments.is_empty() => !accepts_others(lab, before, reverted, &differing),
+        _ => true,
+    }
+}
+
+/// Whether the callee accepts, or reads state for, calldata that differs only in these words. It tries the values that they are
+/// compared with.
+fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, differing: &[usize]) -> bool {
+    let Ok(asked) = Transaction::decode(&reverted.input, reverted.id, &lab.harness.calls) else { return false };
+    let asked = Transaction { sender: reverted.caller, at: Some(reverted.by), ..asked };
+    let call = lab.harness.call(Action::Call(&asked), state.moment());
+    let CallTarget::Account(by, _) = call.target else { return false };
+    let others = others(lab, &asked, None).into_iter().chain(others_together(lab, &asked));
+    let others = others.map(|other| reverted.with_words(&other.calldata(&lab.harness.calls), differing));
+    let mut open: VecDeque<Bytes> = std::iter::once(reverted.input.clone()).chain(others).collect();
+    let mut asked_for: BTreeSet<Bytes> = open.iter().cloned().collect();
+    let most = open.len() + MAX_COMPARED;
+    while let Some(input) = open.pop_front() {
+        let target = CallTarget::Account(by, input.clone());
+        let outcome = lab.runner.executor.run(state, &Call { target, ..call.clone() });
+        let observation = lab.runner.executor.observation();
+        let nodes = observation.calls.nodes();
+        if outcome.status == Status::Success || (!nodes.is_empty() && reads_state(nodes, 0)) {
+            return true;
+        }
+        for word in differing {
+            let Some(own) = input.get(place_of(*word)).map(U256::from_be_slice) else { continue };
+            for other in compared_with(own, &observation.branches) {
+                let mut near = input.to_vec();
+                near[place_of(*word)].copy_from_slice(&other.to_be_bytes::<WORD>());
+                let near = Bytes::from(near);
+                if asked_for.len() < most && asked_for.insert(near.clone()) {
+                    open.push_back(near);
+                }
+            }
+        }
+    }
+    false
+}
+
+/// Whether the transaction passes a part of the callee's calldata.
+fn passes_on_arguments(lab: &Lab<'_>, transaction: &Transaction, reverted: &RevertedCall) -> bool {
+    let passed = transaction.calldata(&lab.harness.calls);
+    let passed = passed.get(SELECTOR..).unwrap_or_default();
+    let mut words = reverted.input.get(SELECTOR..).unwrap_or_default().chunks_exact(WORD);
+    has_part(passed, &reverted.input) || words.any(|word| has_part(passed, word))
+}
+
+/// The call that reverts, if its callee reads no storage and makes no call, and its arguments do not come from storage.
+fn reverted_call(
+    lab: &mut Lab<'_>,
+    state: &Snapshot,
+    transaction: &Transaction,
+    violation: &Violation,
+) -> Option<RevertedCall> {
+    let call = lab.harness.call(Action::Call(transaction), state.moment());
+    let outcome = lab.runner.executor.run(state, &call);
+    let (index, _) = (lab.detect)(&lab.runner.executor, &outcome).into_iter().find(|(_, shown)| shown == violation)?;
+    let observation = lab.runner.executor.observation();
+    let FailureKind::Refused { account, by } = observation.failures.get(index)?.kind else { return None };
+    let nodes = observation.calls.nodes();
+    let at = (0..nodes.len()).find(|index| !nodes[*index].success && nodes[*index].target == by)?;
+    let callee = &nodes[at];
+    let caller = callee.parent.map(|parent| &nodes[parent]).filter(|caller| caller.target == account)?;
+    // A proxy makes no call of its own.
+    if caller.input == callee.input {
+        return None;
+    }
+    let reads = caller.storage.iter().filter(|access| access.stored.is_none()).map(|access| access.slot);
+    let reads: BTreeSet<U256> = reads.take(MAX_READS).collect();
+    let reads_state = reads_state(nodes, at);
+    // A callee without the function is not the intended one.
+    let calls = &lab.harness.calls;
+    let id = calls.at(by).or_else(|| lab.harness.created_kind(&state.code(by)))?;
+    let selector = callee.selector()?;
+    calls.instance(id).interface.by_selector(selector)?;
+    // A sender that names the callee chose one that reverts.
+    if has_part(&transaction.calldata(calls), by.as_slice()) {
+        return None;
+    }
+    let reverted = RevertedCall { by, id, caller: account, selector, input: callee.input.clone() };
+    // An unconditional revert is intended, as in a mock.
+    let (programs, of) = (&lab.harness.programs, lab.harness.contract_of(id)?);
+    let code = programs.first_like(programs.id(of, Stage::Runtime));
+    let is_condition = |branch: &Branch| branch.in_source && programs.first_like(branch.program) == code;
+    // Via-IR checks in helper functions without a source location.
+    let has_check = || lab.harness.build.contract(of).is_through_ir() && decides(lab, id, selector);
+    if !observation.branches.iter().any(is_condition) && !has_check() {
+        return None;
+    }
+    let depends =
+        |lab: &mut Lab<'_>| reads.iter().any(|slot| passes_on(lab, state, &call, (account, *slot), &reverted));
+    (!reads_state && !depends(lab)).then_some(reverted)
+}
+
+/// Whether a function has a condition or a modifier.
+fn decides(lab: &Lab<'_>, id: InstanceId, selector: [u8; 4]) -> bool {
+    let calls = &lab.harness.calls;
+    let is_it = |call: &&CallId| call.target == id && calls.function(**call).selector == Some(selector);
+    let definition = calls.calls().iter().find(is_it).and_then(|call| lab.harness.definition(*call));
+    definition.is_some_and(|(source, span)| {
+        let ast = &lab.harness.build.source(source).ast;
+        let mut modifiers = ast.nodes.iter().filter(|node| node.kind == NodeKind::Invocation);
+        ast.decisions.iter().any(|decision| span.contains(decision.span))
+            || modifiers.any(|modifier| span.contains(modifier.span))
+    })
+}
+
+/// Whether the callee's calldata depends on a slot of its caller.
+fn passes_on(
+    lab: &mut Lab<'_>,
+    state: &Snapshot,
+    call: &Call,
+    (account, slot): (Address, U256),
+    reverted: &RevertedCall,
+) -> bool {
+    let word = state.slot(account, slot);
+    // A small divisor and a large dividend both give a nonzero quotient.
+    let mut others = CHANGES.iter().map(|change| changed(word, *change, reverted.by)).chain([U256::ONE, LARGE]);
+    others.any(|other| {
+        lab.runner.executor.run(&state.with_slot(account, slot, other), call);
+        let nodes = lab.runner.executor.observation().calls.nodes();
+        nodes.iter().any(|node| reverted.is_asked_by(node) && node.input != reverted.input)
+    })
+}
+
+/// A call that reverts.
+struct RevertedCall {
+    by: Address,
+    id: InstanceId,
+    caller: Address,
+    selector: [u8; 4],
+    /// The calldata: not empty.
+    input: Bytes,
+}
+
+impl RevertedCall {
+    /// The number of words behind the selector.
+    fn words(&self) -> usize {
+        self.input.len().saturating_sub(SELECTOR) / WORD
+    }
+
+    /// Whether another call has something else in the place of a word.
+    fn differs(&self, input: &[u8], word: usize) -> bool {
+        input.get(place_of(word)) != self.input.get(place_of(word))
+    }
+
+    /// The same call with some words of another one.
+    fn with_words(&self, input: &[u8], words: &[usize]) -> Bytes {
+        let mut own = self.input.to_vec();
+        for place in words.iter().map(|word| place_of(*word)) {
+            if let (Some(own), Some(other)) = (own.get_mut(place.clone()), input.get(place)) {
+                own.copy_from_slice(other);
+            }
+        }
+        own.into()
+    }
+
+    /// Whether a call is one of the same function.
+    fn is_asked_by(&self, node: &CallNode) -> bool {
+        node.target == self.by && node.selector() == Some(self.selector)
+    }
+}
+
+/// The bytes of a word of calldata, the first one behind the selector.
+fn place_of(word: usize) -> Range<usize> {
+    let start = SELECTOR + word * WORD;
+    start..start + WORD
+}
+
+/// What a word is compared with in these branches, and what lies beside that.
+fn compared_with(word: U256, branches: &[Branch]) -> BTreeSet<U256> {
+    let sides = branches.iter().flat_map(|branch| [(branch.left, branch.right), (branch.right, branch.left)]);
+    let others = sides.filter(|(side, other)| *side == word && *other != word).map(|(_, other)| other);
+    others.flat_map(|other| [other, other.wrapping_sub(U256::ONE), other.wrapping_add(U256::ONE)]).collect()
+}
+
+/// Whether a call depends on more than its calldata.
+fn reads_state(nodes: &[CallNode], at: usize) -> bool {
+    !nodes[at].storage.is_empty() || nodes.iter().any(|node| node.parent == Some(at))
+}
+
+/// A word in which each byte is another one, but for those of an account in it.
+fn changed(word: U256, change: u8, account: Address) -> U256 {
+    let mut bytes = word.to_be_bytes::<32>();
+    let kept = bytes.windows(20).position(|bytes| bytes == account.as_slice()).map(|at| at..at + 20);
+    for (at, byte) in bytes.iter_mut().enumerate() {
+        if !kept.as_ref().is_some_and(|kept| kept.contains(&at)) {
+            *byte ^= change;
+        }
+    }
+    U256::from_be_bytes(bytes)
+}

@@ -1,0 +1,148 @@
+//! Callbacks that gain nothing, but read or leave state that the flattened calls never reach.
+
+use super::reentry;
+use crate::{
+    attack::{
+        Lab, flatten,
+        reentry::{callbacks, called},
+    },
+    evm::{CallEvent, CallTree, Snapshot},
+    experiment::{Divergence, Experiment, Intervention, Observable, Relation, Run, Scenario},
+    input::{CallId, CallTable, Deed, EnvStep, FunctionKind, Reaction, Transaction, Type},
+    witness::{Counterfactual, OutOfOrder, Violation},
+    world::{is_actor, users},
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// The stale state that a callback at the violation leaves or reads, and the transactions in which it does.
+pub(crate) fn stale_state(lab: &mut Lab<'_>, violation: &Violation) -> Option<(OutOfOrder, Vec<Transaction>)> {
+    let (table, scenario) = (&lab.harness.calls, lab.scenario()?);
+    let (callee, last) = (called(lab, &scenario, violation)?, scenario.calls.last()?);
+    let mut attacks = vec![scenario.clone()];
+    if !last.calls_back() {
+        attacks = callbacks(lab, &scenario, &callee, users().rfind(|user| *user != callee.account)?);
+        attacks.extend(table.calls().iter().filter(|call| is_getter(table, **call)).map(|call| {
+            let mut getter = Transaction { env: last.env, ..Transaction::with_nothing(*call, callee.account, table) };
+            getter.put_in_place(Address::ZERO, callee.account, table);
+            let reaction = Reaction { deed: Deed::Call(Box::new(getter)), ..callee };
+            lab.vary(&scenario, &[Intervention::React(scenario.last(), Some(reaction))])
+        }));
+    }
+    attacks.into_iter().find_map(|attack| {
+        let run = lab.sighting(&attack, violation)?.run;
+        let found = match run.last().transaction.call_back().filter(|it| !table.function(it.call).can_change_state()) {
+            Some(getter) => inconsistent_read(lab, getter, &run)?,
+            None => inconsistent_write(lab, &attack, &run)?,
+        };
+        Some((found, attack.calls))
+    })
+}
+
+/// Whether a function is a view that returns a number and takes at most an account.
+fn is_getter(table: &CallTable, call: CallId) -> bool {
+    let function = table.function(call);
+    function.kind == FunctionKind::Function
+        && !function.can_change_state()
+        && !table.is_created(call.target)
+        && matches!(&function.outputs[..], [only] if matches!(only.ty, Type::Uint(_) | Type::Int(_)))
+        && function.inputs.iter().all(|input| input.ty.is_address())
+        && function.inputs.len() <= 1
+}
+
+/// A word that no flattened order leaves, where both calls also work without reentrancy.
+fn inconsistent_write(lab: &mut Lab<'_>, attack: &Scenario, run: &Run) -> Option<OutOfOrder> {
+    let interventions = &flatten::orders(lab.harness, attack, attack.last());
+    let experiment =
+        Experiment { scenario: attack, interventions, observables: &[Observable::Storage], relation: Relation::Equal };
+    let callee = run.last().transaction.reaction.as_ref()?.account;
+    let mut all = reentry::against_all(lab, experiment, run, |divergence| {
+        matches!(*divergence, Divergence::Slot { account, slot, words }
+            if account != callee && !is_actor(account) && words[0] != run.last().before.slot(account, slot))
+    })?;
+    let ends: Vec<Snapshot> = all.iter().map(|it| it.counterfactual.end().clone()).collect();
+    let mut first = all.drain(..).next()?;
+    first.divergences.retain(|divergence| {
+        matches!(*divergence, Divergence::Slot { account, slot, words } if ends.iter().all(|it| it.slot(account, slot) != words[0]))
+    });
+    let Divergence::Slot { account, slot, words: [left, in_turn] } = *first.divergences.first()? else { return None };
+    let mut pairs = flatten::pairs(lab.harness, &run.last().transaction).into_iter();
+    if flatten::expects_callback(lab, attack) || !pairs.any(|[_, inner]| flatten::succeeds(lab, attack, vec![inner])) {
+        return None;
+    }
+    lab.prove(Counterfactual::new("without reentrancy", first));
+    Some(OutOfOrder::Left { account, slot, left, in_turn, preimages: run.preimages.clone() })
+}
+
+/// Read-only reentrancy: during the run just made, a view mixes updated and stale state, and returns what it returns
+/// neither before nor after. Locks and words that are written again do not count.
+fn inconsistent_read(lab: &mut Lab<'_>, getter: &Transaction, run: &Run) -> Option<OutOfOrder> {
+    let (before, after) = (&run.last().before, run.end());
+    let (target, data) = (lab.harness.calls.instance(getter.call.target).address, getter.calldata(&lab.harness.calls));
+    let asked = run
+        .calls
+        .iter()
+        .position(|it| it.success && (it.caller, it.target) == (getter.sender, target) && it.input == data)?;
+    let (meanwhile, seen) =
+        (word(&run.calls[asked].output)?, Seen::by(&lab.runner.executor.observation().calls, asked));
+    let differs = |slot: &&(Address, U256)| before.differs_at(after, [**slot]);
+    let stale = seen.stale.iter().find(differs)?;
+    let mut read = |state: &Snapshot, env| {
+        let scenario = Scenario::new(state.clone().into(), vec![Transaction { env, ..getter.clone() }]);
+        word(&lab.runner.run(&scenario).filter(Run::succeeded)?.last().outcome.output)
+    };
+    let (earlier, later) = (read(before, getter.env)?, read(after, EnvStep::default())?);
+    let is_mixed = seen.new.iter().filter(differs).any(|slot| slot != stale)
+        || read(&before.with_balance(target, after.balance(target)), getter.env) != Some(earlier);
+    (is_mixed && meanwhile != earlier && meanwhile != later)
+        .then_some(OutOfOrder::Told { getter: getter.call, told: [meanwhile, earlier, later] })
+}
+
+/// What a call reads that was written in the same transaction.
+#[derive(Debug, Default)]
+struct Seen {
+    /// Slots that were written before.
+    new: BTreeSet<(Address, U256)>,
+    /// Slots that are written afterwards.
+    stale: BTreeSet<(Address, U256)>,
+}
+
+impl Seen {
+    fn by(calls: &CallTree, asked: usize) -> Self {
+        let (nodes, events) = (calls.nodes(), calls.events());
+        let (mut read, mut written) = (BTreeSet::new(), [BTreeSet::new(), BTreeSet::new()]);
+        let mut is_over = false;
+        // The active frames, each with the number of its events that have passed.
+        let mut open = vec![(0, 0)];
+        while let Some((call, passed)) = open.last_mut() {
+            let (call, event) = (*call, events.get(*call).and_then(|events| events.get(*passed)));
+            *passed += 1;
+            match event {
+                None => {
+                    open.pop();
+                    is_over |= call == asked;
+                }
+                Some(CallEvent::Call(inner)) => open.push((*inner, 0)),
+                Some(CallEvent::Storage(at)) => {
+                    let access = nodes[call].storage[*at];
+                    let slot = (nodes[call].target, access.slot);
+                    match access.stored {
+                        Some(_) => written[usize::from(is_over)].insert(slot),
+                        None if open.iter().any(|(call, _)| *call == asked) => read.insert(slot),
+                        None => false,
+                    };
+                }
+                Some(CallEvent::Log(_)) => {}
+            }
+        }
+        let [before, after] = written;
+        let new = read.iter().filter(|slot| before.contains(*slot) && !after.contains(*slot)).copied().collect();
+        let stale = read.iter().filter(|slot| after.contains(*slot) && !before.contains(*slot)).copied().collect();
+        Self { new, stale }
+    }
+}
+
+/// The number that a call returned.
+fn word(output: &[u8]) -> Option<U256> {
+    (output.len() == 32).then(|| U256::from_be_slice(output))
+}

@@ -1,0 +1,81 @@
+//! Reports a violation at one of the contract's external calls.
+
+use super::{execution::Execution, violations::Violations};
+use crate::{
+    evm::{CallTarget, FailureKind, TEST_ADDRESS},
+    experiment::{Runner, Scenario},
+    input::InstanceId,
+    witness::{Cause, Replay},
+    world::is_deployer,
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// Adds a violation at the call site of each trace event that `is_sought`.
+pub(super) fn report(
+    execution: &Execution<'_>,
+    violations: &mut Violations<'_>,
+    mut is_sought: impl FnMut(FailureKind) -> bool,
+    words: &'static str,
+) {
+    // A `setUp()` or a test is no attack, and placing a call in a test contract's code is slow.
+    let (CallTarget::Account(to, _) | CallTarget::Create(to, _)) = execution.call.target;
+    if to == TEST_ADDRESS && execution.harness.is_some_and(|harness| harness.suite().is_some()) {
+        return;
+    }
+    for (index, failure) in execution.observation().failures.iter().enumerate() {
+        if is_sought(failure.kind)
+            && let Some(place) = violations.call(execution, index)
+        {
+            violations.add_failure(index, place, Cause::Other(words));
+        }
+    }
+}
+
+/// The same unless the deployer is the sender: its calls are no attack, and their tests would stay red.
+pub(super) fn report_unprivileged(
+    execution: &Execution<'_>,
+    violations: &mut Violations<'_>,
+    is_sought: impl FnMut(FailureKind) -> bool,
+    words: &'static str,
+) {
+    if !is_deployer(execution.call.sender) {
+        report(execution, violations, is_sought, words);
+    }
+}
+
+/// Accepts only the first transfer of each token, so that the token's own inner calls do not count.
+pub(super) fn is_first_move() -> impl FnMut(FailureKind) -> bool {
+    let mut moved = BTreeSet::new();
+    move |kind| matches!(kind, FailureKind::TokenMove { token, .. } if moved.insert(token))
+}
+
+impl Replay<'_> {
+    /// A runner, and the call as a scenario.
+    pub(super) fn experiment(&self) -> Result<(Runner<'_>, Scenario), &'static str> {
+        let call = self.transaction.clone().ok_or("it happens during deployment")?;
+        Ok((
+            Runner::new(self.harness, self.harness.executor(), u64::MAX),
+            Scenario::new(self.before.clone().into(), vec![call]),
+        ))
+    }
+
+    /// Whether an account receives ether.
+    pub(super) fn pays(&self, account: Address) -> bool {
+        let sent = if account == self.call.sender { self.call.value } else { U256::ZERO };
+        self.after.balance(account).saturating_add(sent) > self.before.balance(account)
+    }
+
+    /// The token that the call moves first, and who gets it.
+    pub(super) fn moved_tokens(&self) -> Result<(InstanceId, Address), &'static str> {
+        let moved = self.failures.iter().find_map(|failure| match failure.kind {
+            FailureKind::TokenMove { token, to, .. } => Some((token, to)),
+            _ => None,
+        });
+        let (token, to) = moved.ok_or("nobody gets tokens any more")?;
+        let token = self.harness.calls.at(token);
+        token
+            .map(|token| (token, to))
+            .ok_or("the token is created on the way, and no test knows its address beforehand")
+    }
+}

@@ -1,0 +1,337 @@
+//! The comparison that fails in a property, with its operands. Forge's assertions revert with both values and ds-test's log them; any
+//! other comparison is read from its instruction.
+
+use super::{
+    interface::Trial,
+    place::{Located, MergedCode, TracedFrames},
+};
+use crate::{
+    code::{BlockId, Program, ProgramId},
+    compile::{Build, NodeKind, SourceId, SourceRange, Span},
+    evm::{CallTarget, Comparison, MAX_TRACE, Observation, Operator, Outcome, Status},
+    harness::{Action, Harness},
+    syntax::{arguments, tokens::tokens},
+    witness::{StatedComparison, StatedSides, operands::operands},
+};
+use alloy_dyn_abi::{DynSolType, DynSolValue};
+use alloy_primitives::{Log, keccak256};
+use revm::bytecode::opcode;
+
+/// The relations in the message of a forge assertion.
+const RELATIONS: [&str; 6] = [" != ", " == ", " >= ", " <= ", " > ", " < "];
+/// The assertions of forge-std that compare their first two arguments.
+const COMPARING: [&str; 6] = ["assertEq", "assertNotEq", "assertLt", "assertLe", "assertGt", "assertGe"];
+/// The events `log_named_NAME(string,TYPE)` of ds-test.
+const NAMED: [(&str, DynSolType); 5] = [
+    ("uint", DynSolType::Uint(256)),
+    ("int", DynSolType::Int(256)),
+    ("address", DynSolType::Address),
+    ("bytes32", DynSolType::FixedBytes(32)),
+    ("string", DynSolType::String),
+];
+/// The tokens that precede a comparison that has to hold.
+const STATES: [&str; 5] = ["require", "assert", "assertTrue", "return", "&&"];
+/// Logs that are examined for a failed assertion, the latest first. Heuristic.
+const MAX_LOGS: usize = 32;
+
+/// The comparison that fails in the last call, whose outcome is `ended`.
+pub(super) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Option<StatedComparison> {
+    let last = trial.last.as_ref()?;
+    let property = trial.harness.definition(last.transaction.call)?;
+    let call = trial.harness.call(Action::Call(last.transaction), last.before.moment());
+    let CallTarget::Account(account, _) = &call.target else { return None };
+    trial.runner.executor.set_detailed(true);
+    trial.runner.executor.run(&last.before, &call);
+    trial.runner.executor.set_detailed(false);
+    let observation = trial.runner.executor.observation();
+    let run = Run {
+        harness: trial.harness,
+        observation,
+        traced: TracedFrames::of(trial.harness, observation),
+        file: property.0,
+    };
+    let told = |(range, values)| StatedComparison { range, sides: StatedSides::Told(values), holds: false };
+    if let Some(values) = told_values(&ended.told(|_| None)).filter(|_| ended.status == Status::Revert) {
+        return run.reverting_assertion(property).map(|range| told((range, values)));
+    }
+    let logs: Vec<&Log> = ended.logs.iter().filter(|log| log.address == *account).collect();
+    // The property's own comparisons come before those of the helpers in its file.
+    let file = Span::new(0, run.build().source(run.file).text.len() as u32);
+    let compared = || [property.1, file].into_iter().find_map(|place| run.compared(place));
+    run.logging_assertion(&logs).map(told).or_else(compared)
+}
+
+/// The detailed run of a failing property.
+struct Run<'a> {
+    harness: &'a Harness,
+    observation: &'a Observation,
+    traced: TracedFrames<'a>,
+    /// The source of the property.
+    file: SourceId,
+}
+
+impl Run<'_> {
+    fn build(&self) -> &Build {
+        &self.harness.build
+    }
+
+    fn text(&self, (source, span): SourceRange) -> &str {
+        span.text(&self.build().source(source).text)
+    }
+
+    fn is_truncated(&self) -> bool {
+        self.observation.trace.len() >= MAX_TRACE
+    }
+
+    /// The program and the blocks of the property's own frame.
+    fn outermost(&self) -> Option<(ProgramId, &[BlockId])> {
+        let (program, blocks) = self.traced.frames.first()?;
+        Some(((*program)?, blocks))
+    }
+
+    /// The name of the function that the call at exactly this range calls.
+    fn callee_name(&self, (source, span): SourceRange) -> Option<&str> {
+        let nodes = &self.build().source(source).ast.nodes;
+        nodes.iter().find(|node| node.span == span && node.kind == NodeKind::Call).map(|node| node.name.as_str())
+    }
+
+    fn is_assertion(&self, call: SourceRange) -> bool {
+        self.callee_name(call).is_some_and(|name| name.starts_with("assert"))
+    }
+
+    /// The call of the assertion in which the property reverted.
+    fn reverting_assertion(&self, property: SourceRange) -> Option<SourceRange> {
+        let (id, blocks) = self.outermost()?;
+        let program = self.harness.programs.get(id);
+        if self.is_truncated() {
+            return self.unfinished_assertion(id, property);
+        }
+        let mut merged = MergedCode::default();
+        let mut sites = Vec::new();
+        // The revert of a cheatcode, or of any other external call, is passed on.
+        if let [before @ .., last] = blocks
+            && find(program, *last, &[opcode::RETURNDATACOPY]).is_some()
+            && let Some(call) = before.last().and_then(|id| find(program, *id, &[opcode::CALL, opcode::STATICCALL]))
+            && let Some(range) = program.range(call).filter(|range| self.callee_name(*range).is_some())
+        {
+            let site =
+                merged.original(&self.traced.path(0, before.len() - 1)?, Located { range, kind: Some(NodeKind::Call) });
+            sites.push(Some(site.range).filter(|site| self.is_assertion(*site))?);
+        }
+        let calls = merged.active_calls(&self.traced.path(0, blocks.len().checked_sub(1)?)?);
+        let innermost = calls.iter().position(|call| !sites.is_empty() || self.is_assertion(call.site.range));
+        let calls = &calls[innermost.unwrap_or(calls.len())..];
+        // The assertion that failed may be inlined into a helper that compares other values than its arguments.
+        if sites.is_empty() && !self.assertions_in(calls.first()?.callee).all(|site| self.forwards(site).is_some()) {
+            return None;
+        }
+        sites.extend(calls.iter().map(|call| call.site.range));
+        self.outermost_with_same_arguments(&sites)
+    }
+
+    fn assertions_in(&self, (source, function): SourceRange) -> impl Iterator<Item = SourceRange> {
+        let nodes = self.build().source(source).ast.nodes.iter();
+        let inside = nodes.filter(move |node| function.contains(node.span) && node.kind == NodeKind::Call);
+        inside.filter(|node| node.name.starts_with("assert")).map(move |node| (source, node.span))
+    }
+
+    /// The name of the function around a call, if the call passes on its first two parameters.
+    fn forwards(&self, site: SourceRange) -> Option<&str> {
+        let function = self.build().source(site.0).ast.function_at(site.1)?;
+        let (parameters, arguments) = (parameters(self.text((site.0, function.span)))?, arguments(self.text(site))?);
+        (arguments.get(..2)? == parameters.get(..2)?).then_some(function.name.as_str())
+    }
+
+    /// The last assertion in the property that was entered, if it never returned. This needs no trace.
+    fn unfinished_assertion(&self, id: ProgramId, property: SourceRange) -> Option<SourceRange> {
+        let program = self.harness.programs.get(id);
+        let visited = || self.observation.blocks.iter().filter(|visit| visit.program == id).map(|visit| visit.block);
+        let mut calls = visited().rev().filter_map(|block| program.range(program.block(block).last));
+        let site =
+            calls.find(|site| site.0 == property.0 && property.1.contains(site.1) && self.is_assertion(*site))?;
+        let mut instructions = visited().flat_map(|block| program.instructions_of(program.block(block)));
+        let push = instructions.find(|it| it.immediate > 0 && program.range(it.pc) == Some(site))?;
+        let return_address = program.jump_target(push.pushed(&program.code)?)?;
+        (COMPARING.contains(&self.callee_name(site)?) && visited().all(|block| block != return_address)).then_some(site)
+    }
+
+    /// Of nested calls, the innermost first, the last one that is an assertion of the same two values, if it is in the property's file.
+    fn outermost_with_same_arguments(&self, sites: &[SourceRange]) -> Option<SourceRange> {
+        let is_wrapper =
+            |pair: &&[SourceRange]| self.is_assertion(pair[1]) && self.forwards(pair[0]) == self.callee_name(pair[1]);
+        let wrappers = sites.windows(2).take_while(is_wrapper);
+        // The parameters of an inlined wrapper would say nothing.
+        let is_in_wrapper = |site| self.forwards(site).is_some_and(|name| name.starts_with("assert"));
+        sites.get(wrappers.count()).copied().filter(|site| site.0 == self.file && !is_in_wrapper(*site))
+    }
+
+    /// The call of the last assertion that logged its arguments, and their values.
+    fn logging_assertion(&self, logs: &[&Log]) -> Option<(SourceRange, [String; 2])> {
+        let (id, blocks) = self.outermost()?;
+        if self.is_truncated() || logs.is_empty() {
+            return None;
+        }
+        let (program, mut merged) = (self.harness.programs.get(id), MergedCode::default());
+        let logging = (0..blocks.len()).rev().filter(|at| find(program, blocks[*at], &[opcode::LOG1]).is_some());
+        let (calls, labels) = logging.take(MAX_LOGS).find_map(|at| {
+            let calls = merged.active_calls(&self.traced.path(0, at)?);
+            let innermost = calls.first().filter(|call| self.is_assertion(call.site.range))?;
+            let labels = labels(self.text(innermost.callee))?;
+            Some((calls, labels))
+        })?;
+        let [left, right] = labels.map(|label| logged_value(logs, label));
+        let sites = Vec::from_iter(calls.iter().map(|call| call.site.range));
+        Some((self.outermost_with_same_arguments(&sites)?, [left?, right?]))
+    }
+
+    /// The last comparison in this part of the file, if it made the property fail.
+    fn compared(&self, place: Span) -> Option<StatedComparison> {
+        let (build, text) = (self.build(), &*self.build().source(self.file).text);
+        let (comparison, operator, span) = self.observation.comparisons.iter().rev().find_map(|comparison| {
+            let program = self.harness.programs.get(comparison.program);
+            let operator = operator(program.code[comparison.pc as usize])?;
+            let (source, span) = program.range(comparison.pc)?;
+            let is_there = source == self.file && place.contains(span) && is_comparison(span.text(text));
+            is_there.then_some((comparison, operator, span))
+        })?;
+        let range = self.original(comparison, span)?;
+        let text = &*build.source(range.0).text;
+        let before = text.get(..range.1.start as usize)?.trim_end_matches([' ', '(', '\n', '\t', '\r']);
+        let holds = before.ends_with("if") && returns_false(text.get(range.1.end as usize..)?);
+        if !holds && !STATES.iter().any(|word| before.ends_with(word)) {
+            return None;
+        }
+        let sides = operands(build, range, operator, [comparison.left, comparison.right], holds)?;
+        Some(StatedComparison { range, sides: StatedSides::Compared(sides), holds })
+    }
+
+    /// The comparison that ran, where the source map has `mapped`. In merged code only the condition of a check can be traced.
+    fn original(&self, comparison: &Comparison, mapped: Span) -> Option<SourceRange> {
+        let block = self.harness.programs.get(comparison.program).block_of(comparison.pc)?;
+        let frames = self.traced.frames.iter().enumerate().rev().filter(|(_, it)| it.0 == Some(comparison.program));
+        let mut paths = frames.filter_map(|(frame, (_, blocks))| {
+            self.traced
+                .path(frame, blocks.iter().rposition(|it| *it == block).filter(|_| !self.is_truncated()).unwrap_or(0))
+        });
+        let Some(path) = paths.next() else { return Some((self.file, mapped)) };
+        let ast = &self.build().source(self.file).ast;
+        let check = ast.smallest(mapped, |node| matches!(node.kind, NodeKind::Call | NodeKind::Assert));
+        let at =
+            Located { range: (self.file, check.map_or(mapped, |node| node.span)), kind: check.map(|node| node.kind) };
+        let original = MergedCode::default().original(&path, at);
+        if original == at {
+            return Some((self.file, mapped));
+        }
+        let (source, span) = original.range;
+        Some((source, self.build().source(source).ast.decision_at(span)?.condition))
+    }
+}
+
+/// The offset of the last instruction of a block with one of these opcodes.
+fn find(program: &Program, block: BlockId, opcodes: &[u8]) -> Option<u32> {
+    program.instructions_of(program.block(block)).iter().rfind(|it| opcodes.contains(&it.opcode)).map(|it| it.pc)
+}
+
+fn operator(instruction: u8) -> Option<Operator> {
+    Some(match instruction {
+        opcode::EQ => Operator::Equal,
+        opcode::SUB | opcode::XOR => Operator::Differ,
+        opcode::LT => Operator::Less,
+        opcode::GT => Operator::Greater,
+        opcode::SLT => Operator::SignedLess,
+        opcode::SGT => Operator::SignedGreater,
+        _ => return None,
+    })
+}
+
+/// Whether the outermost operator of an expression is a comparison.
+fn is_comparison(expression: &str) -> bool {
+    let mut depth = 0_i32;
+    expression.chars().any(|letter| {
+        match letter {
+            '(' | '[' | '{' => depth += 1,
+            ')' | ']' | '}' => depth -= 1,
+            _ => {}
+        }
+        depth == 0 && matches!(letter, '=' | '<' | '>')
+    })
+}
+
+/// Whether the condition of an `if` ends here, and its body returns false.
+fn returns_false(after: &str) -> bool {
+    let then = after
+        .trim_start()
+        .strip_prefix(')')
+        .map(|then| then.trim_start_matches(|letter: char| letter == '{' || letter.is_whitespace()));
+    then.is_some_and(|then| then.starts_with("return false;"))
+}
+
+/// The names of a function's parameters.
+fn parameters(function: &str) -> Option<Vec<&str>> {
+    let declared = arguments(&function[..=function.find(')')?])?;
+    declared.into_iter().map(|parameter| parameter.split_whitespace().next_back()).collect()
+}
+
+/// The labels under which an assertion logs its first two parameters. Libraries disagree on which one is `Expected`.
+fn labels(function: &str) -> Option<[&str; 2]> {
+    let (parameters, words) = (parameters(function)?, tokens(function));
+    let label = |parameter: &str| {
+        let is_logged = |[label, comma, value, next]: [&str; 4]| {
+            label.starts_with(['"', '\'']) && (comma, value) == (",", parameter) && matches!(next, ")" | "," | "?")
+        };
+        let found = words.windows(4).find(|four| is_logged([0, 1, 2, 3].map(|at| four[at].text)))?;
+        Some(found[0].text.trim_matches(['"', '\'']))
+    };
+    Some([label(parameters.first()?)?, label(parameters.get(1)?)?]).filter(|[left, right]| left != right)
+}
+
+/// The value of the last log with this label, if it is an event of ds-test.
+fn logged_value(logs: &[&Log], label: &str) -> Option<String> {
+    let decode = |log: &Log, types: Vec<DynSolType>| match DynSolType::Tuple(types).abi_decode_params(&log.data.data) {
+        Ok(DynSolValue::Tuple(mut values)) => values.pop(),
+        _ => None,
+    };
+    let log =
+        logs.iter().rfind(|log| decode(log, vec![DynSolType::String]).is_some_and(|it| it.as_str() == Some(label)))?;
+    let is_its_event =
+        |(name, ty): &(&str, DynSolType)| log.topics() == [keccak256(format!("log_named_{name}(string,{ty})"))];
+    let (_, ty) = NAMED.into_iter().find(is_its_event)?;
+    Some(match decode(log, vec![DynSolType::String, ty])? {
+        DynSolValue::Uint(word, _) => word.to_string(),
+        DynSolValue::Int(word, _) => word.to_string(),
+        DynSolValue::Address(address) => address.to_string(),
+        DynSolValue::FixedBytes(word, _) => word.to_string(),
+        DynSolValue::String(text) => format!("{text:?}"),
+        _ => return None,
+    })
+}
+
+/// The two values at the end of the message of an assertion: `assertion failed: 2 != 1`.
+fn told_values(told: &str) -> Option<[String; 2]> {
+    let text = told.strip_prefix("revert \"")?.strip_suffix('"')?;
+    let (at, relation) = RELATIONS.iter().filter_map(|relation| Some((text.rfind(relation)?, *relation))).max()?;
+    let (before, right) = (&text[..at], &text[at + relation.len()..]);
+    let left = before.rsplit_once(": ").map_or(before, |(_, left)| left);
+    let is_value = |side: &str| !side.is_empty() && (!side.contains(' ') || side.starts_with('['));
+    (is_value(left) && is_value(right)).then(|| [left.to_owned(), right.to_owned()])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::told_values;
+
+    #[test]
+    fn what_an_assertion_says_ends_with_the_two_values() {
+        for (told, values) in [
+            ("revert \"assertion failed: 2 != 1\"", Some(["2", "1"])),
+            ("revert \"shares: do not add up: -2 >= 1\"", Some(["-2", "1"])),
+            ("revert \"assertion failed: [1, 2] != []\"", Some(["[1, 2]", "[]"])),
+            ("revert \"assertion failed\"", None),
+            ("revert \"a is more > than that\"", None),
+            ("revert Failed", None),
+            ("panic 0x01", None),
+        ] {
+            assert_eq!(told_values(told), values.map(|sides| sides.map(str::to_owned)), "{told}");
+        }
+    }
+}

@@ -1,0 +1,227 @@
+//! [`Grounds`] are the values that explain a finding.
+
+use super::{evidence::Expected, operands::ComparedWord};
+use crate::{
+    code::Part,
+    compile::SourceRange,
+    evm::{Moment, Outcome, PlacedWrite, Preimage, Wrap},
+    input::{CallId, Transaction},
+};
+use alloy_primitives::{Address, U256};
+
+/// Why a violation is a bug, or only information.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Grounds {
+    /// A fixed sentence.
+    Always(&'static str),
+    /// An assertion failed with these operands.
+    Compared(ComparedWord, ComparedWord),
+    /// An assertion checks the sender.
+    RefusesSender {
+        /// One of them is the sender.
+        sides: [ComparedWord; 2],
+        /// The account that passes.
+        accepted: Address,
+    },
+    /// It happens while the world is set up.
+    InSetup,
+    /// The same call with other arguments passes the check on the same state.
+    OtherArguments(Transaction),
+    /// The same call right after the setup fails at the same check.
+    FromTheStart,
+    /// Reentrancy leaves the attackers with more ether than the same calls in turn.
+    Reentered {
+        /// In wei.
+        gain: U256,
+    },
+    /// A callback finds stale state, and gains nothing.
+    OutOfOrder(Box<OutOfOrder>),
+    /// An attacker takes ether or tokens that it did not deposit.
+    Taken {
+        /// The contract that keeps the tokens; none for ether.
+        token: Option<Address>,
+        /// How much, in wei or in the token's smallest unit.
+        taken: U256,
+        /// How much of what is there.
+        share: Share,
+        /// Whether only the first of the users can do it.
+        only_first: bool,
+    },
+    /// An attacker takes ether by `tx.origin` phishing.
+    Tricked {
+        /// How much, in wei.
+        taken: U256,
+        /// Who calls the contract.
+        tricked: Address,
+    },
+    /// An attacker takes ether by front-running.
+    Copied {
+        /// How much, in wei.
+        taken: U256,
+        /// Whose call it is.
+        author: Address,
+    },
+    /// In another block the same call pays others.
+    Moved {
+        /// What is different about the block.
+        mover: Mover,
+        /// The other block.
+        moved: Moved,
+    },
+    /// Earlier calls caused the failure, and no other arguments that were tried avoid it.
+    LedThere {
+        /// The number of calls with other arguments that were tried.
+        tried: usize,
+    },
+    /// A property does not hold: how its call ends.
+    Broken {
+        /// How it would end if it held.
+        expected: Expected,
+        /// How it ends, with what it returns.
+        ended: Outcome,
+        /// The comparison that failed, as far as it is known.
+        compared: Option<StatedComparison>,
+    },
+    /// The call has another effect with exact arithmetic.
+    Wraps(Box<Difference>),
+    /// The call changes a variable that it does not name.
+    Overwrites(Box<Overwriting>),
+}
+
+/// A variable that is changed by a write which is meant for something else.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Overwriting {
+    /// What is changed: its declaration, and the part of it.
+    pub variable: (SourceRange, Part),
+    /// As what it is written: the declaration of a member or a constant, or else the slot as it stands in the source.
+    pub written: SourceRange,
+    /// The write.
+    pub write: PlacedWrite,
+    /// The words in the slot before and after.
+    pub words: [U256; 2],
+    /// The hashes that the call computes.
+    pub preimages: Vec<Preimage>,
+}
+
+/// The difference that the exact result of arithmetic makes.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Difference {
+    /// The operation that wrapped.
+    pub wrap: Wrap,
+    /// Where it arrives.
+    pub arrival: Arrival,
+    /// The hashes that the call computes.
+    pub preimages: Vec<Preimage>,
+}
+
+/// Where a result arrives.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Arrival {
+    /// With the exact result, the call reverts.
+    Refused,
+    /// It is compared with zero, which holds for every number of its type.
+    AlwaysHolds,
+    /// A slot holds another word.
+    Stored {
+        /// Whose storage.
+        address: Address,
+        /// Which slot.
+        slot: U256,
+        /// The word as it is.
+        wrapped: U256,
+        /// The word with the exact result.
+        exact: U256,
+    },
+    /// A payment differs.
+    Paid,
+    /// An event differs.
+    Logged,
+    /// An external call differs.
+    Passed,
+}
+
+/// The block field that is shifted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Mover {
+    /// The time of the block.
+    Seconds,
+    /// Its number, hashes and `prevrandao`.
+    Blocks,
+}
+
+/// Another block in which the last call pays others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Moved {
+    /// The block.
+    pub moment: Moment,
+    /// Seconds or blocks between the two; negative if the other one is earlier.
+    pub by: i64,
+    /// An account that is paid in only one of the blocks.
+    pub who: Address,
+    /// Whether they are paid in the block of the sequence.
+    pub is_paid: bool,
+    /// The token that they are paid in; none for ether.
+    pub token: Option<Address>,
+}
+
+/// A result of a callback that no order of the same calls has.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum OutOfOrder {
+    /// A word of storage.
+    Left {
+        /// Whose storage it is.
+        account: Address,
+        /// The slot.
+        slot: U256,
+        /// What is there in the end.
+        left: U256,
+        /// The value if the callback is made afterwards.
+        in_turn: U256,
+        /// The hashes that the calls compute.
+        preimages: Vec<Preimage>,
+    },
+    /// Read-only reentrancy: the result of a view.
+    Told {
+        /// The function.
+        getter: CallId,
+        /// Its result during, before and after the outer call.
+        told: [U256; 3],
+    },
+}
+
+/// A comparison of two sides that failed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StatedComparison {
+    /// The call of an assertion with both sides as its first arguments, or the comparison itself.
+    pub range: SourceRange,
+    /// The sides.
+    pub sides: StatedSides,
+    /// Whether the comparison held, as in `if (a != b) return false`.
+    pub holds: bool,
+}
+
+/// The values of two sides.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum StatedSides {
+    /// As the assertion reports them, the left one first.
+    Told([String; 2]),
+    /// As they were compared; which is which is not certain.
+    Compared([ComparedWord; 2]),
+}
+
+/// Why a profit is no intended payout.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Share {
+    /// It grows with the attacker's arguments.
+    Chosen,
+    /// It grows with the attacker's arguments or stake, and exceeds the stake.
+    BeyondStake,
+    /// It grows with the funds of others.
+    All,
+    /// It belongs to another account.
+    OfAnother,
+    /// Repeating one call pays it again.
+    EachTime,
+    /// Repeating all of the attacker's calls pays it again.
+    EachRound,
+}
