@@ -5,7 +5,7 @@ use crate::{
     attack::{
         Lab,
         calls::{then, with_word},
-        effects::{callee, credited, dust, is_of_token, is_plain, is_user, payer, received, spent},
+        effects::{callee, credited, dust, is_entry, is_of_token, is_plain, is_user, payer, received, spent},
         exits::{Position, ids},
         numbers,
         operators::in_later_blocks,
@@ -13,6 +13,7 @@ use crate::{
     },
     evm::CallKind,
     experiment::{
+        Asset,
         Intervention::{Drop, Replace},
         Law, Record, Scenario, Select, Term, Transfer, magnitude,
     },
@@ -205,10 +206,17 @@ fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
     let attack = &run.records[from..];
     (attack.len() > 1 && attack.iter().all(|it| it.transaction.sender == attacker)).then_some(())?;
     let before = lab.runner.run(&Scenario::new(scenario.start.clone(), scenario.calls[..from].to_vec()))?;
+    // A payment that writes no entry is a donation.
+    let is_booked = |it: &Record, sender| {
+        it.transaction.sender == sender
+            && (!it.transaction.value.is_zero() || *asset != Asset::Ether)
+            && it.before.changes(&it.after).iter().any(|it| is_entry(it.1) && Some(it.0) != asset.token())
+    };
     BTreeSet::from_iter(scenario.calls[..from].iter().map(|it| it.sender)).into_iter().find(|victim| {
         let ledger = lab.ledger_of(&before, *victim);
         // One who put in two assets has traded with the attacker, and one who got an asset has borrowed.
-        let is_depositor = received(&ledger, *victim).is_none()
+        let is_depositor = before.records.iter().any(|it| is_booked(it, *victim))
+            && received(&ledger, *victim).is_none()
             && ledger.entries().all(|it| it.1 != *victim || it.0 == *asset || it.2.is_positive());
         spent(&ledger, *victim).filter(|_| is_depositor).is_some_and(|(_, principal)| {
             let [had, has] =
@@ -216,7 +224,9 @@ fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
             found.amount > dust(principal) && has.saturating_add(dust(principal)) < had.min(principal)
         })
     })?;
-    let is_certain = attack.iter().all(|it| !has_unseen_payment(lab, it))
+    // What the last call pays alone is a gift, or else a theft.
+    let is_certain = gain(lab, &lab.vary(scenario, &[Drop(Select::At((from..scenario.last()).collect()))])).is_none()
+        && attack.iter().all(|it| !has_unseen_payment(lab, it))
         && in_later_blocks(lab, scenario, from).iter().all(|it| gain(lab, it).is_some());
     is_certain.then_some((
         "an attacker profits from the deposits of others",

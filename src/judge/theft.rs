@@ -17,7 +17,7 @@ use crate::{
     experiment::{
         Amounts, Asset, Divergence, Experiment,
         Intervention::{self, Delay, Drop, Insert, Postpone, Repeat, Replace, Scale},
-        Observable, Override, Relation, Scenario, Select, map_amounts,
+        Observable, Override, Record, Relation, Scenario, Select, map_amounts,
     },
     input::{EnvStep, FunctionKind, Transaction, Type},
     names,
@@ -146,8 +146,14 @@ impl Attack {
         }
         let share = self.share(lab)?;
         let at_once = Delay(positions(&self.scenario, |_, _| true), EnvStep::default());
-        if share == Share::All && self.payout.profit(lab, &self.scenario, &[at_once]).is_none() {
+        if self.payout.profit(lab, &self.scenario, &[at_once]).is_none() {
             lab.lower(Level::Warning, "it works only after a wait, so it may be the end of an auction or a forfeit");
+        }
+        if self.takes_overpayment(lab) {
+            lab.lower(
+                Level::Information,
+                "it takes only ether that another call sent and did not use, as a router's refund does",
+            );
         }
         let richer = lab.vary(&self.scenario, &[Scale(Select::NotSentBy(attacker), Amounts::All, RICHER)]);
         let initializer = caveats::initializer(lab, &self.scenario, violation).filter(|_| {
@@ -163,6 +169,25 @@ impl Attack {
         lab.prove(Counterfactual::new("without the attacker's calls", compared));
         let only_first = initializer.is_some();
         Some(Theft { token: asset.token(), taken: self.profit.gain, share, only_first, attack: self.scenario.calls })
+    }
+
+    /// Whether one call without arguments takes ether that came with calls that take arguments, store nothing and log nothing.
+    fn takes_overpayment(&self, lab: &mut Lab<'_>) -> bool {
+        let (Payout { asset, payer, .. }, run) = (self.payout, &self.profit.run);
+        let deposits = self.payout.deposits(lab, run);
+        let is_unused = |it: &Record| {
+            let function = lab.harness.calls.function(it.transaction.call);
+            function.kind == FunctionKind::Function
+                && !function.inputs.is_empty()
+                && it.outcome.logs.is_empty()
+                && it.before.changes(&it.after).is_empty()
+        };
+        asset == Asset::Ether
+            && self.scenario.start.balance(payer).is_zero()
+            && run.last().transaction.arguments.is_empty()
+            && self.first == self.scenario.last()
+            && !deposits.is_empty()
+            && deposits.iter().all(|(at, _)| is_unused(&run.records[*at]))
     }
 
     /// The first experiment that shows the profit to be no intended payout.

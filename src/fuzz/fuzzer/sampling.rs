@@ -32,6 +32,8 @@ type PerOracle<T> = [T; SAMPLED.len()];
 enum Effect {
     Panic,
     Nothing,
+    /// Any effect of a call with a callback. Few attacks start from one.
+    Callback,
     Storage,
     Assets,
 }
@@ -51,7 +53,11 @@ impl SampleGroup {
     /// The group of the executor's last call. `None` if the contract rejected it.
     pub(super) fn of(call: &Transaction, executor: &Executor, outcome: &Outcome) -> Option<Self> {
         let seen = executor.observation();
-        let effect = if outcome.status == Status::Success {
+        let effect = if outcome.status != Status::Success {
+            panics(outcome).then_some(Effect::Panic)?
+        } else if call.reaction.is_some() {
+            Effect::Callback
+        } else {
             let mut changed = seen.writes.iter().filter(|it| it.value != executor.before().slot(it.address, it.slot));
             let first = changed.next();
             let moves = !call.value.is_zero()
@@ -61,8 +67,6 @@ impl SampleGroup {
                         || Transfer::all(&outcome.logs).any(|it| !it.amount.is_zero())
                 });
             if moves { Effect::Assets } else { first.map_or(Effect::Nothing, |_| Effect::Storage) }
-        } else {
-            panics(outcome).then_some(Effect::Panic)?
         };
         Some(Self(Kind { call: call.call, is_by_user: is_user(call.sender), effect }, seen.edges % PATH_GROUPS))
     }
