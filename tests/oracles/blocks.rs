@@ -108,7 +108,9 @@ fn a_price_that_falls_from_the_start_is_no_finding() {
                 uint256 cost = price();
                 require(msg.value >= cost);
                 units[msg.sender]++;
-                if (msg.value > cost) msg.sender.transfer(msg.value - cost); } }",
+                if (msg.value > cost) msg.sender.transfer(msg.value - cost); }
+            address payable seller = msg.sender;
+            function collect() external { seller.transfer(address(this).balance); } }",
         expect![[""]],
     );
 }

@@ -66,7 +66,8 @@ impl Imports {
     /// Leaves out the imports from and of a top-level module.
     #[allow(dead_code, reason = "only the engine has such a module")]
     pub(crate) fn without(mut self, module: &str) -> Self {
-        self.all.retain(|import| import.from != [module] && import.to != [module]);
+        self.all
+            .retain(|import| [&import.from, &import.to].iter().all(|path| path.first().is_none_or(|it| it != module)));
         self
     }
 

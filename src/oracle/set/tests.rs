@@ -3,6 +3,7 @@ use crate::{
     compile::{SourceId, Span},
     evm::{Call, CallTarget, Moment, Snapshot},
     input::{BlockReads, CallTable, Interface},
+    oracle::Weight,
     oracle::{
         block_number::BlockNumber,
         interface::{Needs, Trial},
