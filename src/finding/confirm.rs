@@ -184,7 +184,9 @@ fn describe_as_it_is(
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
     let witness = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
     let blame = witness.blame.as_ref();
-    let faulty = blame.zip(witness.sequence.as_ref()).map(|(it, calls)| function_place(harness, calls[it.fault].call));
+    let faulty = blame
+        .zip(witness.sequence.as_ref())
+        .and_then(|(it, calls)| Some(function_place(harness, calls.get(it.fault)?.call)));
     let call_site = faulty.or_else(|| call_site(harness, executor.observation(), violation.place));
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);

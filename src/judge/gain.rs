@@ -3,7 +3,7 @@
 
 use crate::{
     attack::{
-        Lab,
+        Lab, books,
         calls::{then, with_word},
         effects::{callee, credited, dust, is_entry, is_of_token, is_plain, is_user, payer, received, spent},
         exits::{Position, ids},
@@ -134,7 +134,12 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
     let is_alone = round
         .iter()
         .all(|it| it.sender == attacker && (it.call.target == opening.target || is_of_token(table, it.call)));
+    // A donation buys nothing, so a payout that raises an entry of the attacker is a loan.
+    let is_book = |contract: Address| Some(contract) != found.asset.token();
+    let is_loan = !enter.before.changes(&enter.after).iter().any(|it| is_book(it.0))
+        && books::changes(attacker, &found.run.last().before, &found.run).iter().any(|it| is_book(it.0) && it.2 > it.1);
     if !(change.is_negative() || is_free)
+        || is_loan
         || !is_alone
         || gain(lab, &lab.vary(scenario, &[Drop(Select::At(vec![from]))])).is_some()
     {

@@ -146,7 +146,8 @@ impl Attack {
         }
         let share = self.share(lab)?;
         let at_once = Delay(positions(&self.scenario, |_, _| true), EnvStep::default());
-        if self.payout.profit(lab, &self.scenario, &[at_once]).is_none() {
+        let is_repeatable = matches!(share, Share::EachTime | Share::EachRound);
+        if !is_repeatable && self.payout.profit(lab, &self.scenario, &[at_once]).is_none() {
             lab.lower(Level::Warning, "it works only after a wait, so it may be the end of an auction or a forfeit");
         }
         if self.takes_overpayment(lab) {

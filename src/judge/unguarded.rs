@@ -106,6 +106,20 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness>
     let open = Some(open_settings(lab, last)).filter(|it| !it.is_empty())?;
     let mut chosen = variants(table, &last.transaction).flat_map(|other| overwritten(lab, last, other));
     let (contract, slot) = chosen.find(|it| open.contains(it))?;
+    // A table in which a number picks the entry may be shared on purpose.
+    let written = last.before.changes(&last.after);
+    let mut others = numbers(table, &last.transaction)
+        .into_iter()
+        .filter_map(|it| with_word(table, &last.transaction, &it.0, it.1 ^ U256::ONE));
+    let is_table = others.any(|call| {
+        let other = lab.after(run, &call).filter(|it| it.end().slot(contract, slot) == run.end().slot(contract, slot));
+        other.is_some_and(|other| {
+            run.end().changes(other.end()).iter().any(|it| written.iter().all(|own| (own.0, own.1) != (it.0, it.1)))
+        })
+    });
+    if is_table {
+        return None;
+    }
     let holder =
         ACTORS.iter().find(|it| it.address != last.transaction.sender && is_keyed_by(it.address, slot, &run.preimages));
     let loss = format!(

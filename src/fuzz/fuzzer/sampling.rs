@@ -74,7 +74,7 @@ impl SampleGroup {
 
 #[derive(Debug, Default)]
 pub(super) struct Sampling {
-    /// Whether no call is skipped for now.
+    /// Whether no call is skipped for now. Such calls use none of the share.
     pub(super) takes_all: bool,
     spent: HashMap<SampleGroup, PerOracle<u64>>,
     /// The clock from which a kind may overdraw again.
@@ -99,6 +99,9 @@ impl Sampling {
     }
 
     pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {
+        if self.takes_all {
+            return;
+        }
         let spent = &mut self.spent.entry(group).or_default()[oracle];
         self.groups[oracle] += u64::from(*spent == 0);
         *spent += runs + OVERHEAD;
