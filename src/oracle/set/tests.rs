@@ -3,12 +3,12 @@ use crate::{
     compile::{SourceId, Span},
     evm::{Call, CallTarget, Moment, Snapshot},
     input::{BlockReads, CallTable, Interface},
-    oracle::Weight,
     oracle::{
         block_number::BlockNumber,
         interface::{Needs, Trial},
         meta::OracleMeta,
         timestamp::Timestamp,
+        weight::Weight,
     },
     project::Level,
     witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
