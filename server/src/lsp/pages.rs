@@ -13,6 +13,7 @@ use tower_lsp_server::ls_types::Uri;
 const PAGES: &[(&str, &str)] = &[
     ("annotations.md", include_str!("../../../docs/annotations.md")),
     ("experiments.md", include_str!("../../../docs/experiments.md")),
+    ("names.md", include_str!("../../../docs/names.md")),
     ("properties.md", include_str!("../../../docs/properties.md")),
     ("search.md", include_str!("../../../docs/search.md")),
     ("settings.md", include_str!("../../../docs/settings.md")),
