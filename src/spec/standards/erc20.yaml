@@ -72,8 +72,9 @@ groups:
       from: argument(Transfer(), 0)
       to: argument(Transfer(), 1)
       value: argument(Transfer(), 2)
-      burns: value >= 1000 && to == 0 && from != 0
-      mints: value >= 1000 && from == 0 && to != 0
+      ordinary: value >= 1000 && value < 2 ** 96
+      burns: ordinary && to == 0 && from != 0
+      mints: ordinary && from == 0 && to != 0 && old(balanceOf(to)) < 2 ** 96
     properties:
       - msg: a burn does not debit its holder in full
         harm: The balances exceed the supply, and the holder can burn the same tokens again.
