@@ -186,3 +186,15 @@ pub(crate) fn with_entries(call: &Transaction, times: &dyn Fn(usize) -> usize) -
     }
     has_entry.then_some(changed)
 }
+
+/// The values in a call's arguments, inside of arrays and structs too.
+pub(crate) fn leaves(call: &mut Transaction) -> Vec<&mut Value> {
+    let (mut open, mut leaves) = (Vec::from_iter(call.arguments.iter_mut().rev()), Vec::new());
+    while let Some(value) = open.pop() {
+        match value {
+            Value::Array(items) | Value::FixedArray(items) | Value::Tuple(items) => open.extend(items.iter_mut().rev()),
+            leaf => leaves.push(leaf),
+        }
+    }
+    leaves
+}

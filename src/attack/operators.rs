@@ -2,7 +2,7 @@
 
 use super::{
     books,
-    calls::{addressed, call_of, donation, moves, own, sent_by, sized, then, variants},
+    calls::{addressed, call_of, donation, leaves, moves, own, sent_by, sized, then, variants},
     effects::{is_user, received, spent},
     exits::Position,
     lab::Lab,
@@ -42,16 +42,19 @@ impl Ordinary {
 
     /// If the last call passes one argument on to an address in another: the attacker makes it approve each token.
     pub(crate) fn forwarded_approvals(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let (table, arguments) = (&lab.harness.calls, &self.last().arguments);
+        let (table, mut last) = (&lab.harness.calls, self.last().clone());
+        let arguments = leaves(&mut last);
         let forwarded = self.run.calls.iter().filter(|it| it.depth > 0 && it.kind == CallKind::Call).find_map(|node| {
             let target = arguments.iter().rposition(|it| it.as_address() == Some(node.target))?;
-            Some((target, arguments.iter().position(|it| it.as_bytes() == Some(&node.input))?))
+            Some((target, arguments.iter().rposition(|it| it.as_bytes() == Some(&node.input))?))
         });
         let attacks = table.deployed().filter_map(|(_, token)| {
             let ((target, data), spender) = (forwarded?, vec![self.attacker.into(), U256::MAX.into()]);
             let approval = call_of(table, (self.attacker, token.address), "approve(address,uint256)", spender)?;
             let mut call = sized(lab, &own(table, self.last(), self.attacker), U256::ZERO);
-            (call.arguments[target], call.arguments[data]) = (token.address.into(), approval.calldata(table).into());
+            let mut values = leaves(&mut call);
+            **values.get_mut(target)? = token.address.into();
+            **values.get_mut(data)? = approval.calldata(table).into();
             Some(self.instead(lab, &[call]))
         });
         attacks.collect()

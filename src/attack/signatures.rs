@@ -1,7 +1,7 @@
 //! The operators on a signed call: use it again, in another encoding, or after its signer has changed its mind.
 
 use super::{
-    calls::{donation, sized, then, variants},
+    calls::{donation, leaves, sized, then, variants},
     effects::callee,
     lab::Lab,
     ordinary::UNIT,
@@ -51,8 +51,7 @@ fn toggle_compact(signature: &mut Vec<u8>) {
 
 fn reencoded(call: &Transaction, edit: &dyn Fn(&mut Vec<u8>)) -> Transaction {
     let mut other = call.clone();
-    let mut values = Vec::from_iter(&mut other.arguments);
-    while let Some(value) = values.pop() {
+    for value in leaves(&mut other) {
         match value {
             Value::Bytes(bytes) if Signer::of_placeholder(bytes).is_some() => edit(bytes),
             Value::FixedBytes(r, _) if Signer::of_placeholder(&r[..]).is_some() => {
@@ -60,7 +59,6 @@ fn reencoded(call: &Transaction, edit: &dyn Fn(&mut Vec<u8>)) -> Transaction {
                 edit(&mut bytes);
                 r.copy_from_slice(&bytes);
             }
-            Value::Array(items) | Value::FixedArray(items) | Value::Tuple(items) => values.extend(items),
             _ => {}
         }
     }

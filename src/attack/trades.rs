@@ -2,7 +2,7 @@
 //! then takes the exits that pay most until it is ahead.
 
 use super::{
-    calls::{addressed, donation, moves, own, sent_by, sized, then, with_entries},
+    calls::{addressed, donation, leaves, moves, own, sent_by, sized, then, with_entries},
     effects::{callee, credited, has_effect, payout, received, spent},
     exits::Position,
     lab::Lab,
@@ -48,11 +48,14 @@ impl Ordinary {
     /// The attacker makes the last call with its own contract for each contract, or with only the ether that comes back.
     pub(crate) fn single_calls(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let call = own(&lab.harness.calls, self.last(), self.attacker);
-        let is_contract =
-            |at: &usize| call.arguments[*at].as_address().is_some_and(|it| self.scenario.start.has_code(it));
-        let mut calls = Vec::from_iter((0..call.arguments.len()).filter(is_contract).map(|at| {
-            let mut call = sized(lab, &call, U256::ONE);
-            call.arguments[at] = Value::Address(self.attacker);
+        let mut single = sized(lab, &call, U256::ONE);
+        let is_contract = |value: &Value| value.as_address().is_some_and(|it| self.scenario.start.has_code(it));
+        let contracts = Vec::from_iter(
+            leaves(&mut single).into_iter().enumerate().filter(|(_, it)| is_contract(it)).map(|(at, _)| at),
+        );
+        let mut calls = Vec::from_iter(contracts.into_iter().map(|at| {
+            let mut call = single.clone();
+            *leaves(&mut call)[at] = Value::Address(self.attacker);
             call.reaction =
                 Some(Box::new(Reaction { account: self.attacker, deed: Deed::Answer, answer: Some(U256::ONE) }));
             call

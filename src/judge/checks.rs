@@ -78,10 +78,16 @@ pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) ->
     let is_untouched = run.records.iter().all(|it| it.before.slot(address, slot) == word)
         && seen.writes.iter().all(|it| (it.address, it.slot) != (address, slot));
     let other = if check.left == word { check.right } else { Some(check.left).filter(|_| check.right == word)? };
-    let is_given = other.is_zero() || numbers(table, &run.last().transaction).iter().any(|it| it.1 == other);
-    let larger =
-        Intervention::Override(scenario.last(), Override::Store(address, slot, other.saturating_add(U256::ONE)));
-    Some(is_untouched && is_given && (other == U256::MAX || !lab.shows(&scenario, &[larger], violation)))
+    let given = numbers(table, &run.last().transaction);
+    let is_given = other.is_zero() || given.iter().any(|it| it.1 == other);
+    let mut passes_above = |number: U256| {
+        let larger = Override::Store(address, slot, number.saturating_add(U256::ONE));
+        number == U256::MAX || !lab.shows(&scenario, &[Intervention::Override(scenario.last(), larger)], violation)
+    };
+    // The next entry of a batch would fail the same check.
+    let is_batch = run.last().transaction.arguments.iter().any(|it| it.as_array().is_some_and(|items| items.len() > 1));
+    let largest = given.iter().map(|it| it.1).max().filter(|_| is_batch);
+    Some(is_untouched && is_given && (passes_above(other) || largest.is_some_and(passes_above)))
 }
 
 /// Whether the check fails on a word that a stand-in or an attacker's contract has just returned.

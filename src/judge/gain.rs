@@ -285,7 +285,8 @@ pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness
     .then(|| Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from))
 }
 
-/// Whether a deposit has a second number, which may limit its slippage.
+/// Whether a deposit has a second number, which may limit its slippage. One that repeats its ether does not.
 fn has_limit(table: &CallTable, deposit: &Transaction) -> bool {
-    numbers(table, deposit).len() + usize::from(!deposit.value.is_zero()) > 1
+    let numbers = numbers(table, deposit);
+    numbers.len() > 1 || !deposit.value.is_zero() && numbers.iter().any(|it| it.1 != deposit.value)
 }
