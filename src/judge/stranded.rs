@@ -1,56 +1,75 @@
-//! Solvency: a call passes on a part of its ether, and no code can ever send the rest.
+//! Solvency: a call passes on a part of its ether or tokens, and no code can ever send the rest.
 
 use crate::{
     attack::{
         Lab,
-        effects::{dust, is_plain},
+        effects::{dust, is_plain, spent},
     },
-    code::{BlockId, ProgramId},
+    code::{BlockId, ProgramId, Stage},
+    evm::{
+        CallKind,
+        selectors::{TRANSFER, TRANSFER_FROM},
+    },
     experiment::{
         Asset,
         Intervention::{self, Repeat},
-        Law, Override, Run, Scenario, Term, magnitude,
+        Law, Override, Query, Run, Scenario, Term, magnitude,
     },
     input::{CallId, InstanceId, Transaction},
     lookahead::Lookahead,
     witness::Witness,
 };
+use alloy_primitives::Address;
 
 /// The repetitions of a payment in which a pot would have been paid out. Heuristic.
 const REPETITIONS: usize = 8;
 
-/// Each payment leaves as much behind, whatever the contract holds. The last call runs every instruction that can send ether in its
+/// Each payment leaves as much behind, whatever the contract holds. The last call runs every instruction that can send the asset in its
 /// function, and no other function reaches one.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, last) = (&lab.harness.calls, run.last());
     let (call, contract) = (&last.transaction, table.main().address);
-    let kept = last.after.balance(contract).checked_sub(last.before.balance(contract))?;
-    (kept > dust(call.value) && kept < call.value && call.call.target == InstanceId::MAIN && is_plain(table, call))
-        .then_some(())?;
-    let richer = Intervention::Override(0, Override::Fund(Asset::Ether, contract, call.value << 8));
+    (call.call.target == InstanceId::MAIN && is_plain(table, call)).then_some(())?;
+    let ledger = lab.runner.ledger(last);
+    let (asset, paid) = spent(ledger, call.sender)?;
+    let kept = magnitude(Some(ledger.change(asset, contract)).filter(|it| it.is_positive())?);
+    (kept > dust(paid) && kept < paid).then_some(())?;
+    let (after, before) = match asset {
+        Asset::Ether => (Term::Ether(contract), Term::Number(last.before.balance(contract))),
+        Asset::Erc20(token) if token != contract && only_transfers(run, contract) => {
+            let held =
+                Query { contract: token, signature: "balanceOf(address)", arguments: vec![Term::Account(contract)] };
+            (Term::After(held.clone()), Term::Before(held))
+        }
+        _ => return None,
+    };
+    let richer = Intervention::Override(0, Override::Fund(asset, contract, paid << 8));
     let again = lab.success(&last.scenario(), &[Repeat(0..1, REPETITIONS), richer])?;
-    again
-        .records
-        .iter()
-        .all(|it| magnitude(lab.runner.ledger(it).change(Asset::Ether, contract)) == kept)
-        .then_some(())?;
+    again.records.iter().all(|it| magnitude(lab.runner.ledger(it).change(asset, contract)) == kept).then_some(())?;
 
     let visited = lab.runner.executor.observation().blocks.clone();
     let mut lookahead = Lookahead::new(lab.harness.programs.clone(), []);
+    let senders = if asset == Asset::Ether { Lookahead::ether_senders } else { Lookahead::token_senders };
+    // A constructor may have approved a spender.
+    let constructor = lab.harness.programs.id(lab.harness.contract, Stage::Creation);
+    (asset == Asset::Ether || senders(&mut lookahead, constructor, BlockId(0))?.is_empty()).then_some(())?;
     for function in table.main().interface.state_changing().iter().copied().map(CallId::main) {
         let (program, block) = entry(lab, run, function)?;
         let is_known = |it: &BlockId| {
             function == call.call && visited.iter().any(|seen| (seen.program, seen.block) == (program, *it))
         };
-        lookahead.ether_senders(program, block)?.iter().all(is_known).then_some(())?;
+        senders(&mut lookahead, program, block)?.iter().all(is_known).then_some(())?;
     }
-    let [kept, paid] = [kept, call.value].map(|it| Asset::Ether.text(lab.harness, it));
+    let law = Law::AtMost(after, Term::Sum(vec![before, Term::Number(dust(paid))]));
+    let [kept, paid] = [kept, paid].map(|it| asset.text(lab.harness, it));
     let loss = format!("Of {paid}, {kept} stay in the contract, and no function can send them.");
-    let law = Law::AtMost(
-        Term::Ether(contract),
-        Term::Number(last.before.balance(contract).saturating_add(dust(call.value))),
-    );
     Some(Witness::new(scenario.clone(), law, "a part of each payment is locked", loss, "Pass on or refund all of it."))
+}
+
+/// Whether the contract changes other accounts only by transfers. Any other call may let them take the tokens later.
+fn only_transfers(run: &Run, contract: Address) -> bool {
+    let mut calls = run.calls.iter().filter(|it| it.caller == contract && it.kind != CallKind::Static);
+    calls.all(|it| [TRANSFER, TRANSFER_FROM].iter().any(|selector| it.input.starts_with(selector)))
 }
 
 /// The block at which the dispatcher enters a function. `None` for a fallback.

@@ -211,6 +211,11 @@ impl Lookahead {
         self.graph(program).leaving(block, Beyond::Ether)
     }
 
+    /// The same for tokens.
+    pub(crate) fn token_senders(&mut self, program: ProgramId, block: BlockId) -> Option<Vec<BlockId>> {
+        self.graph(program).leaving(block, Beyond::Tokens)
+    }
+
     /// The distance from a block to a target in its program, or to a call that leads to one, in edges of the control-flow
     /// graph. The largest number if it is unknown, `None` if there is no way, which is a proof as far as this frame goes.
     pub fn blocks_to_target(&mut self, program: ProgramId, block: BlockId) -> Option<u32> {

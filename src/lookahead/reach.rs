@@ -5,7 +5,7 @@ use super::calls::Callee;
 use crate::code::BlockId;
 
 /// The number of ways out of a program.
-const BEYOND: usize = 4;
+const BEYOND: usize = 5;
 
 /// Blocks of one program, and ways out of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,6 +25,8 @@ pub(super) enum Beyond {
     Anything,
     /// Ether that is sent, or may be by other code that is run in the same account.
     Ether,
+    /// A call or a creation that may change another account, and so move tokens.
+    Tokens,
 }
 
 impl Reach {

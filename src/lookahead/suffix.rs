@@ -148,6 +148,9 @@ impl<'a> ForwardAnalysis<'a> {
                     if may_send_ether(self.words, &state, byte) {
                         beyond.add_beyond(Beyond::Ether);
                     }
+                    if byte != opcode::STATICCALL {
+                        beyond.add_beyond(Beyond::Tokens);
+                    }
                     match call(self.words, &mut state, byte, None) {
                         Some(callee) => beyond.add_call(callee),
                         None => break Departure::End,
