@@ -1,23 +1,31 @@
 //! Calls each function that takes a signature in the planned world with a signer as its owner. Among random setups, that one is
-//! rarely picked and soon replaced.
+//! rarely picked and soon replaced. A call that gets past `ecrecover` and then reverts often asks for more than the contract has, so it is
+//! repeated with each number at zero. The oracle then attacks it with real amounts.
 
 use super::stage::Stage;
 use crate::{
+    attack::{calls::with_word, effects::is_user},
     corpus::State,
     evm::Executor,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
-    input::{CallId, takes_signature},
+    input::{CallId, Type, takes_signature},
     search::KeepState,
     world::World,
 };
-use std::sync::Arc;
+use alloy_primitives::U256;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The calls of each function. Heuristic.
 const CALLS: usize = 48;
+/// The numbers of a call that are tried at zero. Heuristic.
+const MAX_NUMBERS: usize = 4;
+/// The successful calls of each function that no oracle skips. Heuristic.
+const JUDGED: u32 = 3;
 
 pub(super) struct Sign {
     left: Vec<CallId>,
     root: Option<Arc<State>>,
+    successes: BTreeMap<CallId, u32>,
 }
 
 impl Sign {
@@ -26,7 +34,7 @@ impl Sign {
         let functions =
             table.of_main(table.state_changing()).iter().filter(|_| table.signs && !harness.has_fixed_setup());
         let signed = Vec::from_iter(functions.copied().filter(|it| takes_signature(&table.function(*it).inputs)));
-        Self { left: signed.repeat(CALLS), root: None }
+        Self { left: signed.repeat(CALLS), root: None, successes: BTreeMap::new() }
     }
 }
 
@@ -43,6 +51,22 @@ impl Stage for Sign {
         });
         let Some(root) = &self.root else { return self.left.clear() };
         let transaction = cx.generator.transaction(&mut cx.rng, call);
-        cx.execute(executor, root, transaction, KeepState::IfNewPath, budget);
+        let (table, successes) = (cx.session.harness.calls.clone(), self.successes.entry(call).or_default());
+        let is_wanted = is_user(transaction.sender) && *successes < JUDGED;
+        let numbers = transaction
+            .words(&table)
+            .into_iter()
+            .filter(|(field, _)| matches!(field.leaf(table.function(call)), Some(Type::Uint(9..))));
+        let emptied =
+            numbers.take(MAX_NUMBERS).filter_map(|(field, _)| with_word(&table, &transaction, &field, U256::ZERO));
+        cx.sampling.takes_all = is_wanted;
+        for (tried, attempt) in std::iter::once(transaction.clone()).chain(emptied).enumerate() {
+            let succeeded = cx.execute(executor, root, attempt, KeepState::IfNewPath, budget).succeeded;
+            *successes += u32::from(succeeded && is_wanted);
+            if succeeded || !is_wanted || budget.is_spent() || tried == 0 && !executor.recovered() {
+                break;
+            }
+        }
+        cx.sampling.takes_all = false;
     }
 }
