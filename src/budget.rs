@@ -104,12 +104,29 @@ pub(crate) fn spend(blocks: u64) -> bool {
         let used = budget.used;
         budget.others.take_if(|(at, _)| used >= *at)
     });
-    if let Some((at, mut others)) = due {
-        let suspended = Restore(CURRENT.take());
-        others();
-        drop(suspended);
-        CURRENT.with_borrow_mut(|budget| budget.others = Some((at + YIELD_INTERVAL, others)));
+    if let Some((at, others)) = due {
+        run_others(others, at + YIELD_INTERVAL);
     }
+    is_exhausted()
+}
+
+/// Runs other tasks while this one waits.
+pub(crate) fn yield_now() {
+    if let Some((at, others)) = CURRENT.with_borrow_mut(|budget| budget.others.take()) {
+        run_others(others, at);
+    }
+}
+
+fn run_others(mut others: Box<dyn FnMut()>, next: u64) {
+    let suspended = Restore(CURRENT.take());
+    others();
+    drop(suspended);
+    CURRENT.with_borrow_mut(|budget| budget.others = Some((next, others)));
+}
+
+/// Whether work that waits has to stop.
+pub(crate) fn is_over() -> bool {
+    CURRENT.with_borrow_mut(Budget::poll_stop);
     is_exhausted()
 }
 

@@ -11,6 +11,8 @@ pub mod diff;
 pub mod evm;
 mod experiment;
 pub mod finding;
+#[doc(hidden)]
+pub mod fork;
 pub mod fuzz;
 pub mod harness;
 pub mod input;

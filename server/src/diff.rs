@@ -3,6 +3,7 @@
 use crate::{
     baseline::{self, Baseline, first_error, without_via_ir},
     deadline::Deadline,
+    fork_arguments::ForkArguments,
     output,
     roots::{given_file, project_name},
     seed::any_seed,
@@ -72,6 +73,8 @@ pub(crate) struct Arguments {
     /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
+    #[command(flatten)]
+    fork: ForkArguments,
     /// Write the result in this format
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
@@ -90,6 +93,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let mut project = without_via_ir(&trust::open(&arguments.path, arguments.trust)?);
     // The fuzzers only supply sequences.
     let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
+    arguments.fork.configure(&mut project);
     project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
     trust::tell_warnings(&project);
     let configured = || DiffSettings::default().over_file(&project.root.join(CONFIG_FILE)).base;

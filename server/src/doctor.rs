@@ -1,13 +1,15 @@
 //! `bellwether doctor`: whether all is there that Bellwether needs, here and in a project. It looks, and asks programs on PATH for their
-//! versions; it compiles, fetches and fuzzes nothing, and executes nothing of the project.
+//! versions; with `--trust` it asks the project's nodes for a block. It compiles and fuzzes nothing, and executes nothing of the project.
 
 mod cache;
 mod check;
 mod compilers;
 mod editors;
+mod forks;
 mod program;
 mod project;
 
+use crate::fork_arguments::ForkArguments;
 use crate::output::{self, Format};
 use anyhow::Result;
 use bellwether::report::counted;
@@ -26,6 +28,8 @@ pub(crate) struct Arguments {
     /// Check the project as trusted, like `bellwether fuzz --trust`
     #[arg(long)]
     trust: bool,
+    #[command(flatten)]
+    fork: ForkArguments,
     /// Print the checks in this format
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
@@ -38,10 +42,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let programs = Programs::outside_of(root.filter(|_| !arguments.trust));
     let mut checks = vec![Check::ok("bellwether", format!("version {}", env!("CARGO_PKG_VERSION")))];
     match project {
-        Ok(project) => {
+        Ok(mut project) => {
+            arguments.fork.configure(&mut project);
             let project = project::checks(project, arguments.trust, &mut checks);
             compilers::checks(&project, arguments.trust, &programs, &mut checks);
             cache::checks(&project, &mut checks);
+            forks::checks(&project, arguments.trust, &mut checks);
         }
         Err(error) => checks.push(Check::problem("project", error.to_string(), "correct it, or name another folder")),
     }

@@ -124,6 +124,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         joined.leave();
         report.exchange = Some(joined.counts());
     }
+    let forks = bellwether::fork::usage();
+    forks.iter().for_each(|usage| output::note(&format!("note: {usage}")));
+    if forks.is_empty() && arguments.fork.has_url() {
+        output::note(
+            "warning: nothing ran on the fork; `--fork-url` applies to tests, harnesses and the contracts that they deploy",
+        );
+    }
     write(arguments, &report)?;
     Ok(exit_code(&report))
 }

@@ -9,6 +9,7 @@ mod diff;
 mod doctor;
 mod exchange;
 mod fleet;
+mod fork_arguments;
 mod fuzz;
 mod lsp;
 mod output;

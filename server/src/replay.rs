@@ -1,6 +1,6 @@
 //! `bellwether replay` and `bellwether test`: what a saved finding is good for.
 
-use crate::{baseline::Committed, output, trust, user_file};
+use crate::{baseline::Committed, fork_arguments::ForkArguments, output, trust, user_file};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether::{
     code::{Programs, predecessor},
@@ -10,6 +10,7 @@ use bellwether::{
         FileChange, Finding, FindingError, LAST_COMMIT, LayoutChecks, RegressionError, Saved, TestFiles, Verified,
         describe, last_violations, regression_path, trace, upgrade_findings,
     },
+    fork::with_missing_state,
     harness::Harness,
     input::Sequence,
     oracle::{self, OracleSet},
@@ -37,6 +38,8 @@ pub(crate) struct Arguments {
     /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
+    #[command(flatten)]
+    fork: ForkArguments,
 }
 
 /// Options of `bellwether test`.
@@ -54,11 +57,13 @@ pub(crate) struct TestArguments {
     /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
+    #[command(flatten)]
+    fork: ForkArguments,
 }
 
 /// Runs a saved finding again.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    let replayed = Replayed::of(&arguments.file, arguments.project.as_deref(), arguments.trust)?;
+    let replayed = Replayed::of(&arguments.file, arguments.project.as_deref(), arguments.trust, &arguments.fork)?;
     match &replayed.finding {
         Some(finding) => {
             output::line(&format!("still fails: {}:{}: {}", finding.file, finding.lines.line, finding.message));
@@ -90,9 +95,18 @@ struct Replayed {
 }
 
 impl Replayed {
-    fn of(file: &Path, project: Option<&Path>, trusted: bool) -> Result<Self> {
+    fn of(file: &Path, project: Option<&Path>, trusted: bool, fork: &ForkArguments) -> Result<Self> {
         let saved = read(file)?;
-        let project = project_of(&saved, file, project, trusted)?;
+        let mut project = project_of(&saved, file, project, trusted)?;
+        fork.configure(&mut project);
+        let (replayed, missing) = with_missing_state(|| Self::on(project, saved, file, trusted));
+        match (replayed?, missing) {
+            (Self { finding: None, .. }, Some(why)) => bail!("{} was not replayed: {why}", file.display()),
+            (replayed, _) => Ok(replayed),
+        }
+    }
+
+    fn on(project: Project, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
         trust::tell_warnings(&project);
         let cache = cache_folder(&project);
         let build = Arc::new(Compiler::new(&cache, &project.root, trusted).build(&project));
@@ -202,7 +216,7 @@ fn project_of(saved: &Saved, file: &Path, given: Option<&Path>, trusted: bool) -
 pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
     let named = &arguments.file;
     if !named.is_dir() {
-        let replayed = Replayed::of(named, arguments.project.as_deref(), arguments.trust)?;
+        let replayed = Replayed::of(named, arguments.project.as_deref(), arguments.trust, &arguments.fork)?;
         let Some(finding) = &replayed.finding else {
             bail!("{}: the finding no longer fails, so there is nothing to write a test for", named.display());
         };
@@ -218,15 +232,16 @@ pub(crate) fn write_test(arguments: &TestArguments) -> Result<ExitCode> {
     }
     let mut failed = false;
     for file in files {
-        let written = Replayed::of(&file, arguments.project.as_deref(), arguments.trust).and_then(|replayed| {
-            let Some(finding) = &replayed.finding else {
-                output::line(&format!("{}: the finding no longer fails, so no test is written", file.display()));
-                return Ok(());
-            };
-            let name = regression_path(finding, &replayed.project);
-            let out = arguments.out.as_ref().map(|folder| folder.join(name.file_name().unwrap_or_default()));
-            write_test_of(finding, &replayed.project, out.as_deref(), arguments.trust)
-        });
+        let written =
+            Replayed::of(&file, arguments.project.as_deref(), arguments.trust, &arguments.fork).and_then(|replayed| {
+                let Some(finding) = &replayed.finding else {
+                    output::line(&format!("{}: the finding no longer fails, so no test is written", file.display()));
+                    return Ok(());
+                };
+                let name = regression_path(finding, &replayed.project);
+                let out = arguments.out.as_ref().map(|folder| folder.join(name.file_name().unwrap_or_default()));
+                write_test_of(finding, &replayed.project, out.as_deref(), arguments.trust)
+            });
         if let Err(error) = written {
             output::error(&error);
             failed = true;

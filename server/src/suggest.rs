@@ -2,6 +2,7 @@
 
 use crate::{
     baseline::first_error,
+    fork_arguments::ForkArguments,
     output::{self, Format},
     roots::given_file,
     seed::any_seed,
@@ -52,6 +53,8 @@ pub(crate) struct Arguments {
     /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long)]
     trust: bool,
+    #[command(flatten)]
+    fork: ForkArguments,
     /// Write the result in this format
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
@@ -91,6 +94,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 
 fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &Arc<AtomicBool>) -> Result<Suggestions> {
     let mut project = trust::open(&arguments.path, arguments.trust)?;
+    arguments.fork.configure(&mut project);
     project.configure(Config { solc: arguments.solc.clone(), ..Config::default() });
     trust::tell_warnings(&project);
     let file = given_file(&arguments.path, &project)?;

@@ -44,6 +44,8 @@ pub struct Compiler {
     pub(super) toolchain: ProjectToolchain,
     pub(super) trusted: bool,
     pub(super) cache: Cache,
+    /// The folder that all projects share.
+    cache_folder: PathBuf,
     pub(super) failures: Failures,
     assembler: Assembler,
     stages: StageReporter,
@@ -70,6 +72,7 @@ impl Compiler {
             toolchain: toolchain.of_project(cache.join(PACKAGES), folders, trusted),
             trusted,
             cache: Cache::new(&project_folder(cache, root)),
+            cache_folder: cache.to_owned(),
             failures: Failures::default(),
             assembler: Assembler::default(),
             stages: StageReporter::default(),
@@ -229,7 +232,8 @@ impl Compiler {
             compiled,
         };
         let (build, annotations) = self.assembler.assemble(project, graph, parts);
-        build.with(project.tool_settings(self.trusted), annotations)
+        let tools = project.with_forks(project.tool_settings(self.trusted), self.trusted, &self.cache_folder);
+        build.with(tools, annotations)
     }
 
     /// The files that have a compiler, by the one that they try next.

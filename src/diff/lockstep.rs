@@ -198,6 +198,11 @@ impl<'a> Lockstep<'a> {
     fn step(&mut self, action: Action<'_>, states: &[Snapshot; 2], realigns: bool) -> Step {
         let call = self.harness.call(action, states[1].moment());
         let sides = [0, 1].map(|side| self.effects(side, &states[side], &call));
+        if let Some(void) = sides.iter().find(|side| side.outcome.is_void()) {
+            self.tally.notes.insert(format!("some calls were {}", void.outcome.told(|_| None)));
+            let (edits, kinds, branches) = Default::default();
+            return Step { call, sides, edits, kinds, branches, path: 0, next: None };
+        }
         let observations = self.executors.each_ref().map(Executor::observation);
         let mut edits = self.builds.touched(observations[1], &mut self.tally.reached);
         let runs_baseline = observations[0].blocks.iter().any(|it| self.builds.baseline.is_old_code(it.program));

@@ -10,6 +10,10 @@ use revm::{bytecode::Bytecode, state::AccountInfo};
 pub struct AccountState {
     pub(super) info: AccountInfo,
     pub(super) storage: SharedMap<U256, U256>,
+    /// Whether the slots that `storage` lacks are those of the selected fork. Then it holds zeros too.
+    pub(super) is_forked: bool,
+    /// Whether the world gave it its balance or code, so that it is on every fork.
+    pub(super) is_preset: bool,
 }
 
 impl AccountState {
@@ -21,7 +25,7 @@ impl AccountState {
 
     /// A copy to be changed.
     pub(super) fn share(&self) -> Self {
-        Self { info: self.info.clone(), storage: self.storage.share() }
+        Self { info: self.info.clone(), storage: self.storage.share(), ..*self }
     }
 
     /// The approximate number of bytes that this holds and `other` does not.

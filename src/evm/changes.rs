@@ -52,6 +52,8 @@ pub(crate) struct ReadSet {
     accounts: HashSet<Address>,
     pub(crate) reads_balances: bool,
     pub(crate) reads_block: bool,
+    /// Then the journal lacks the earlier reads.
+    pub(super) changes_fork: bool,
 }
 
 impl ReadSet {
@@ -78,6 +80,7 @@ impl ReadSet {
     pub(crate) fn is_affected_by(&self, changes: &Changes) -> bool {
         let has_any = |accounts: &[Address]| accounts.iter().any(|account| self.has_account(*account));
         changes.cheats
+            || self.changes_fork
             || self.is_full()
             || self.reads_block && changes.block
             || self.reads_balances && has_any(&changes.balances)

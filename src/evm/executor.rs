@@ -23,6 +23,7 @@ use crate::{
     budget,
     code::{ProgramId, Programs},
     compile::ContractId,
+    fork::{Missing, RemoteBlock, reads},
 };
 use alloy_primitives::{Address, Bytes, TxKind, U256};
 use foundry_compilers::artifacts::EvmVersion;
@@ -100,6 +101,8 @@ pub struct Executor {
     constructor_gas: Option<u64>,
     /// The hard fork for states that do not name one.
     spec: SpecId,
+    /// The fork that the last call had selected when it failed.
+    abandoned_fork: Option<Arc<RemoteBlock>>,
 }
 
 impl std::fmt::Debug for Executor {
@@ -123,8 +126,13 @@ impl Executor {
         let spec = spec(version);
         let machine: Context<BlockEnv, TxEnv, CfgEnv, Snapshot> = Context::new(Snapshot::empty(START), spec);
         let checker = Checker::of(programs.annotations()).filter(|_| instruments);
-        let mut machine: Machine =
-            machine.with_chain(Hooks { recorder: Recorder::new(programs), cheats: None, checker, credit: 0 });
+        let mut machine: Machine = machine.with_chain(Hooks {
+            recorder: Recorder::new(programs),
+            cheats: None,
+            checker,
+            credit: 0,
+            replaced: None,
+        });
         machine.cfg.disable_nonce_check = true;
         machine.cfg.disable_base_fee = true;
         machine.cfg.disable_block_gas_limit = true;
@@ -163,6 +171,7 @@ impl Executor {
             call_gas: CALL_GAS,
             constructor_gas: None,
             spec,
+            abandoned_fork: None,
         }
     }
 
@@ -335,7 +344,7 @@ impl Executor {
         let (CallTarget::Account(_, data) | CallTarget::Create(_, data)) = &call.target;
         self.evm.signatures = if has_placeholder(data) { Signatures::capturing() } else { Signatures::default() };
         let outcome = self.transact(state, call, data.clone(), gas);
-        let Some(signed) = self.evm.signatures.sign(data) else { return outcome };
+        let Some(signed) = self.evm.signatures.sign(data).filter(|_| !outcome.is_void()) else { return outcome };
         let shadow = self.evm.shadow.take();
         let outcome = self.transact(state, call, signed.into(), gas);
         self.evm.shadow = shadow;
@@ -344,6 +353,33 @@ impl Executor {
 
     fn transact(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {
         budget::spend(TRANSACTION_BLOCKS + data.len() as u64 / BYTES_PER_BLOCK);
+        let outcome = reads::transaction(|| self.execute(state, call, data, call_gas));
+        // A run that the budget halted has no outcome.
+        budget::check();
+        let outcome = outcome.unwrap_or_else(|missing| self.discard(state, &missing));
+        let ctx = &mut self.evm.inner.ctx;
+        self.abandoned_fork = None;
+        if let Some(before) = ctx.chain.replaced.take_if(|_| !self.succeeded) {
+            self.abandoned_fork = ctx.journaled_state.database.forked_block().cloned();
+            ctx.journaled_state.state.clear();
+            ctx.journaled_state.database = before;
+        } else if ctx.chain.replaced.is_some() {
+            // The journal has only the changes since then.
+            self.after();
+        }
+        outcome
+    }
+
+    /// Forgets a call that needed missing state of a fork, so that nothing is concluded from it.
+    fn discard(&mut self, state: &Snapshot, missing: &Missing) -> Outcome {
+        let hooks = &mut self.evm.inner.ctx.chain;
+        hooks.recorder.begin();
+        hooks.checker.iter_mut().for_each(|checker| checker.begin());
+        (hooks.replaced, self.succeeded) = (Some(state.clone()), false);
+        Outcome::failed(Status::Refused, missing.to_string().into_bytes().into(), 0)
+    }
+
+    fn execute(&mut self, state: &Snapshot, call: &Call, data: Bytes, call_gas: u64) -> Outcome {
         let chain = state.chain();
         self.evm.set_spec(chain.and_then(|chain| chain.evm_version).map_or(self.spec, spec));
 
@@ -356,16 +392,11 @@ impl Executor {
         // Drops what the last call left uncommitted.
         let _ = ctx.journaled_state.finalize();
         ctx.chain.recorder.scripted = scripted.map(|scripted| scripted.account);
+        ctx.chain.replaced = None;
         ctx.chain.recorder.begin();
         ctx.chain.checker.iter_mut().for_each(|checker| checker.begin());
         (self.call, self.after) = (Some(call.clone()), OnceCell::new());
-        ctx.block.timestamp = U256::from(call.moment.timestamp);
-        ctx.block.number = U256::from(call.moment.number);
-        // Before Paris the same instruction reads the difficulty.
-        ctx.block.difficulty = call.moment.prevrandao;
-        ctx.block.prevrandao = Some(call.moment.prevrandao.into());
-        ctx.block.basefee = call.moment.base_fee;
-        ctx.block.beneficiary = call.moment.coinbase;
+        cheatcodes::set_block(&mut ctx.block, call.moment);
         let (kind, gas_limit) = match &call.target {
             CallTarget::Account(address, _) => (TxKind::Call(*address), call_gas),
             CallTarget::Create(address, _) => {
@@ -379,8 +410,6 @@ impl Executor {
         let (CallTarget::Account(target, _) | CallTarget::Create(target, _)) = call.target;
         cheatcodes::begin(ctx, target);
         let result = MainnetHandler::<_, Error, _>::default().run(&mut self.evm);
-        // A run that the budget halted has no outcome.
-        budget::check();
         self.succeeded = matches!(result, Ok(ExecutionResult::Success { .. }));
         match result {
             Ok(ExecutionResult::Success { gas, output, logs, .. }) => Outcome {
@@ -449,18 +478,31 @@ impl Executor {
         let (machine, before) = (&self.evm.inner.ctx, self.before());
         let cheats = machine.chain.cheats.as_deref().filter(|_| self.succeeded);
         let moment = cheats.map(|_| cheatcodes::moment(machine)).or(self.call.as_ref().map(|call| call.moment));
-        let keeps_other = cheats.is_some_and(|cheats| !before.has_cheats(cheats.kept().as_ref()));
-        Changes::of(before, &machine.journaled_state.state, moment != Some(before.moment()), keeps_other)
+        let keeps_other =
+            machine.chain.replaced.is_some() || cheats.is_some_and(|cheats| !before.has_cheats(cheats.kept().as_ref()));
+        Changes::of(
+            &machine.journaled_state.database,
+            &machine.journaled_state.state,
+            moment != Some(before.moment()),
+            keeps_other,
+        )
     }
 
     /// Adds the accounts and slots that the last call loaded. It must not be committed yet.
     pub(crate) fn add_reads(&self, reads: &mut ReadSet) {
+        reads.changes_fork |= self.evm.inner.ctx.chain.replaced.is_some();
         reads.add(&self.evm.inner.ctx.journaled_state.state);
     }
 
     /// The state before the last call.
     pub fn before(&self) -> &Snapshot {
-        &self.evm.inner.ctx.journaled_state.database
+        let machine = &self.evm.inner.ctx;
+        machine.chain.replaced.as_ref().unwrap_or(&machine.journaled_state.database)
+    }
+
+    /// The block of the fork on which the last call ended.
+    pub(crate) fn forked_block(&self) -> Option<&Arc<RemoteBlock>> {
+        self.abandoned_fork.as_ref().or(self.evm.inner.ctx.journaled_state.database.forked_block())
     }
 
     /// The number of calls that it ran.
@@ -475,7 +517,7 @@ impl Executor {
 
     /// The state after the last call, which made these changes. A call that fails takes back what its cheatcodes did.
     fn with(&self, changes: EvmState) -> Snapshot {
-        let (machine, before) = (&self.evm.inner.ctx, self.before());
+        let (machine, before) = (&self.evm.inner.ctx, &self.evm.inner.ctx.journaled_state.database);
         let keys = machine.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref());
         let paths = keys.map(|keys| keys.paths(&changes, |slot| before.mapping_path(slot).is_some()));
         let after = match machine.chain.cheats.as_deref().filter(|_| self.succeeded) {

@@ -19,6 +19,8 @@ pub(super) struct Hooks {
     pub(super) checker: Option<Box<Checker>>,
     /// The blocks that may run before the budget is drawn on again. It stays 0 once the budget has run out, so that every frame halts.
     pub(super) credit: u16,
+    /// The state that the transaction began on, if a fork cheatcode has replaced it.
+    pub(super) replaced: Option<Snapshot>,
 }
 
 impl Hooks {

@@ -15,6 +15,7 @@ mod creation;
 mod decide;
 mod edge;
 mod executor;
+mod forks;
 pub(crate) mod formula;
 mod frame;
 mod hash_cache;
@@ -47,6 +48,7 @@ pub(crate) use block_set::BlockSet;
 pub(crate) use call_tree::Constructor;
 pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};
 pub(crate) use changes::{Changes, ReadSet};
+pub(crate) use cheatcodes::with_secrets as cheatcode_with_secrets;
 pub use cheatcodes::{
     CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, Support, all as cheatcodes, document as cheatcode_document,
     interface as cheatcode_interface,

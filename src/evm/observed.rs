@@ -255,6 +255,11 @@ impl EvmTr for Observed {
     }
 
     fn frame_run(&mut self) -> Result<FrameInitOrResult<Self::Frame>, ContextError<Infallible>> {
+        if self.inner.ctx.chain.replaced.is_some() {
+            // A change of fork has emptied the journal, where revm expects the account of a running frame.
+            let account = self.inner.frame_stack.get().interpreter.input.target_address;
+            let Ok(_) = self.inner.ctx.journaled_state.load_account(account);
+        }
         let action = if self.inner.ctx.chain.checker.is_some() { self.interpret_annotated() } else { self.interpret() };
         let (machine, frame) = (&mut self.inner.ctx, self.inner.frame_stack.get());
         let next = frame.process_next_action::<_, ContextError<Infallible>>(machine, action)?;

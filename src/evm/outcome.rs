@@ -20,7 +20,7 @@ pub enum Status {
     Revert,
     /// It consumed all its gas: INVALID, a bad jump, or out of gas.
     Halt(HaltReason),
-    /// It could not start: the sender cannot pay.
+    /// It did not run: the sender cannot pay, or state of a fork is missing.
     Refused,
 }
 
@@ -43,6 +43,11 @@ impl Outcome {
     /// Whether a test gave it up: an assumption does not hold, or the test skips itself.
     pub fn is_given_up(&self) -> bool {
         self.status == Status::Revert && (self.output.as_ref() == ASSUME || self.output.starts_with(SKIP))
+    }
+
+    /// Whether it needed missing state of a fork. The output is then the reason.
+    pub(crate) fn is_void(&self) -> bool {
+        self.status == Status::Refused && !self.output.is_empty()
     }
 
     /// Whether a test skipped itself.
@@ -88,6 +93,7 @@ impl Outcome {
     pub fn told(&self, error: impl FnOnce([u8; 4]) -> Option<String>) -> String {
         match &self.status {
             Status::Success => "ok".to_owned(),
+            Status::Refused if self.is_void() => format!("not run: {}", String::from_utf8_lossy(&self.output)),
             Status::Refused => "refused: the sender cannot pay".to_owned(),
             Status::Halt(reason) => match reason {
                 HaltReason::InvalidFEOpcode => "invalid".to_owned(),

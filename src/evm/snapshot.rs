@@ -1,12 +1,15 @@
 //! A [`Snapshot`] is the state of a chain at one moment. It is cheap to copy: accounts are shared until one of the copies
 //! changes them.
 
+mod forked;
+
 use super::{
     account_state::AccountState,
     cheats::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
         FAILED_SLOT, SVM_ADDRESS,
     },
+    forks::Forks,
     moment::Moment,
     scripted::Scripted,
     shared_map::SharedMap,
@@ -34,6 +37,8 @@ pub struct Snapshot {
     chain_id: u64,
     /// The paths of the hashed slots that were written, where annotations range over keys.
     mapping_paths: Option<SharedMap<U256, MappingPath>>,
+    /// While one is selected, `accounts` has only those that differ from its chain.
+    forks: Option<Arc<Forks>>,
 }
 
 /// The steps from a slot up to a state variable: each the slot of a mapping or an array, and the key.
@@ -61,6 +66,7 @@ impl Snapshot {
             chain: None,
             chain_id: 1,
             mapping_paths: None,
+            forks: None,
         }
     }
 
@@ -94,39 +100,59 @@ impl Snapshot {
         std::collections::BTreeSet::from_iter(used.map(|(address, _)| *address)).into_iter()
     }
 
+    /// Reads from an account, if it exists here or on the selected fork.
+    fn read<T>(&self, address: Address, read: impl Fn(&AccountInfo) -> T) -> Option<T> {
+        match self.accounts.get(&address) {
+            Some(account) => Some(read(&account.info)),
+            None => self.forked_block()?.account(address, read),
+        }
+    }
+
+    /// A copy of an account, to be changed.
+    fn copy(&self, address: Address) -> AccountState {
+        self.accounts.get(&address).map(|account| account.share()).unwrap_or_else(|| AccountState {
+            info: self.read(address, AccountInfo::clone).unwrap_or_default(),
+            is_forked: self.forked_block().is_some(),
+            ..AccountState::default()
+        })
+    }
+
     pub(crate) fn nonce(&self, address: Address) -> u64 {
-        self.accounts.get(&address).map_or(0, |account| account.info.nonce)
+        self.read(address, |info| info.nonce).unwrap_or(0)
     }
 
     /// Whether an account has code.
     pub fn has_code(&self, address: Address) -> bool {
-        self.accounts.get(&address).is_some_and(|account| !account.info.is_empty_code_hash())
+        self.read(address, AccountInfo::is_empty_code_hash) == Some(false)
     }
 
     /// The code of an account.
     pub fn code(&self, address: Address) -> Bytes {
-        let code = self.accounts.get(&address).and_then(|account| account.info.code.as_ref());
-        code.map(Bytecode::original_bytes).unwrap_or_default()
+        self.read(address, |info| info.code.as_ref().map(Bytecode::original_bytes)).flatten().unwrap_or_default()
     }
 
     /// The hash of the code of an account; that of no code if there is none.
     pub fn code_hash(&self, address: Address) -> B256 {
-        self.accounts.get(&address).map_or(KECCAK256_EMPTY, |account| account.info.code_hash)
+        self.read(address, |info| info.code_hash).unwrap_or(KECCAK256_EMPTY)
     }
 
     /// The balance of an account, in wei.
     pub fn balance(&self, address: Address) -> U256 {
-        self.accounts.get(&address).map_or(U256::ZERO, |account| account.info.balance)
+        self.read(address, |info| info.balance).unwrap_or_default()
     }
 
     /// The value of a storage slot.
     pub fn slot(&self, address: Address, slot: U256) -> U256 {
-        self.accounts.get(&address).and_then(|account| account.storage.get(&slot).copied()).unwrap_or_default()
+        let account = self.accounts.get(&address);
+        account.and_then(|account| account.storage.get(&slot).copied()).unwrap_or_else(|| {
+            let block = self.forked_block().filter(|_| account.is_none_or(|account| account.is_forked));
+            block.map_or(U256::ZERO, |block| block.slot(address, slot))
+        })
     }
 
     /// The words that an account stores, other than zero, in no order.
     pub fn words(&self, address: Address) -> impl Iterator<Item = U256> {
-        self.accounts.get(&address).into_iter().flat_map(|account| account.storage.iter().map(|(_, word)| *word))
+        self.storage_of(address).map(|(_, word)| word).filter(|word| !word.is_zero())
     }
 
     /// The slots of an account with their words, in no order.
@@ -206,13 +232,16 @@ impl Snapshot {
     /// The same with another balance in one account.
     #[must_use]
     pub fn with_balance(&self, address: Address, balance: U256) -> Self {
-        self.with_account(address, |account| account.info.balance = balance)
+        self.with_account(address, |account| (account.info.balance, account.is_preset) = (balance, true))
     }
 
     /// The same with this code in one account.
     #[must_use]
     pub fn with_code(&self, address: Address, code: Bytes) -> Self {
-        self.with_account(address, |account| account.set_code(code.into()))
+        self.with_account(address, |account| {
+            account.set_code(code.into());
+            account.is_preset = true;
+        })
     }
 
     /// The same with the account of a person that is a contract.
@@ -226,7 +255,7 @@ impl Snapshot {
     /// The same with one account changed.
     fn with_account(&self, address: Address, change: impl FnOnce(&mut AccountState)) -> Self {
         let mut accounts = self.accounts.share();
-        let mut account = accounts.get(&address).map_or_else(AccountState::default, |account| account.share());
+        let mut account = self.copy(address);
         change(&mut account);
         accounts.insert(address, Arc::new(account));
         Self {
@@ -237,6 +266,7 @@ impl Snapshot {
             chain: self.chain.clone(),
             chain_id: self.chain_id,
             mapping_paths: self.mapping_paths.clone(),
+            forks: self.forks.clone(),
         }
     }
 
@@ -273,6 +303,7 @@ impl Snapshot {
             .with_balance(chain.test_address, balance)
             .with_balance(DEFAULT_SENDER, balance)
             .with_account(chain.sender, |account| (account.info.balance, account.info.nonce) = (balance, 1))
+            .with_preset(chain.sender)
             .with_chain(chain)
     }
 
@@ -370,17 +401,20 @@ impl Snapshot {
                 continue;
             }
             if change.is_selfdestructed() {
-                accounts.remove(&address);
+                match self.forked_block() {
+                    Some(_) => accounts.insert(address, Arc::default()),
+                    None => accounts.remove(&address),
+                }
                 continue;
             }
-            let mut account = accounts.get(&address).map_or_else(AccountState::default, |account| account.share());
+            let mut account = self.copy(address);
             account.info = change.info;
             if change.status.contains(revm::state::AccountStatus::Created) {
-                account.storage = SharedMap::default();
+                (account.storage, account.is_forked) = (SharedMap::default(), false);
                 new.push(address);
             }
             for (key, slot) in change.storage.iter().filter(|(_, slot)| slot.present_value != slot.original_value) {
-                if slot.present_value.is_zero() {
+                if slot.present_value.is_zero() && !account.is_forked {
                     account.storage.remove(key);
                 } else {
                     account.storage.insert(*key, slot.present_value);
@@ -405,6 +439,7 @@ impl Snapshot {
             chain: self.chain.clone(),
             chain_id: self.chain_id,
             mapping_paths: self.mapping_paths.clone(),
+            forks: self.forks.clone(),
         }
     }
 }
@@ -413,7 +448,7 @@ impl Database for Snapshot {
     type Error = Infallible;
 
     fn basic(&mut self, address: Address) -> Result<Option<AccountInfo>, Infallible> {
-        Ok(self.accounts.get(&address).map(|account| account.info.clone()))
+        Ok(self.read(address, AccountInfo::clone))
     }
 
     fn code_by_hash(&mut self, hash: B256) -> Result<Bytecode, Infallible> {
@@ -426,7 +461,8 @@ impl Database for Snapshot {
     }
 
     fn block_hash(&mut self, number: u64) -> Result<B256, Infallible> {
-        Ok(block_hash(number))
+        let forked = self.forked_block().filter(|block| number <= block.number);
+        Ok(forked.map_or_else(|| block_hash(number), |block| block.block_hash(number)))
     }
 }
 

@@ -38,6 +38,7 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
     sentences.extend(witness.hint.clone());
     let caveats = witness.caveats.iter().filter(|(level, _)| *level == witness.most());
     sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
+    sentences.extend(witness.fork.iter().map(|block| format!("Found on a fork of {block}.")));
     sentences.join(" ")
 }
 

@@ -77,15 +77,19 @@ fn judge_last(
     sequence: &Sequence,
     goes_on: &mut dyn FnMut(u64) -> ControlFlow<()>,
 ) -> Option<Vec<Violation>> {
-    let mut last = Vec::new();
+    let (mut last, mut is_void) = (Vec::new(), false);
     executor.set_instruments(oracles.instruments());
     let end = harness.run_while(executor, sequence, checkpoints, |step| {
+        is_void = step.outcome.is_void();
+        if is_void {
+            return ControlFlow::Break(());
+        }
         if step.left == 0 {
             last = oracles.judge(step.executor, step.outcome);
         }
         goes_on(step.outcome.gas)
     });
-    end.is_continue().then_some(last)
+    (is_void || end.is_continue()).then_some(last)
 }
 
 /// Why no finding is made of a violation.
@@ -160,7 +164,7 @@ fn describe_as_it_is(
     let (mut steps, mut start, mut before) = (0, None, None);
     let (mut passed, mut entered, mut blocks) = (Vec::new(), Vec::new(), BlockSet::default());
     executor.set_instruments(oracles.instruments());
-    let mut summary = Summary::default();
+    let (mut summary, mut is_void, mut fork) = (Summary::default(), false, None);
     let story = tell_each(harness, &sequence, &mut executor, |step, slots, names| {
         summary.record(harness, step, slots, names);
         is_shown |= step.left == 0 && oracles.judge(step.executor, step.outcome).contains(&violation);
@@ -173,16 +177,22 @@ fn describe_as_it_is(
         if step.left == 0 || steps >= sequence.setup.steps().len() {
             blocks.add(&step.executor.observation().blocks);
         }
+        is_void |= step.outcome.is_void();
+        fork = step.executor.forked_block().cloned();
         steps += 1;
         before = Some(step.before.clone());
         passed.push((step.before.clone(), step.after.clone(), step.executor.observation().writes.clone()));
     });
+    if is_void {
+        return Err(Unproven::NotClaimed);
+    }
     if !is_shown {
         return Err(Unproven::NotShown);
     }
     let last = sequence.transactions.last().zip(before.zip(start));
     let last = last.map(|(transaction, (before, start))| LastCall { transaction, before, start });
     let witness = oracles.weigh(&violation, harness, &sequence, last).ok_or(Unproven::NotClaimed)?;
+    let witness = Witness { fork, ..witness };
     let blame = witness.blame.as_ref();
     let faulty = blame
         .zip(witness.sequence.as_ref())

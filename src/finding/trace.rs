@@ -12,6 +12,7 @@ use super::{
 use crate::{
     evm::{
         CHEATCODE_ADDRESS, CallEvent, CallKind, CallNode, CallTree, Observation, Outcome, Preimage, Snapshot, Status,
+        cheatcode_with_secrets,
     },
     harness::{Action, Harness, Step},
     input::{
@@ -223,6 +224,9 @@ impl Teller<'_> {
 
     /// A call inside of another one, with how it ended.
     fn call(&self, node: &CallNode) -> String {
+        if let Some(name) = (node.code == CHEATCODE_ADDRESS).then(|| cheatcode_with_secrets(&node.input)).flatten() {
+            return format!("calls vm.{name}(…) → {}", if node.success { "ok" } else { "revert" });
+        }
         let options = match node.kind {
             CallKind::Call if !node.value.is_zero() => format!("{{value: {}}}", short(&amount(node.value))),
             _ => String::new(),

@@ -14,6 +14,7 @@ use crate::{
     code::Programs,
     compile::Build,
     evm::{Executor, Instruments, Outcome},
+    fork::reads,
     harness::{Harness, HarnessKind},
     input::{CallTable, MadeCalls, Sequence, Transaction},
     judge::caveats,
@@ -157,7 +158,7 @@ impl OracleSet {
         let is_asked = |(_, every_transaction, sampled): &&(&dyn Oracle, bool, Option<usize>)| {
             (failed || *every_transaction) && !sampled.is_some_and(|at| skipped[at])
         };
-        if !self.oracles.iter().any(|oracle| is_asked(&oracle)) {
+        if outcome.is_void() || !self.oracles.iter().any(|oracle| is_asked(&oracle)) {
             return Vec::new();
         }
         let harness = self.harness.as_deref();
@@ -203,12 +204,14 @@ impl OracleSet {
             |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
         let mut trial = Trial::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
         trial.may_search = may_search;
-        let weight = oracle.weigh(violation, &mut trial).filter(|it| {
+        let (weight, missing) = reads::with_last_miss(|| oracle.weigh(violation, &mut trial));
+        let weight = weight.filter(|it| {
             let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
             !has_consent(calls) && (is_stated(violation.oracle) || !calls.iter().any(|it| harness.forces_ether(it)))
         });
         // An experiment that could not run proves nothing. A failed assertion needs no proof.
-        let weight = weight.filter(|_| is_stated(violation.oracle) || !trial.runner.is_exhausted());
+        let weight =
+            weight.filter(|_| is_stated(violation.oracle) || missing.is_none() && !trial.runner.is_exhausted());
         if let Some(weight) = weight
             .as_ref()
             .filter(|it| it.most < Level::Information && trial.witness.blame.is_none() && !trial.runner.is_exhausted())

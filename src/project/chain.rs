@@ -1,6 +1,7 @@
 //! A [`ChainConfig`] describes the chain that a harness runs on: its first block, gas limits and sender. The configuration of
 //! Foundry, Hardhat, Echidna or Medusa fills it in, and the state carries it to the executor.
 
+use crate::fork::{ForkAccess, ForkTarget};
 use alloy_primitives::{Address, U256, address};
 use foundry_compilers::artifacts::EvmVersion;
 use semver::Version;
@@ -58,6 +59,10 @@ pub(crate) struct ChainConfig {
     pub(crate) evm_version: Option<EvmVersion>,
     /// What cheatcodes may read outside the EVM. `None` in an untrusted workspace.
     pub(crate) host: Option<Arc<HostAccess>>,
+    /// The fork that it starts on, whose block replaces the one above.
+    pub(crate) fork: Option<ForkTarget>,
+    /// `None` in an untrusted workspace.
+    pub(crate) fork_access: Option<Arc<ForkAccess>>,
 }
 
 impl ChainConfig {
@@ -88,6 +93,8 @@ impl ChainConfig {
         seed: U256::ZERO,
         evm_version: None,
         host: None,
+        fork: None,
+        fork_access: None,
     };
 
     /// Whether neither the project's settings nor a pinned forge version decide `isolate`.

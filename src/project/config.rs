@@ -11,6 +11,7 @@ use super::{
     choices::{CompilerDiagnostics, ON_TYPE, Run},
     document::{DocumentNode, Value},
     exclude,
+    fork_settings::ForkSettings,
     level::Level,
     nearest::suggestion,
     products::Products,
@@ -46,10 +47,18 @@ impl DiffSettings {
     }
 
     fn read(node: &DocumentNode) -> Self {
-        let settings = Settings::with_levels([]);
-        let mut reading = Reading::new(None, &settings);
-        reading.table(node, "");
-        reading.diff
+        Reading::part(node, |reading| reading.diff)
+    }
+}
+
+impl ForkSettings {
+    /// Reads an editor's settings.
+    pub fn from_json(json: &serde_json::Value) -> Self {
+        Self::read(&DocumentNode::from_json(json))
+    }
+
+    pub(super) fn read(node: &DocumentNode) -> Self {
+        Reading::part(node, |reading| reading.fork)
     }
 }
 
@@ -71,10 +80,7 @@ impl OnType {
     }
 
     fn read(node: &DocumentNode) -> Self {
-        let settings = Settings::with_levels([]);
-        let mut reading = Reading::new(None, &settings);
-        reading.table(node, "");
-        Self(reading.on_type)
+        Self(Reading::part(node, |reading| reading.on_type))
     }
 }
 
@@ -204,6 +210,7 @@ struct Reading<'a> {
     settings: &'a Settings,
     config: Config,
     diff: DiffSettings,
+    fork: ForkSettings,
     on_type: Option<bool>,
     warnings: Vec<ProjectWarning>,
 }
@@ -215,9 +222,18 @@ impl<'a> Reading<'a> {
             settings,
             config: Config::default(),
             diff: DiffSettings::default(),
+            fork: ForkSettings::default(),
             on_type: None,
             warnings: Vec::new(),
         }
+    }
+
+    /// Reads settings that a [`Config`] has no field for.
+    fn part<T>(node: &DocumentNode, part: impl FnOnce(Reading<'_>) -> T) -> T {
+        let settings = Settings::with_levels([]);
+        let mut reading = Reading::new(None, &settings);
+        reading.table(node, "");
+        part(reading)
     }
 
     /// Goes through a table whose keys stand below `prefix` (empty, or ending in a dot).
@@ -334,6 +350,7 @@ impl<'a> Reading<'a> {
             "codeLens" => self.config.code_lens = node.boolean(),
             "diff.enabled" => self.diff.enabled = node.boolean(),
             "diff.base" => self.diff.base = text.map(str::to_owned),
+            _ if key.starts_with("fork.") => self.fork.set(key, node),
             "inlayValues" => self.config.inlay_values = node.boolean(),
             "coverage" => self.config.coverage = node.boolean(),
             "compilerDiagnostics" => {

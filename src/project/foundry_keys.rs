@@ -18,7 +18,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
         Keys::honoured(
             "src test script out cache_path libs include_paths remappings auto_detect_remappings extends solc solc_version
             evm_version optimizer optimizer_runs optimizer_details via_ir additional_compiler_profiles compilation_restrictions
-            fuzz.seed bind_json.out",
+            fuzz.seed bind_json.out rpc_endpoints",
             Kind::Any,
         ),
         Keys::honoured(
@@ -39,6 +39,8 @@ pub(super) const KEYS: KeyTable = KeyTable {
             "fs_permissions",
             Kind::ListOf(&Kind::Checked("like `{ access = \"read\", path = \"data\" }`", |node| permission(node).is_some())),
         ),
+        Keys::honoured("eth_rpc_url", Kind::Text),
+        Keys::honoured("fork_block_number", Kind::U64),
         Keys::honoured("sender block_coinbase", Kind::Address),
         Keys::honoured("initial_balance block_prevrandao", Kind::Uint),
         Keys::honoured(
@@ -48,7 +50,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
         Keys::honoured("gas_limit block_gas_limit", Kind::Checked("a whole number or `\"max\"`", |node| test_chain::gas(node).is_some())),
         Keys::honoured("chain_id chain", Kind::Checked("a chain's number", |node| test_chain::chain_id(node).is_some())),
         Keys::unsupported("ffi", "false", "tests that call `vm.ffi` are not run"),
-        Keys::unsupported("eth_rpc_url fork_block_number", "", "tests run on an empty chain, not on a fork"),
+        Keys::unsupported("eth_rpc_jwt eth_rpc_headers", "", "a node gets only the `auth` of its entry in `rpc_endpoints`"),
         Keys::unsupported("hardfork network", "ethereum", "tests run by Ethereum's rules for `evm_version`"),
         Keys::unsupported("celo optimism tempo monad odyssey", "false", "tests run by Ethereum's rules for `evm_version`"),
         Keys::unsupported("block_difficulty", "0", "`block.difficulty` is `block_prevrandao`"),
@@ -71,8 +73,8 @@ pub(super) const KEYS: KeyTable = KeyTable {
             ignored_error_codes_from ignored_warnings_from snapshots gas_snapshot_emit gas_reports gas_reports_ignore
             gas_reports_include_tests no_match_coverage test_failures_file threads show_progress verbosity live_logs labels
             prompt_timeout disable_block_gas_limit unchecked_cheatcode_artifacts bypass_prevrandao broadcast transaction_timeout
-            script_execution_protection rpc_endpoints rpc_storage_caching no_storage_caching no_rpc_rate_limit
-            eth_rpc_accept_invalid_certs eth_rpc_no_proxy eth_rpc_jwt eth_rpc_timeout eth_rpc_headers eth_rpc_curl etherscan
+            script_execution_protection rpc_storage_caching no_storage_caching no_rpc_rate_limit
+            eth_rpc_accept_invalid_certs eth_rpc_no_proxy eth_rpc_timeout eth_rpc_curl etherscan
             etherscan_api_key fmt lint doc bind_json.include bind_json.exclude dependencies soldeer
             fuzz.runs fuzz.timeout fuzz.max_test_rejects fuzz.dictionary_weight fuzz.include_storage fuzz.include_push_bytes
             fuzz.max_fuzz_dictionary_addresses fuzz.max_fuzz_dictionary_values fuzz.max_fuzz_dictionary_literals

@@ -16,7 +16,7 @@ use std::{
 };
 
 /// Tables that may stand outside of all profiles, and that matter here.
-const SECTIONS: [&str; 5] = ["bind_json", "fuzz", "invariant", "symbolic", "vyper"];
+const SECTIONS: [&str; 6] = ["bind_json", "fuzz", "invariant", "rpc_endpoints", "symbolic", "vyper"];
 
 /// A table with the keys of a profile.
 pub(super) struct Layer {
@@ -145,7 +145,8 @@ fn tables(document: &DocumentNode, profile: &str) -> [DocumentNode; 4] {
 /// forge takes `viaIR`, `via-ir` and `via_ir` for one key.
 fn snake_cased(node: &DocumentNode) -> DocumentNode {
     table(node.entries().iter().map(|(key, value)| {
-        let is_section = SECTIONS.contains(&key.as_str()) && !value.entries().is_empty();
+        // Aliases are names, not keys.
+        let is_section = key != "rpc_endpoints" && SECTIONS.contains(&key.as_str()) && !value.entries().is_empty();
         (
             key.to_snake_case(),
             if is_section { DocumentNode { line: value.line, ..snake_cased(value) } } else { value.clone() },

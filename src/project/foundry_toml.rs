@@ -133,6 +133,11 @@ impl FoundryToml {
         self.layers.find(key).map(|(_, node)| node)
     }
 
+    /// The values of a key in all layers, the strongest first.
+    pub(super) fn all(&self, key: &str) -> impl Iterator<Item = &DocumentNode> {
+        self.layers.layers.iter().filter_map(move |layer| layer.table.at(key))
+    }
+
     pub(super) fn items(&self, key: &str) -> &[DocumentNode] {
         self.get(key).map(DocumentNode::items).unwrap_or_default()
     }

@@ -13,6 +13,7 @@ use super::{
     boundary::Boundary,
     document::{DocumentNode, Value},
     environment::Environment,
+    fork_settings::ForkConfig,
     javascript::{self, COMPUTED, Exported, UnknownKey},
     model::{Layout, Project},
     node,
@@ -107,6 +108,8 @@ fn configure_tests(project: &mut Project, tests: &DocumentNode) {
     };
     project.tools.chain = test_chain::read(by_foundry_key);
     project.tools.chain.origin = tests.get("txOrigin").and_then(DocumentNode::address);
+    project.fork_config = ForkConfig::read(tests.at("forking.url"), tests.at("forking.blockNumber"));
+    tests.at("forking.rpcEndpoints").into_iter().for_each(|table| project.fork_config.add_endpoints(table));
     project.test_config = TestConfig::default().with_values(by_foundry_key);
     project.config.seed = tests.at("fuzz.seed").and_then(DocumentNode::uint).map(|seed| seed.as_limbs()[0]);
     if let Some(host) = &mut project.host {

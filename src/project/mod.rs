@@ -15,6 +15,8 @@ mod error;
 mod evm;
 mod exclude;
 mod files;
+mod fork_settings;
+mod forks;
 mod foundry;
 mod foundry_keys;
 mod foundry_layers;
@@ -74,6 +76,7 @@ pub use self::{
     document::read_any_encoding,
     error::ProjectError,
     exclude::check as check_glob,
+    fork_settings::ForkSettings,
     level::Level,
     model::{CONFIG_FILE, CompilerConfig, FileRole, Layout, Project},
     products::Products,
@@ -262,6 +265,8 @@ impl Project {
             Ok(text) => {
                 let (config, mut warnings) = Config::read_toml(&text, &file, settings);
                 self.warnings.append(&mut warnings);
+                self.fork_settings =
+                    DocumentNode::from_toml(&text).as_ref().map(ForkSettings::read).unwrap_or_default();
                 let config = self.confined(config, &text, file);
                 self.lay_over(config);
             }

@@ -5,6 +5,7 @@ use super::{
     chain::{ChainConfig, HostAccess},
     config::Config,
     environment::Environment,
+    fork_settings::{ForkConfig, ForkSettings},
     profiles::CompilerProfiles,
     solc::SolcChoice,
     stated::PropertyConfigs,
@@ -75,6 +76,8 @@ pub(crate) struct ToolSettings {
     pub(crate) libraries: BTreeMap<(String, String), Address>,
     /// The configurations of Echidna and Medusa.
     pub(crate) crytic: Vec<std::sync::Arc<super::crytic::CryticConfig>>,
+    /// The fork of harnesses that have no configuration.
+    pub(crate) harness_fork: Option<crate::fork::ForkTarget>,
     pub(crate) filter: TestFilter,
     /// `symbolic.enabled`: every `check…` and `prove…` function is a test.
     pub(crate) runs_symbolic_tests: bool,
@@ -121,6 +124,8 @@ pub struct Project {
     pub(crate) tools: ToolSettings,
     /// What tests may read, still without variables; `None` once the project is distrusted.
     pub(super) host: Option<HostAccess>,
+    pub(super) fork_config: ForkConfig,
+    pub(super) fork_settings: ForkSettings,
     pub(super) environment: Environment,
     pub(super) profiles: CompilerProfiles,
     /// Files that are compiled only where they are imported.
@@ -152,6 +157,8 @@ impl Project {
             boundary: Boundary::default(),
             tools: ToolSettings::default(),
             host: Some(HostAccess { root: root.to_owned(), out: root.join("out"), ..HostAccess::default() }),
+            fork_config: ForkConfig::default(),
+            fork_settings: ForkSettings::default(),
             environment: Environment::default(),
             profiles: CompilerProfiles::default(),
             skip: Vec::new(),

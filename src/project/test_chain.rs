@@ -38,13 +38,5 @@ pub(super) fn gas(node: &DocumentNode) -> Option<u64> {
 }
 
 pub(super) fn chain_id(node: &DocumentNode) -> Option<u64> {
-    match node.text() {
-        Some("mainnet") => Some(1),
-        Some("optimism") => Some(10),
-        Some("polygon") => Some(137),
-        Some("base") => Some(8453),
-        Some("arbitrum") => Some(42_161),
-        Some("sepolia") => Some(11_155_111),
-        _ => node.u64(),
-    }
+    node.u64().or_else(|| Some(node.text()?.parse::<alloy_chains::NamedChain>().ok()?.into()))
 }

@@ -33,6 +33,8 @@ pub(crate) struct Witness {
     pub(crate) caveats: Vec<(Level, String)>,
     /// A sentence on a setting that the finding depends on.
     pub(crate) hint: Option<String>,
+    /// The fork that the last call ended on.
+    pub(crate) fork: Option<std::sync::Arc<crate::fork::RemoteBlock>>,
     /// Whether the failing test passes under another version of forge, which the project may well use.
     pub(crate) is_undecided: bool,
     /// Other code that contributes to the bug, each with its role.
@@ -66,6 +68,7 @@ impl Default for Witness {
             level: Level::Error,
             caveats: Vec::new(),
             hint: None,
+            fork: None,
             is_undecided: false,
             related: Vec::new(),
             failing_check: None,

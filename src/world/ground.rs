@@ -13,6 +13,7 @@ use crate::{
         Status, TEST_GAS,
         signatures::{SIGNERS, Signer},
     },
+    fork::Missing,
     input::{CallTable, InstanceId, Setup, Transaction},
     project::{ChainConfig, TestConfig},
 };
@@ -79,6 +80,12 @@ pub enum WorldError {
     },
 }
 
+impl WorldError {
+    pub(super) fn of_fork(missing: Missing) -> Self {
+        Self::Configured { place: "its fork is not available".to_owned(), problem: missing.to_string() }
+    }
+}
+
 /// Where something is, as it follows a sentence.
 fn at(place: &Option<(String, u32)>) -> String {
     place.as_ref().map(|(file, line)| format!(", at {file}:{line}")).unwrap_or_default()
@@ -138,7 +145,7 @@ impl World {
     }
 
     /// The same on another chain than the project's.
-    pub(super) fn of_tests_on(
+    pub(crate) fn of_tests_on(
         chain: &ChainConfig,
         build: &Arc<Build>,
         programs: &Arc<Programs>,
@@ -154,6 +161,7 @@ impl World {
                 world.genesis = world.genesis.with_balance(address, genesis.balance(address));
             }
         }
+        world.genesis = world.genesis.on_configured_fork().map_err(WorldError::of_fork)?;
         world.names.insert(DEFAULT_SENDER, "forge".to_owned());
         let artifacts = BuildArtifacts { build: build.clone(), libraries };
         let allows_internal_reverts = config.allow_internal_expect_revert;
@@ -359,7 +367,7 @@ impl Linker<'_> {
             let outcome = executor.run(state, &call);
             match outcome.status {
                 Status::Success => {
-                    *state = executor.commit();
+                    *state = executor.commit().with_preset(address);
                     self.addresses.insert(key, address);
                 }
                 status => {

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     code::Programs,
     compile::{Build, ContractId},
+    fork::reads,
     project::WorldConfig,
 };
 use std::{
@@ -47,9 +48,9 @@ impl Plans {
         let key = (file.to_owned(), name.to_owned());
         let (before, mut winner) = self.lock().get(&key).cloned().unwrap_or_default();
         let mut tried = TriedWorlds::after(before);
-        let plan = find_plan(build, programs, main, config, &mut tried, &mut winner);
+        let plan = reads::all_ran(|| find_plan(build, programs, main, config, &mut tried, &mut winner));
         self.lock().insert(key, (tried.into_tried(), winner));
-        plan
+        plan.map_err(WorldError::of_fork)?
     }
 
     /// Forgets the worlds of contracts that are not in a build.

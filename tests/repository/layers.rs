@@ -8,10 +8,11 @@ use imports::Imports;
 use std::{collections::BTreeSet, path::Path};
 
 /// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
-const LAYERS: [&str; 26] = [
+const LAYERS: [&str; 27] = [
     "names",
     "tuning",
     "budget",
+    "fork",
     "syntax",
     "project",
     "spec",

@@ -47,6 +47,7 @@ fn something_reads_each_setting() {
     for setting in SETTINGS.iter().filter(|setting| !setting.key.starts_with("oracles.")) {
         let read = match setting.scope {
             _ if setting.key.starts_with("diff.") => format!(".{}", setting.key),
+            _ if setting.key.starts_with("fork.") => snake_case(setting.key).replace("fork_", "self."),
             Scope::Everywhere | Scope::User => format!(".{}", snake_case(setting.key)),
             // The client reads its own by name, without the prefix; the library that it uses reads the trace.
             Scope::Editor if setting.key == "trace.server" => continue,

@@ -1,7 +1,7 @@
 //! What `bellwether fuzz` can be told.
 
 use super::{cost::CostLimit, wanted::Wanted};
-use crate::{exchange::Address, roots::roots, user_file};
+use crate::{exchange::Address, fork_arguments::ForkArguments, roots::roots, user_file};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether::{
     corpus::store::CorpusStore,
@@ -137,6 +137,8 @@ pub(crate) struct Arguments {
     /// Trust the project: allow its `solc` path, its `cache` setting and compilers inside it
     #[arg(long, help_heading = COMPILING)]
     pub(crate) trust: bool,
+    #[command(flatten)]
+    pub(crate) fork: ForkArguments,
 
     /// Write the result in this format
     #[arg(long, value_enum, default_value = "text", help_heading = RESULTS)]
@@ -328,6 +330,7 @@ impl Arguments {
         let include = joined(&project.config.include, &self.include);
         let exclude = joined(&project.config.exclude, &self.exclude);
         project.configure(Config { include, exclude, ..self.config()? });
+        self.fork.configure(project);
         if let Some(file) = &self.harness_config {
             project.use_harness_config(file).map_err(|error| anyhow!("--harness-config {error}"))?;
         }

@@ -343,6 +343,7 @@ impl Projects {
         let rate = paces.iter().map(|pace| pace.per_second).sum();
         let troubles = self.iter().flat_map(|project| project.results().troubles());
         let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(troubles).collect();
+        messages.extend(bellwether::fork::usage().iter().map(ToString::to_string));
         if self.on_battery {
             messages.insert(0, "on battery".to_owned());
         }

@@ -155,7 +155,7 @@ fn decimals(arguments: Arguments<'_>, relation: Relation, kind: Kind, message: O
     if relation.holds(left.cmp(&right)) {
         return Ok(returns::nothing());
     }
-    let text = |index| Ok(decimal(arguments.word(index)?, kind == Kind::Int, arguments.word(2)?));
+    let text = |index| Ok::<_, CheatError>(decimal(arguments.word(index)?, kind == Kind::Int, arguments.word(2)?));
     let why = format!("{} {} {}", text(0)?, relation.opposite(), text(1)?);
     Err(failed(arguments, message, Some(&why)))
 }

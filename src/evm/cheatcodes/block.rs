@@ -6,9 +6,14 @@ use super::{
     error::{CheatError, ensure},
     returns,
 };
-use crate::evm::{cheats::MAX_NAMED, hooks::Machine};
+use crate::evm::{
+    cheats::{CheatState, MAX_NAMED},
+    hooks::Machine,
+    moment::Moment,
+};
 use alloy_primitives::{B256, U256};
 use revm::{
+    context::BlockEnv,
     context_interface::transaction::TransactionType,
     primitives::{
         eip4844::{BLOB_BASE_FEE_UPDATE_FRACTION_CANCUN, BLOB_BASE_FEE_UPDATE_FRACTION_PRAGUE},
@@ -58,7 +63,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         supported("getChainId()", "uint256", get_chain_id, "`block.chainid`, whatever the optimizer assumes about it."),
         supported("getBlobBaseFee()", "uint256", get_blob_base_fee, "The excess blob gas."),
         supported("getBlobhashes()", "bytes32[]", get_blob_hashes, "What `blobhash` returns."),
-        unsupported("getRawBlockHeader(uint256)", "bytes", "the state is not forked from a chain"),
+        unsupported("getRawBlockHeader(uint256)", "bytes", "headers are not RLP-encoded; read the block with `rpc`"),
         supported(
             "getEvmVersion()",
             "string",
@@ -70,6 +75,42 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 };
 
 const EVM_VERSION: &str = "the hard fork cannot change during a test; set `evm_version` instead";
+
+/// The block of the machine, as far as states keep it.
+pub(in crate::evm) fn moment(machine: &Machine) -> Moment {
+    let block = &machine.block;
+    Moment {
+        timestamp: block.timestamp.saturating_to(),
+        number: block.number.saturating_to(),
+        prevrandao: block.prevrandao.unwrap_or_default().into(),
+        base_fee: block.basefee,
+        coinbase: block.beneficiary,
+    }
+}
+
+pub(in crate::evm) fn set_block(block: &mut BlockEnv, moment: Moment) {
+    (block.timestamp, block.number) = (U256::from(moment.timestamp), U256::from(moment.number));
+    // Before Paris the same instruction reads the difficulty.
+    (block.difficulty, block.prevrandao) = (moment.prevrandao, Some(moment.prevrandao.into()));
+    (block.basefee, block.beneficiary) = (moment.base_fee, moment.coinbase);
+}
+
+/// Moves to another block. If it is the same, what a state does not keep of it stays too.
+pub(super) fn set_moment(machine: &mut Machine, to: Moment) {
+    if moment(machine) != to {
+        set_block(&mut machine.block, to);
+    }
+}
+
+/// Sets what a [`Moment`] lacks: as cheatcodes chose it, or else as the selected fork or the chain settings have it.
+pub(super) fn set_chain_env(machine: &mut Machine, cheats: &CheatState) {
+    let state = &machine.journaled_state.database;
+    let (chain, header) = (state.chain_or_forge(), state.forked_block().map(|block| &block.header));
+    machine.block.gas_limit = header.map_or(chain.block_gas_limit, |header| header.gas_limit.saturating_to());
+    machine.cfg.chain_id = cheats.chain_id.unwrap_or(if header.is_some() { state.chain_id() } else { chain.chain_id });
+    let excess = cheats.excess_blob_gas.or_else(|| Some(header?.excess_blob_gas?.to()));
+    set_excess_blob_gas(machine, excess.unwrap_or(0));
+}
 
 fn ensure_from(machine: &Machine, spec: SpecId, message: &'static str) -> Result<(), CheatError> {
     ensure(machine.cfg.spec.is_enabled_in(spec), message)
@@ -140,7 +181,7 @@ fn blob_base_fee(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 }
 
 /// Has BLOBBASEFEE give the fee of this excess of blob gas.
-pub(super) fn set_excess_blob_gas(machine: &mut Machine, excess: u64) {
+fn set_excess_blob_gas(machine: &mut Machine, excess: u64) {
     let is_prague = machine.cfg.spec.is_enabled_in(SpecId::PRAGUE);
     let fraction = if is_prague { BLOB_BASE_FEE_UPDATE_FRACTION_PRAGUE } else { BLOB_BASE_FEE_UPDATE_FRACTION_CANCUN };
     // The fee is e to the power of their quotient, and is computed without a bound.

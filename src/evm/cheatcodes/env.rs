@@ -4,12 +4,13 @@ use super::{
     arguments::Arguments,
     cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::{CheatError, ensure},
+    fork::{hide_key, uses_forks},
     returns,
     text::parse,
 };
 use crate::evm::cheats::MAX_NAMED;
 use alloy_dyn_abi::{DynSolType, DynSolValue};
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 /// Bytes of a variable's name or value at most; chosen by hand.
 const MAX_VARIABLE: usize = 1 << 14;
@@ -101,15 +102,28 @@ fn exists(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::boolean(variable(call, &arguments.text(0)?).is_ok()))
 }
 
-fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<&'a str, CheatError> {
+fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, CheatError> {
     let host = call.chain().host.as_deref();
-    match call.cheats.state().environment.get(name).or_else(|| host?.variables.get(name)) {
-        Some(value) => Ok(value),
+    if let Some(value) = call.cheats.state().environment.get(name) {
+        return Ok(value.into());
+    }
+    match host.and_then(|host| host.variables.get(name)) {
+        Some(value) => Ok(hide_key(call, value).filter(|_| uses_forks(call)).map_or(value.into(), Cow::Owned)),
         None if host.is_some() => Err(CheatError::new(format!("environment variable {name:?} not found"))),
         None => Err(CheatError::Unsupported(
             format!("`{name}` is read only in a trusted workspace; trust it, or pass --trust").into(),
         )),
     }
+}
+
+/// The same for a variable without a default. Where tests fork, it is usually missing on this machine and no fault of the code.
+fn required<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, CheatError> {
+    variable(call, name).map_err(|error| match error {
+        CheatError::Message(unset) if uses_forks(call) => {
+            CheatError::Unset(format!("{unset}; export it, or add it to `.env`").replace('"', "`"))
+        }
+        other => other,
+    })
 }
 
 /// The error names the variable and leaves out its value, which may be a secret.
@@ -119,12 +133,13 @@ fn read(name: &str, text: &str, kind: &DynSolType) -> Result<DynSolValue, CheatE
 
 fn one(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
     let name = arguments.text(0)?;
-    Ok(read(&name, variable(call, &name)?.trim(), kind)?.abi_encode().into())
+    Ok(read(&name, required(call, &name)?.trim(), kind)?.abi_encode().into())
 }
 
 fn list(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
     let (name, delimiter) = (arguments.text(0)?, arguments.text(1)?);
-    let mut parts = variable(call, &name)?.split(&*delimiter).map(str::trim).peekable();
+    let text = variable(call, &name)?;
+    let mut parts = text.split(&*delimiter).map(str::trim).peekable();
     let values = match parts.peek() {
         Some(&"") => Vec::new(),
         _ => parts.map(|part| read(&name, part, kind)).collect::<Result<_, _>>()?,
@@ -133,7 +148,9 @@ fn list(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -
 }
 
 fn one_or(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
-    one(call, arguments, kind).or_else(|_| match kind {
+    let name = arguments.text(0)?;
+    let value = variable(call, &name).and_then(|text| read(&name, text.trim(), kind));
+    value.map(|value| value.abi_encode().into()).or_else(|_| match kind {
         DynSolType::String | DynSolType::Bytes => arguments.bytes(1).map(returns::bytes),
         _ => arguments.word(1).map(returns::word),
     })
@@ -152,7 +169,7 @@ fn resolve(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     while let Some((before, after)) = rest.split_once("${")
         && let Some((name, after)) = after.split_once('}')
     {
-        resolved.extend([before, variable(call, name.trim())?]);
+        resolved.extend([before, &variable(call, name.trim())?]);
         ensure(resolved.len() <= 1 << 20, "the string would be longer than 1 MiB")?;
         rest = after;
     }

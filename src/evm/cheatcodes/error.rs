@@ -1,5 +1,6 @@
 //! A [`CheatError`] is why a cheatcode reverts. Foundry's are texts in a `CheatcodeError(string)`, or bytes that its runner knows.
 
+use crate::fork::{Missing, reads};
 use alloy_primitives::Bytes;
 use std::borrow::Cow;
 
@@ -19,6 +20,16 @@ pub(in crate::evm) enum CheatError {
     OutOfGas,
     /// It is not there, and why.
     Unsupported(Cow<'static, str>),
+    /// A sentence about a variable that a fork may need. A test can catch it, and is not run if it fails.
+    Unset(String),
+}
+
+/// Voids the transaction, so that no `try` hides it.
+impl From<Missing> for CheatError {
+    fn from(missing: Missing) -> Self {
+        reads::note(missing);
+        Self::OutOfGas
+    }
 }
 
 impl CheatError {
@@ -39,6 +50,7 @@ impl CheatError {
     pub(super) fn encode(&self, name: &str) -> Bytes {
         match self {
             Self::Message(message) => revert(&format!("vm.{name}: {message}")),
+            Self::Unset(message) => revert(&format!("vm.{name}: {message}")),
             Self::Assertion(message) => revert(message),
             Self::Data(data) => data.clone(),
             Self::OutOfGas => Bytes::new(),

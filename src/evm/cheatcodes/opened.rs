@@ -196,7 +196,7 @@ fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: 
     let mut asked = CheatCall { machine, cheats, caller, depth, gas, creation: None };
     let (result, output) = match run(cheatcode, &mut asked, data) {
         Ok(output) => (InstructionResult::Return, output),
-        Err(error @ CheatError::Unsupported(_)) => return missing(name, error.encode(name)),
+        Err(error @ (CheatError::Unsupported(_) | CheatError::Unset(_))) => return missing(name, error.encode(name)),
         Err(CheatError::Assertion(message)) if !asked.chain().assertions_revert || asked.chain().legacy_assertions => {
             asked.machine.chain.recorder.say(message);
             journal::store(asked.machine, CHEATCODE_ADDRESS, FAILED_SLOT, U256::ONE);

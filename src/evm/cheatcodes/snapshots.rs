@@ -3,8 +3,10 @@
 
 use super::{
     arguments::Arguments,
+    block::{moment, set_moment},
     cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::CheatError,
+    fork::change_state,
     journal::{self, account},
     returns,
 };
@@ -12,7 +14,6 @@ use crate::evm::{
     account_state::AccountState,
     cheats::{CHEATCODE_ADDRESS, FAILED_SLOT, KeptState},
     hooks::Machine,
-    moment::Moment,
     shared_map::SharedMap,
 };
 use alloy_primitives::{Address, U256};
@@ -42,18 +43,6 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
-/// The block of the machine, as far as states keep it.
-pub(in crate::evm) fn moment(machine: &Machine) -> Moment {
-    let block = &machine.block;
-    Moment {
-        timestamp: block.timestamp.saturating_to(),
-        number: block.number.saturating_to(),
-        prevrandao: block.prevrandao.unwrap_or_default().into(),
-        base_fee: block.basefee,
-        coinbase: block.beneficiary,
-    }
-}
-
 fn keep(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     let loaded = call.machine.journaled_state.state.values().map(|account| 1 + account.storage.len() as u64);
     let loaded: u64 = loaded.sum();
@@ -62,7 +51,12 @@ fn keep(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     let journal = &call.machine.journaled_state;
     let now = journal.database.with(journal.state.clone(), moment);
     let bytes = now.bytes_beside(Some(&journal.database));
-    let id = call.cheats.state_mut().keep(KeptState { accounts: now.accounts().share(), moment, bytes });
+    let id = call.cheats.state_mut().keep(KeptState {
+        accounts: now.accounts().share(),
+        moment,
+        forks: now.forks().cloned(),
+        bytes,
+    });
     let id = id.ok_or(CheatError::new("there are already 64 snapshots; revert to one of them, or delete some"))?;
     Ok(returns::word(U256::from(id)))
 }
@@ -105,6 +99,16 @@ fn forget_all(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
 
 /// Makes the state what it was.
 fn restore(call: &mut CheatCall<'_>, kept: &KeptState) -> Result<(), CheatError> {
+    if call.machine.journaled_state.database.forks().is_some_and(|forks| !forks.list.is_empty()) {
+        return change_state(call, |state, _| {
+            let failed = state.slot(CHEATCODE_ADDRESS, FAILED_SLOT);
+            state.revert_to(kept);
+            if !failed.is_zero() {
+                *state = state.with_slot(CHEATCODE_ADDRESS, FAILED_SLOT, failed);
+            }
+            Ok(())
+        });
+    }
     let mut slots_of = Vec::new();
     for at in changed(call.machine, &kept.accounts) {
         let account = kept.accounts.get(&at).map(Arc::as_ref);
@@ -116,12 +120,7 @@ fn restore(call: &mut CheatCall<'_>, kept: &KeptState) -> Result<(), CheatError>
     for (at, account, slots) in slots_of {
         restore_account(call.machine, at, account, slots);
     }
-    let machine = &mut *call.machine;
-    let Moment { timestamp, number, prevrandao, base_fee, coinbase } = kept.moment;
-    machine.block.timestamp = U256::from(timestamp);
-    machine.block.number = U256::from(number);
-    machine.block.prevrandao = Some(prevrandao.into());
-    (machine.block.basefee, machine.block.beneficiary) = (base_fee, coinbase);
+    set_moment(call.machine, kept.moment);
     Ok(())
 }
 

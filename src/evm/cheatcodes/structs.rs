@@ -49,6 +49,25 @@ const STRUCTS: &[Struct] = &[
             ("uint256", "created"),
         ],
     },
+    Struct { name: "Rpc", fields: &[("string", "key"), ("string", "url")] },
+    Struct {
+        name: "Chain",
+        fields: &[("string", "name"), ("uint256", "chainId"), ("string", "chainAlias"), ("string", "rpcUrl")],
+    },
+    Struct {
+        name: "EthGetLogs",
+        fields: &[
+            ("address", "emitter"),
+            ("bytes32[]", "topics"),
+            ("bytes", "data"),
+            ("bytes32", "blockHash"),
+            ("uint64", "blockNumber"),
+            ("bytes32", "transactionHash"),
+            ("uint64", "transactionIndex"),
+            ("uint256", "logIndex"),
+            ("bool", "removed"),
+        ],
+    },
     Struct { name: "ChainInfo", fields: &[("uint256", "forkId"), ("uint256", "chainId")] },
     Struct {
         name: "StorageAccess",

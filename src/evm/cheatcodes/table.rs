@@ -3,7 +3,7 @@
 use super::{
     accounts, assert, assert_near, block,
     cheatcode::{CheatFamily, Cheatcode},
-    contracts, curves, delegation, eip712, env, expect_call, expect_emit, expect_revert, files, gas, json, keys,
+    contracts, curves, delegation, eip712, env, expect_call, expect_emit, expect_revert, files, fork, gas, json, keys,
     mapping, mock, prank, random, record, safe_memory, secp256k1, snapshots, state_diff, structs, text, unsupported,
     versions,
 };
@@ -42,7 +42,8 @@ pub const FAMILIES: &[CheatFamily] = &[
     files::FAMILY,
     gas::FAMILY,
     versions::FAMILY,
-    unsupported::FORKS,
+    fork::FORKS,
+    fork::NODES,
     unsupported::FILES,
     unsupported::STORAGE_HOOKS,
     unsupported::TEMPO,
@@ -60,6 +61,13 @@ pub fn all() -> impl Iterator<Item = &'static Cheatcode> {
 /// The cheatcode with this selector.
 pub(super) fn find(selector: [u8; 4]) -> Option<&'static Cheatcode> {
     BY_SELECTOR.get(&selector).copied()
+}
+
+/// The name of the cheatcode that calldata calls, if its arguments or its result may hold an API key.
+pub(crate) fn with_secrets(calldata: &[u8]) -> Option<&'static str> {
+    let name = find(*calldata.first_chunk()?)?.name();
+    let prefixes = ["createFork", "createSelectFork", "envOr", "envString", "getChain", "resolveEnv", "rpc"];
+    (name != "getChainId" && prefixes.iter().any(|prefix| name.starts_with(prefix))).then_some(name)
 }
 
 impl Cheatcode {

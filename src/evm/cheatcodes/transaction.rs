@@ -1,7 +1,7 @@
 //! Applies the chain settings, and the changes that earlier cheatcodes made to them, around a transaction.
 
 use super::{
-    block::{set_blob_hashes, set_excess_blob_gas},
+    block::{set_blob_hashes, set_chain_env},
     journal::{self, account},
 };
 use crate::evm::{
@@ -37,10 +37,7 @@ pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
     let inline = selector.filter(|_| is_test).and_then(|selector| chain.isolate_overrides.get(selector));
     cheats.isolates =
         inline.copied().unwrap_or(chain.isolate) && cheats.are_allowed(machine.tx.kind, chain.test_address);
-    let state = cheats.state();
-    machine.block.gas_limit = chain.block_gas_limit;
-    machine.cfg.chain_id = state.chain_id.unwrap_or(chain.chain_id);
-    set_excess_blob_gas(machine, state.excess_blob_gas.unwrap_or(0));
+    set_chain_env(machine, cheats.state());
     machine.chain.cheats = Some(cheats);
 }
 

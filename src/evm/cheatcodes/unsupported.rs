@@ -1,57 +1,13 @@
-//! Cheatcodes that need the network, write files or run programs. Each reverts with its name and the reason.
+//! Cheatcodes that write files, run programs or need another chain's rules. Each reverts with its name and the reason.
 
-use super::{
-    arguments::Arguments,
-    cheatcode::{Answer, CheatCall, CheatFamily, ignored, unsupported},
-    journal::nothing,
-    returns,
-};
+use super::cheatcode::{CheatFamily, unsupported};
 
-const NETWORK: &str = "there is no network and no node";
 const FILES_REASON: &str = "files are not written";
 const PROGRAMS: &str = "programs are not run";
 const TEMPO_REASON: &str = "tests run by Ethereum's rules, not Tempo's";
 const NOBODY: &str = "there is no interactive input";
 const HOOKS: &str = "storage accesses do not call back; use `record` or `startStateDiffRecording`";
 const TIME: &str = "the machine's time is not read; use block.timestamp and warp";
-
-pub(super) const FORKS: CheatFamily = CheatFamily {
-    title: "Forks and nodes",
-    about: "There is no network access: tests must set up their own state.",
-    cheatcodes: &[
-        unsupported("createFork(string)", "uint256", NETWORK),
-        unsupported("createFork(string,uint256)", "uint256", NETWORK),
-        unsupported("createFork(string,bytes32)", "uint256", NETWORK),
-        unsupported("createSelectFork(string)", "uint256", NETWORK),
-        unsupported("createSelectFork(string,uint256)", "uint256", NETWORK),
-        unsupported("createSelectFork(string,bytes32)", "uint256", NETWORK),
-        unsupported("selectFork(uint256)", "", NETWORK),
-        unsupported("activeFork()", "uint256", NETWORK),
-        unsupported("rollFork(uint256)", "", NETWORK),
-        unsupported("rollFork(bytes32)", "", NETWORK),
-        unsupported("rollFork(uint256,uint256)", "", NETWORK),
-        unsupported("rollFork(uint256,bytes32)", "", NETWORK),
-        unsupported("transact(bytes32)", "", NETWORK),
-        unsupported("transact(uint256,bytes32)", "", NETWORK),
-        unsupported("rpc(string,string)", "bytes", NETWORK),
-        unsupported("rpc(string,string,string)", "bytes", NETWORK),
-        unsupported("rpcJson(string,string)", "string", NETWORK),
-        unsupported("rpcJson(string,string,string)", "string", NETWORK),
-        unsupported("rpcUrl(string)", "string", NETWORK),
-        unsupported("rpcUrls()", "string[2][]", NETWORK),
-        unsupported("rpcUrlStructs()", "Rpc[]", NETWORK),
-        unsupported("eth_getLogs(uint256,uint256,address,bytes32[])", "EthGetLogs[]", NETWORK),
-        unsupported("getChain(string)", "Chain", NETWORK),
-        unsupported("getChain(uint256)", "Chain", NETWORK),
-        ignored("makePersistent(address)", "", nothing, "There is no other fork to select."),
-        ignored("makePersistent(address,address)", "", nothing, ""),
-        ignored("makePersistent(address,address,address)", "", nothing, ""),
-        ignored("makePersistent(address[])", "", nothing, ""),
-        ignored("revokePersistent(address)", "", nothing, ""),
-        ignored("revokePersistent(address[])", "", nothing, ""),
-        ignored("isPersistent(address)", "bool", yes, "True."),
-    ],
-};
 
 pub(super) const FILES: CheatFamily = CheatFamily {
     title: "Writing files and running programs",
@@ -109,7 +65,3 @@ pub(super) const STORAGE_HOOKS: CheatFamily = CheatFamily {
         unsupported("registerMappingSstoreHook(address,bytes32,bytes4)", "", HOOKS),
     ],
 };
-
-fn yes(_: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    Ok(returns::boolean(true))
-}

@@ -93,6 +93,8 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) meter: Meter,
     /// The memory that frames may write, by the depth of their calls.
     pub(in crate::evm) safe_memory: BTreeMap<usize, Vec<Range<u64>>>,
+    /// The contracts that the transaction had created when it last changed the fork.
+    pub(in crate::evm) created: Vec<Address>,
 }
 
 impl std::fmt::Debug for Cheats {
@@ -118,6 +120,7 @@ impl Cheats {
         self.deployments.clear();
         self.meter = Meter::default();
         self.safe_memory.clear();
+        self.created.clear();
         self.sender = sender;
     }
 

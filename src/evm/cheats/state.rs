@@ -8,7 +8,7 @@ use super::{
     recorded::{Accesses, RecordedLogs},
     state_diff::StateDiff,
 };
-use crate::evm::{account_state::AccountState, moment::Moment, shared_map::SharedMap};
+use crate::evm::{account_state::AccountState, forks::Forks, moment::Moment, shared_map::SharedMap};
 use alloy_primitives::{Address, B256, Bytes, U256};
 use std::{collections::BTreeMap, ops::Range, path::PathBuf, sync::Arc};
 
@@ -24,6 +24,7 @@ pub(in crate::evm) struct KeptState {
     pub(in crate::evm) accounts: SharedMap<Address, Arc<AccountState>>,
     /// Its block.
     pub(in crate::evm) moment: Moment,
+    pub(in crate::evm) forks: Option<Arc<Forks>>,
     /// The bytes that it takes beside the state that it was kept in.
     pub(in crate::evm) bytes: u64,
 }

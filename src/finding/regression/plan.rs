@@ -86,7 +86,14 @@ impl Plan {
         let title = format!("Finding {}: {}, {}:{}.", finding.id, finding.what, finding.file, finding.lines.line);
         // Calls with the project's own types say what they do.
         let story = if style.imports_types { String::new() } else { finding.summary().to_text() };
-        let comment = std::iter::once(title).chain(story.lines().map(str::to_owned)).collect();
+        let fork = finding.witness.fork.iter().map(|block| match finding.harness.world.genesis.forked_block() {
+            Some(first) => format!(
+                "Found on a fork of {block}. Run it with `--fork-url <URL> --fork-block-number {}`.",
+                first.number
+            ),
+            None => format!("Found on a fork of {block}."),
+        });
+        let comment = std::iter::once(title).chain(fork).chain(story.lines().map(str::to_owned)).collect();
         let (name, message) = (name(finding), message(finding));
         let purpose = Purpose { name, comment, message, evidence, finding: Some(finding), assertions: law.as_slice() };
         Self::of((path, style), &sequence, &replay, purpose, project)

@@ -159,7 +159,9 @@ fn run(
     name: &str,
 ) -> Result<Ending, VerifyError> {
     let programs = Arc::new(Programs::of(build));
-    let world = World::of_tests(build, &programs, blueprints, build.test_config);
+    let mut chain = build.tools().chain.clone();
+    chain.fork = harness.world.genesis.chain().and_then(|it| it.fork.clone());
+    let world = World::of_tests_on(&chain, build, &programs, blueprints, build.test_config);
     let world = world.map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
     let mut executor = world.executor(&programs);
     let unlinked = || Arc::new(BuildArtifacts { build: harness.build.clone(), libraries: BTreeMap::new() });
@@ -175,6 +177,9 @@ fn run(
         let call = Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), scripted: None };
         let outcome = executor.run(&state, &call);
         state = executor.commit();
+        if outcome.is_void() {
+            return Ok(Ending::NotRun(String::from_utf8_lossy(&outcome.output).into_owned()));
+        }
         for failure in &executor.observation().failures {
             if let FailureKind::Cheatcode { name, .. } = failure.kind
                 && outcome.status != Status::Success

@@ -435,6 +435,7 @@ impl Rebase<'_> {
             session.seed == self.options.seed
                 && session.techniques == self.options.techniques
                 && !session.is_left_alone()
+                && session.fork_gaps().is_empty()
                 && !Campaign::switches_on(&session.config(), self.config)
                 && harness.runs_the_same(&session.harness)
         };

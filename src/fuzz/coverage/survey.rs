@@ -73,6 +73,8 @@ pub struct ContractSurvey {
     pub(crate) set_up: BTreeSet<SourceRange>,
     /// The functions whose attacks ran out of budget, each with the oracle.
     pub(crate) unjudged: BTreeMap<SourceRange, &'static str>,
+    /// The functions that lacked state of a fork, each with the reason.
+    pub(crate) fork_gaps: BTreeMap<SourceRange, String>,
     /// The checks of annotations in all sessions.
     pub(crate) tallies: Arc<Tallies>,
     /// What else can be asked about it, as long as it is fuzzed, in the world in which most of it was reached.
@@ -226,6 +228,12 @@ impl Session {
         reverting.filter_map(|(definition, told)| Some((definition, told?))).collect()
     }
 
+    pub(crate) fn fork_gaps(&self) -> Vec<(SourceRange, String)> {
+        let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
+        let gaps = records.0.iter().filter_map(|(call, record)| Some((*call, record.fork_gap()?)));
+        gaps.filter_map(|(call, why)| Some((self.harness.definition(call)?, why))).collect()
+    }
+
     fn unjudged(&self) -> Vec<(SourceRange, &'static str)> {
         let records = self
             .shared
@@ -340,6 +348,7 @@ impl Worlds<'_> {
             untried,
             passed,
             set_up,
+            fork_gaps: self.sessions().iter().flat_map(|it| it.fork_gaps()).collect(),
             unjudged: self.sessions().iter().flat_map(|it| it.unjudged()).collect(),
             tallies: tallies.clone(),
             assertions_hold: self.assertions_hold(),

@@ -3,8 +3,8 @@
 
 use super::{
     cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants, keys::KnownKeys, mutations::Mutations,
-    rerun::Rerun, sampling::Sampling, successes::Successes, unanswered::Unanswered, unpaid::UnpaidCall,
-    withdrawals::Withdrawals,
+    patience::Patience, rerun::Rerun, sampling::Sampling, successes::Successes, unanswered::Unanswered,
+    unpaid::UnpaidCall, withdrawals::Withdrawals,
 };
 use crate::{
     code::Stage,
@@ -76,6 +76,7 @@ pub(super) struct Context {
     pub(super) sampling: Sampling,
     /// Whether calls get the full gas limit for now, as a stored sequence does.
     pub(super) is_uncapped: bool,
+    pub(super) patience: Patience,
     /// Whether a unit test has not had its first try.
     pub(super) has_unrun_tests: bool,
     /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
@@ -122,6 +123,7 @@ impl Context {
             credit: Credit::default(),
             sampling: Sampling::default(),
             is_uncapped: false,
+            patience: Patience::default(),
             without: Vec::new(),
             tuning,
             oracles: session.oracles(),
@@ -174,7 +176,7 @@ impl Context {
     pub(super) fn recover(&mut self, executor: &mut Executor) {
         *executor = self.session.harness.executor();
         executor.set_instruments(self.oracles.instruments());
-        self.is_uncapped = false;
+        (self.is_uncapped, self.sampling.takes_all) = (false, false);
     }
 
     /// Adds the entries and states that other fuzzers of the session shared since the last poll.

@@ -12,6 +12,7 @@ use crate::{
     corpus::{Entry, Keys, Objective, PathInfo, Shared, State},
     evm::{Edge, Executor, FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status, spread},
     finding::finding_id,
+    fork::reads::{self, OnMiss},
     fuzz::session::Session,
     harness::{Action, Harness, HarnessKind},
     input::{CallId, CallTable, InstanceId, PropertyKind, Transaction},
@@ -99,7 +100,7 @@ impl Context {
     }
 
     /// Runs a transaction and counts its cost. `None` if it hit its function's gas cap: a replay with the full limit could
-    /// end differently, so nothing follows from the run.
+    /// end differently, so nothing follows from the run. The same if it needed missing state of a fork.
     pub(super) fn run_capped(
         &mut self,
         executor: &mut Executor,
@@ -113,10 +114,17 @@ impl Context {
         let may_cap = !self.is_uncapped && call.scripted.is_none() && has_other_inputs;
         let cap = self.cost.cap(transaction.call).or(self.has_untried_tests.then(|| self.cost.heavy_above()));
         let cap = cap.filter(|_| may_cap);
-        let outcome = match cap {
+        let run = || match cap {
             Some(cap) => executor.run_with_gas(state, &call, cap),
             None => executor.run(state, &call),
         };
+        let is_generated = has_other_inputs && !self.is_uncapped && state.chain().is_some();
+        let policy = if is_generated { self.patience.next(transaction.call) } else { OnMiss::Wait };
+        let (ran, has_waited) = reads::with_policy(policy, || reads::all_ran(run));
+        if has_waited {
+            self.patience.count_wait(transaction.call);
+        }
+        let outcome = ran.map_err(|missing| self.records.note_missing(transaction.call, missing)).ok()?;
         self.cost.count(transaction.call, &outcome, executor.observation());
         // A test goes on after a call that burns its gas, so there burnt gas counts too.
         let is_test = self.session.harness.kind() != HarnessKind::Contract;
@@ -168,8 +176,10 @@ impl Context {
             let way = || way(state, transaction, path, &session.harness.calls);
             let (before, exhausted) = (self.oracles.runs(), self.oracles.exhausted);
             let confirm = || session.confirm_call(&mut self.oracles, state, transaction, violation);
-            if session.claim(violation, Some(transaction), way, confirm) {
-                session.refresh();
+            match reads::with_last_miss(|| session.claim(violation, Some(transaction), way, confirm)) {
+                (true, _) => session.refresh(),
+                (false, Some(missing)) => self.records.note_missing(transaction.call, missing),
+                (false, None) => {}
             }
             let runs = self.oracles.runs() - before;
             self.cost.total += runs * outcome.gas.min(TRIAL_GAS);

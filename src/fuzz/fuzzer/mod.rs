@@ -15,6 +15,7 @@ mod leads;
 mod literal_senders;
 mod model;
 mod mutations;
+mod patience;
 mod pick;
 mod properties;
 mod receive;

@@ -15,6 +15,7 @@ use crate::{
     budget::{Budget, QUICK_BLOCKS, Stop, is_exhausted},
     code::Programs,
     evm::Executor,
+    fork::reads,
     fuzz::{event::Event, fuzzer::Fuzzer, session::shrinks::Shrinks},
     harness::Harness,
     project::EvmVersion,
@@ -143,7 +144,7 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
         budget = budget.yielding_to(move || {
             let slices = std::iter::from_fn(|| if (suspended.stop)() { None } else { dispatcher.try_take() });
             for slice in slices.take(SLICES_PER_YIELD) {
-                run_slice(&dispatcher, &mut executors, slice, Some(&suspended));
+                reads::isolated(|| run_slice(&dispatcher, &mut executors, slice, Some(&suspended)));
             }
         });
     }

@@ -3,6 +3,7 @@
 use crate::{
     code::ProgramId,
     evm::{BlockSet, Observation, Outcome, Status},
+    fork::Missing,
     input::{CallId, PropertyKind, Sequence},
     oracle::Violation,
 };
@@ -33,6 +34,10 @@ pub(crate) struct CallRecord {
     pub(crate) interrupted: bool,
     /// An oracle whose attacks on one of them ran out of budget.
     pub(crate) unjudged: Option<&'static str>,
+    /// The inputs that were dropped rather than kept waiting for a fork's state. They are not among the calls.
+    dropped: u64,
+    /// Why an input or an attack could not get a fork's state.
+    unavailable: Option<Missing>,
     /// How the first one ended that reverted.
     pub(crate) reverted: Option<Outcome>,
     /// The error of the first call that needed an unsupported cheatcode.
@@ -54,6 +59,15 @@ pub(crate) struct CallRecord {
 }
 
 impl CallRecord {
+    /// Why too little of a fork's state was at hand to say that the function holds.
+    pub(crate) fn fork_gap(&self) -> Option<String> {
+        const SCATTERED: &str = "most inputs were dropped, since each needs other state of the fork; bound them to fewer accounts, or fuzz longer";
+        self.unavailable
+            .as_ref()
+            .map(Missing::to_string)
+            .or_else(|| (self.dropped > self.calls).then(|| SCATTERED.to_owned()))
+    }
+
     fn keep_if_furthest(&mut self, blocks: usize, outcome: &Outcome) {
         if self.furthest.as_ref().is_none_or(|(most, _)| blocks > *most) {
             self.furthest = Some((blocks, outcome.clone()));
@@ -114,6 +128,14 @@ impl CallRecords {
         is_better
     }
 
+    pub(crate) fn note_missing(&mut self, call: CallId, missing: Missing) {
+        let record = self.0.entry(call).or_default();
+        match missing {
+            Missing::Deferred => record.dropped += 1,
+            Missing::Unavailable(_) => record.unavailable = Some(missing),
+        }
+    }
+
     pub(crate) fn note_interrupted(&mut self, call: CallId) {
         self.0.entry(call).or_default().interrupted = true;
     }
@@ -149,6 +171,8 @@ impl CallRecords {
             record.succeeded += other.succeeded;
             record.given_up += other.given_up;
             record.rejected += other.rejected;
+            record.dropped += other.dropped;
+            record.unavailable = record.unavailable.take().or(other.unavailable);
             record.interrupted |= other.interrupted;
             record.unjudged = record.unjudged.or(other.unjudged);
             record.violations.extend(other.violations);

@@ -8,6 +8,7 @@ use crate::{
     compile::{Build, ContractId, SourceRange},
     corpus::State,
     finding::{self, Discovery, Finding, MockCalls, Shrinker, Unproven},
+    fork::{Missing, reads},
     fuzz::event::Event,
     harness::Harness,
     input::{Adaptation, Sequence, Transaction},
@@ -32,7 +33,7 @@ impl Session {
         let mut gone = Vec::new();
         // What is wrong with a layout is seen by comparing it, not by a replay.
         for finding in old.iter().filter(|finding| !oracle::is_layout_change(&finding.violation)) {
-            match within(QUICK_BLOCKS, || self.replay_one(&mut oracles, finding)) {
+            match within(QUICK_BLOCKS, || self.unless_state_is_missing(|| self.replay_one(&mut oracles, finding))) {
                 Ok(now) => gone.extend(self.carry_over(finding, now)),
                 Err(Interrupted) => self.shrinks.push_recheck(finding.clone()),
             }
@@ -43,13 +44,15 @@ impl Session {
     /// Replays a finding that was too slow for [`replay`](Self::replay), and reports the result.
     pub(super) fn recheck(&self, old: &Finding) {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
-        if let Some(id) = self.carry_over(old, self.replay_one(&mut oracles, old)) {
+        if let Some(id) = self.carry_over(old, self.unless_state_is_missing(|| self.replay_one(&mut oracles, old))) {
             self.tell(Event::Fixed { generation: self.generation, id });
         }
     }
 
     /// Publishes the result of replaying a finding. Returns the old id, if it is gone.
-    fn carry_over(&self, old: &Finding, now: Option<Finding>) -> Option<String> {
+    fn carry_over(&self, old: &Finding, now: Result<Option<Finding>, Missing>) -> Option<String> {
+        // It is no longer shown, but stays in the store.
+        let Ok(now) = now else { return Some(old.id.clone()) };
         let gone = now.as_ref().is_none_or(|now| now.id != old.id).then(|| old.id.clone());
         gone.iter().for_each(|id| self.release_finding(id));
         // Two old findings may have become the same one.
@@ -57,6 +60,20 @@ impl Session {
             self.publish(Arc::new(now));
         }
         gone
+    }
+
+    /// Replays a finding. If it does not show while state of a fork is missing, it may not be fixed.
+    pub(super) fn unless_state_is_missing(
+        &self,
+        replay: impl FnOnce() -> Option<Finding>,
+    ) -> Result<Option<Finding>, Missing> {
+        match reads::with_last_miss(replay) {
+            (None, Some(missing)) => {
+                self.keep_unconfirmed();
+                Err(missing)
+            }
+            (now, _) => Ok(now),
+        }
     }
 
     fn replay_one(&self, oracles: &mut OracleSet, old: &Finding) -> Option<Finding> {

@@ -64,7 +64,8 @@ impl Session {
         let (mut slow, mut confirmed) = (Vec::new(), Vec::new());
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         for old in kept {
-            let Ok(now) = within(QUICK_BLOCKS, || self.replay_one_kept(&mut oracles, old)) else {
+            let replay = || self.unless_state_is_missing(|| self.replay_one_kept(&mut oracles, old));
+            let Ok(Ok(now)) = within(QUICK_BLOCKS, replay) else {
                 slow.extend(old.sequence.clone());
                 continue;
             };
@@ -100,6 +101,11 @@ impl Session {
         {
             part.archive.settle(&part.key);
         }
+    }
+
+    /// Keeps all loaded files, since a replay lacked state of a fork.
+    pub(crate) fn keep_unconfirmed(&self) {
+        self.part.iter().for_each(|part| part.prunes.store(false, Ordering::SeqCst));
     }
 
     pub(super) fn archive_entry(&self, entry: &Entry) {

@@ -226,8 +226,8 @@ impl Results<'_> {
             .furthest
             .as_ref()
             .filter(|_| record.succeeded == 0 && !kind.is_some_and(PropertyKind::is_of_failure));
-        if let Some(why) = &record.unsupported {
-            Some(why.clone())
+        if let Some(why) = record.unsupported.clone().or_else(|| record.fork_gap()) {
+            Some(why)
         } else if record.interrupted
             && record.calls < if kind.is_some_and(PropertyKind::is_drawn) { ENOUGH_RUNS } else { 1 }
         {
@@ -263,6 +263,9 @@ impl Results<'_> {
             records().filter(|record| record.succeeded == 0).find_map(|record| record.unsupported.as_ref())
         {
             return Some(format!("a handler cannot run: {why}"));
+        }
+        if let Some(why) = records().find_map(CallRecord::fork_gap) {
+            return Some(format!("a handler lacks state: {why}"));
         }
         let why = match records().map(|record| record.succeeded).max() {
             None if targets.is_empty() => "there is no function to call; add a handler or a target contract",

@@ -80,10 +80,12 @@ impl ContractSurvey {
         let own = tests.list.iter().filter(|test| test.build.qualified_name(test.contract) == name);
         let not_run = TestVerdict::not_run_reasons(own.map(|test| &test.verdict));
         let never = Vec::from_iter(self.never_succeeded.iter().map(ToString::to_string)).join(", ");
+        let fork_gap = self.functions.iter().find_map(|it| self.fork_gaps.get(&it.definition));
         Some(match &self.given_up {
             Some(why) if self.executions == 0 || self.succeeded == 0 => Verdict::inconclusive("not fuzzed", why, ""),
             _ if self.executions == 0 => Verdict::inconclusive("not fuzzed yet", "it waits for its turn", WAIT),
             _ if !not_run.is_empty() => Verdict::inconclusive(PARTLY_FUZZED, not_run.join(". "), ""),
+            _ if fork_gap.is_some() => Verdict::inconclusive(PARTLY_FUZZED, fork_gap?, ""),
             _ if !never.is_empty() => Verdict::inconclusive(PARTLY_FUZZED, never, NeverSucceeded::REMEDY),
             _ if !self.untried.is_empty() => Verdict::inconclusive(
                 PARTLY_FUZZED,
@@ -137,6 +139,8 @@ impl Blame<'_> {
         } else if !pending.is_empty() {
             let label = format!("waiting for {}", counted(pending.len() as u64, "test"));
             Some(Verdict::inconclusive(label, format!("{} last passed before the edit", names(&pending)), ""))
+        } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|it| self.functions.contains(it.0)) {
+            Some(Verdict::inconclusive("not fully run", why, ""))
         } else {
             let (function, oracle) = self.contract.unjudged.iter().find(|it| self.functions.contains(it.0))?;
             let name = function_name(&self.contract.harness.build, *function);

@@ -4,6 +4,7 @@ use super::model::{CALL_GAS, CryticConfig, Tool, Values};
 use crate::project::{
     chain::ChainConfig,
     document::DocumentNode as Node,
+    fork_settings::ForkConfig,
     keys::{KeyTable, Keys, Kind},
     stated::{FunctionFilter, PropertyConfig, TestMode},
 };
@@ -32,13 +33,15 @@ pub(super) const KEYS: KeyTable = KeyTable {
             "deployBytecodes",
             Kind::ListOf(&Kind::Checked("`[address, hex code]`", |it| bytecode(it).is_some())),
         ),
+        Keys::honoured("rpcUrl", Kind::Text),
+        Keys::honoured("rpcBlock", Kind::U64),
         Keys::irrelevant(
             "testLimit shrinkLimit timeout workers seed stopOnFail corpusDir coverage coverageDir coverageFormats coverageExcludes \
              dictFreq mutConsts estimateGas format quiet server allEvents projectName disableSlither cryticArgs solcLibs codeSize \
-             rpcBlock etherscanApiKey disableOnchainSources symExec symExecConcolic symExecSMTSolver symExecTargets symExecTimeout \
+             etherscanApiKey disableOnchainSources symExec symExecConcolic symExecSMTSolver symExecTargets symExecTimeout \
              symExecNSolvers symExecMaxIters symExecAskSMTIters symExecMaxExplore",
         ),
-        Keys::unsupported("rpcUrl initialize", "", "the chain starts empty"),
+        Keys::unsupported("initialize", "", "its transactions are not run"),
         Keys::unsupported("allowFFI", "false", "`ffi` reverts"),
         Keys::unsupported("solcArgs", "", "the project's compiler settings apply"),
         Keys::unsupported("testDestruction", "false", "`selfdestruct` does not fail a test"),
@@ -79,6 +82,7 @@ pub(super) fn read(values: Values<'_>) -> CryticConfig {
             gas_price: gas("maxGasprice").unwrap_or(0),
             ..ChainConfig::default()
         },
+        fork: ForkConfig::read(values.at("rpcUrl").0, values.at("rpcBlock").0),
         tests_properties: mode == TestMode::Properties,
         optimizes: mode != TestMode::Assertions,
         optimization_prefixes: vec![prefix.unwrap_or_else(|| "echidna_".to_owned())],

@@ -4,6 +4,7 @@ use super::model::{CALL_GAS, CryticConfig, Tool, Values};
 use crate::project::{
     chain::ChainConfig,
     document::{DocumentNode as Node, Value},
+    fork_settings::ForkConfig,
     keys::{KeyTable, Keys, Kind},
     stated::{FunctionFilter, PropertyConfig},
 };
@@ -54,17 +55,19 @@ pub(super) const KEYS: KeyTable = KeyTable {
             "fuzzing.testing.assertionTesting.panicCodeConfig fuzzing.testing.assertionTesting.assertionModes",
             Kind::Checked("an object of Medusa's `failOn…` flags", are_panics),
         ),
+        Keys::honoured("fuzzing.chainConfig.forkConfig.forkModeEnabled", Kind::Boolean),
+        Keys::honoured("fuzzing.chainConfig.forkConfig.rpcUrl", Kind::Text),
+        Keys::honoured("fuzzing.chainConfig.forkConfig.rpcBlock", Kind::U64),
         Keys::irrelevant(
             "compilation slither logging fuzzing.workers fuzzing.workerResetLimit fuzzing.timeout fuzzing.testLimit \
              fuzzing.shrinkLimit fuzzing.pruneFrequency fuzzing.corpusDirectory fuzzing.coverageEnabled \
              fuzzing.coverageFormats fuzzing.coverageExclusions fuzzing.revertReporterEnabled \
              fuzzing.testing.stopOnFailedTest fuzzing.testing.stopOnFailedContractMatching \
              fuzzing.testing.stopOnNoTests fuzzing.testing.verbosity fuzzing.testing.traceAll \
-             fuzzing.chainConfig.forkConfig.rpcUrl fuzzing.chainConfig.forkConfig.rpcBlock \
              fuzzing.chainConfig.forkConfig.poolSize",
         ),
         Keys::unsupported(
-            "fuzzing.chainConfig.forkConfig.forkModeEnabled fuzzing.chainConfig.genesisStateFile \
+            "fuzzing.chainConfig.genesisStateFile \
              fuzzing.chainConfig.genesisContractMappings",
             "false",
             "the chain starts empty",
@@ -91,6 +94,8 @@ pub(super) fn read(values: Values<'_>) -> CryticConfig {
     let balances = fuzzing.list("targetContractsBalances", Node::uint);
     let arguments = fuzzing.at("constructorArgs").0.map(Node::entries).unwrap_or_default();
     let number = |key| fuzzing.get(key, Node::u64);
+    let fork = fuzzing.at("chainConfig.forkConfig");
+    let fork = Values(fork.0.filter(|_| fork.flag("forkModeEnabled", false)));
     CryticConfig {
         tool: Tool::Medusa,
         calls: PropertyConfig {
@@ -113,6 +118,7 @@ pub(super) fn read(values: Values<'_>) -> CryticConfig {
             gas_price: 1,
             ..ChainConfig::default()
         },
+        fork: ForkConfig::read(fork.at("rpcUrl").0, fork.at("rpcBlock").0),
         tests_properties: testing.flag("propertyTesting.enabled", true),
         optimizes: testing.flag("optimizationTesting.enabled", true),
         optimization_prefixes: testing.texts("optimizationTesting.testPrefixes"),

@@ -1,6 +1,6 @@
 //! A [`CryticConfig`] is one configuration of Echidna or Medusa, with the tool's defaults filled in.
 
-use crate::project::{chain::ChainConfig, document::DocumentNode, stated::PropertyConfig};
+use crate::project::{chain::ChainConfig, document::DocumentNode, fork_settings::ForkConfig, stated::PropertyConfig};
 use alloy_primitives::{Address, Bytes, U256, address};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,6 +34,7 @@ pub(crate) struct CryticConfig {
     /// Senders, filters and limits, as the file gives them.
     pub(crate) calls: PropertyConfig,
     pub(crate) chain: ChainConfig,
+    pub(crate) fork: ForkConfig,
     pub(crate) tests_properties: bool,
     pub(crate) optimizes: bool,
     pub(crate) optimization_prefixes: Vec<String>,

@@ -21,7 +21,7 @@ fn echidna_values_may_exceed_64_bits() {
 fn wrong_and_unsupported_keys_are_named_and_keep_the_default() {
     for (tool, text, key) in [
         (Tool::Echidna, "testMode: Property", "`testMode`"),
-        (Tool::Echidna, "rpcUrl: node", "`rpcUrl`"),
+        (Tool::Echidna, "initialize: state.json", "`initialize`"),
         (Tool::Echidna, "deployContracts: [[Rate]]", "`deployContracts`"),
         (Tool::Echidna, "seqlen: 3", "`seqlen`"),
         (Tool::Medusa, r#"{"fuzzing": {"_note": 1, "senderAddresses": ["alice"]}}"#, "`fuzzing.senderAddresses`"),

@@ -4,6 +4,7 @@ use super::version;
 use crate::project::{
     chain::Forge,
     document::DocumentNode,
+    fork_settings::ForkConfig,
     foundry_keys::{library, permission},
     foundry_toml::FoundryToml,
     model::Project,
@@ -26,6 +27,9 @@ pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
         chain.isolate_source = Some(forge);
     }
     project.tools.runs_symbolic_tests = toml.get("symbolic.enabled").and_then(DocumentNode::boolean).unwrap_or(false);
+    project.fork_config = ForkConfig::read(toml.get("eth_rpc_url"), toml.get("fork_block_number"));
+    project.fork_config.chain_id = toml.get("chain_id").or(toml.get("chain")).and_then(test_chain::chain_id);
+    toml.all("rpc_endpoints").for_each(|table| project.fork_config.add_endpoints(table));
     project.tools.profile.clone_from(&toml.profile);
 
     let selection = |subject: &str, pattern: fn(&str) -> Option<Pattern>| {

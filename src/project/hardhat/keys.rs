@@ -7,7 +7,7 @@ use crate::project::{
 };
 
 const IRRELEVANT: &str = "solidity.isolated solidity.preferWasm solidity.splitTestsCompilation solidity.toolVersionsInBuildInfo solidity.settings.outputSelection
-    solidity.settings.modelChecker solidity.settings.debug.debugInfo test.solidity.forking.rpcEndpoints
+    solidity.settings.modelChecker solidity.settings.debug.debugInfo
     test.solidity.fsPermissions.writeFile test.solidity.fsPermissions.dangerouslyWriteDirectory test.solidity.fuzz.runs
     test.solidity.fuzz.timeout test.solidity.fuzz.maxTestRejects test.solidity.fuzz.dictionaryWeight
     test.solidity.fuzz.includeStorage test.solidity.fuzz.includePushBytes test.solidity.fuzz.showLogs
@@ -69,13 +69,15 @@ pub(in crate::project) const KEYS: KeyTable = KeyTable {
             test.solidity.fsPermissions.readDirectory test.solidity.fsPermissions.dangerouslyReadWriteDirectory",
             Kind::ListOf(&Kind::Text),
         ),
+        Keys::honoured("test.solidity.forking.url", Kind::Text),
+        Keys::honoured("test.solidity.forking.blockNumber", Kind::U64),
+        Keys::honoured("test.solidity.forking.rpcEndpoints", Kind::Any),
         Keys::unsupported("paths.root", ".", "the root is the folder of the configuration"),
         Keys::unsupported("solidity.path solidity.type", "solc", "the solc release that `version` names is used"),
         Keys::unsupported("solidity.npmFilesToBuild", "", "files of packages are compiled only where they are imported"),
         Keys::unsupported("solidity.settings.libraries", "", "libraries are deployed at other addresses"),
         Keys::unsupported("solidity.settings.remappings", "", "only `remappings.txt` is read"),
         Keys::unsupported("test.solidity.ffi", "false", "tests that call `vm.ffi` are not run"),
-        Keys::unsupported("test.solidity.forking.url test.solidity.forking.blockNumber", "", "tests run on an empty chain, not on a fork"),
         Keys::unsupported("test.solidity.memoryLimit test.solidity.transactionGasCap", "false", "only `gasLimit` limits a test"),
         Keys::unsupported("test.solidity.invariant.callOverride", "false", "handlers' external calls are not overridden"),
         Keys::unsupported("test.solidity.eip712Types", "", "EIP-712 types are not collected from the sources"),

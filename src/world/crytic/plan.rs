@@ -5,6 +5,7 @@ use crate::{
     code::Programs,
     compile::{Build, ContractId},
     evm::{Call, CallTarget, Status},
+    fork::ForkTarget,
     input::{BlockReads, CallTable, Fitting, FixedSetup, InstanceId, Origin, TestRules},
     project::{
         ChainConfig, WorldConfig,
@@ -50,6 +51,10 @@ pub(crate) fn plan(
     let takes_arguments = contract.abi.constructor.as_ref().is_some_and(|constructor| !constructor.inputs.is_empty());
     let is_configured = config.arguments.contains_key(&contract.name) || config.has_target(&contract.name);
     if takes_arguments && !is_configured || *wanted != WorldConfig::default() {
+        if fork(build, config).is_some() {
+            let problem = "on a fork it cannot get an inferred world; remove its `[world]`, and deploy its dependencies in a constructor without arguments";
+            return Err(WorldError::Configured { place: contract.name.clone(), problem: problem.to_owned() });
+        }
         return adopt(inferred()?, config);
     }
     let listed = listed(build, main, config)?;
@@ -85,6 +90,10 @@ pub(crate) fn plan(
     let calls = rules::apply(all.calls(), config, is_target, tests)?;
     let people = people.into_iter().filter(|(address, _)| !config.senders().contains(address));
     Ok(Plan { world: world.with_people(people), calls, setup, configured_calls: 0, blueprints: all.blueprints })
+}
+
+fn fork(build: &Build, config: &CryticConfig) -> Option<ForkTarget> {
+    config.chain.fork.clone().or_else(|| build.tools().harness_fork.clone())
 }
 
 /// Applies a configuration to an inferred world. That world is set up for Bellwether's own accounts, so they are the default.
@@ -177,6 +186,8 @@ fn world(
         keeps_reverted_events: config.tests_assertions(),
         lenient_cheatcodes: true,
         resets_failure_flag: true,
+        fork: fork(build, config),
+        fork_access: build.tools().chain.fork_access.clone(),
         ..config.chain.clone()
     };
     let names = SENDERS.into_iter().map(|sender| (sender, format!("{:#x}", U256::from_be_slice(sender.as_slice()))));
@@ -189,7 +200,8 @@ fn world(
         world.genesis = world.genesis.with_balance(*sender, balance);
     }
     let funds = listed.iter().fold(balance, |sum, it| sum.saturating_add(it.value));
-    world.genesis = world.genesis.with_balance(config.deployer(), funds);
+    world.genesis =
+        world.genesis.with_balance(config.deployer(), funds).on_configured_fork().map_err(WorldError::of_fork)?;
     for (code, address) in &config.bytecodes {
         let (target, moment) = (CallTarget::Create(*address, code.clone()), world.genesis.moment());
         let mut executor = world.executor(programs);

@@ -2,8 +2,8 @@
 
 use crate::{
     code::Programs,
-    evm::{Call, CallKind, CallTarget, Executor, Instruments, Snapshot},
-    world::{actors::ACTORS, ground::World},
+    evm::{CONSOLE_ADDRESS, Call, CallKind, CallTarget, Executor, Instruments, Snapshot},
+    world::ground::World,
 };
 use alloy_primitives::{Address, Bytes, U256};
 use std::{collections::BTreeMap, sync::Arc};
@@ -19,8 +19,8 @@ pub(super) fn implementations(world: &World, programs: &Arc<Programs>, state: &S
     executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
     let implementation = |proxy: Address| {
         let target = CallTarget::Account(proxy, Bytes::from_static(&UNKNOWN));
-        let call =
-            Call { sender: ACTORS[1].address, target, value: U256::ZERO, moment: state.moment(), scripted: None };
+        // That account is no proxy's admin, and a fork need not fetch it.
+        let call = Call { sender: CONSOLE_ADDRESS, target, value: U256::ZERO, moment: state.moment(), scripted: None };
         executor.run_with_gas(state, &call, GAS);
         let mut calls = executor.observation().calls.nodes().iter();
         let last =

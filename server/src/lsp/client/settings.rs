@@ -2,7 +2,7 @@
 //! with `workspace/didChangeConfiguration`, or pulled with `workspace/configuration`. The engine's table defines each key, and
 //! a project's `bellwether.toml` is read with the project.
 
-use bellwether::project::{Config, DiffSettings, OnType};
+use bellwether::project::{Config, DiffSettings, ForkSettings, OnType};
 use serde_json::Value;
 
 /// The section of the client's settings that is ours.
@@ -14,6 +14,7 @@ pub(crate) struct ClientSettings {
     /// The values that the user set.
     pub(crate) config: Config,
     pub(crate) diff: DiffSettings,
+    pub(crate) fork: ForkSettings,
     pub(crate) on_type: OnType,
     /// Whether the client allows executing what workspaces name; `None` if it does not say.
     pub(crate) trusted: Option<bool>,
@@ -43,6 +44,7 @@ impl ClientSettings {
             Self {
                 config,
                 diff,
+                fork: ForkSettings::from_json(&options),
                 on_type,
                 trusted,
                 diagnostics_in_hover,
@@ -63,6 +65,7 @@ impl ClientSettings {
         }
         let (config, warnings) = Config::from_json(ours);
         (self.config, self.diff, self.on_type) = (config, DiffSettings::from_json(ours), OnType::from_json(ours));
+        self.fork = ForkSettings::from_json(ours);
         Some(warnings.into_iter().map(|warning| warning.message).collect())
     }
 }

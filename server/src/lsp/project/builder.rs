@@ -259,6 +259,7 @@ impl BuildLoop {
         .map_err(BuildFailure::Project)?;
         let held_back = if order.trusted { Vec::new() } else { self.distrust(&mut project) };
         project.configure(order.settings.config.clone());
+        project.configure_fork(order.settings.fork.clone());
 
         self.stamps = (!order.settings.watches_files).then(|| Stamps::of(&project));
         let runs_on_type = order.settings.on_type.over_file(&project.root.join(CONFIG_FILE));
@@ -363,7 +364,8 @@ impl BuildLoop {
     /// because the build changed.
     fn turns(&mut self, campaign: &Campaign, build: &Build, config: &Config) -> bool {
         let now = (build.id.clone(), config.clone());
-        let last = self.last.replace(now);
+        // A node that failed may be back.
+        let last = self.last.replace(now).filter(|_| bellwether::fork::usage().iter().all(|it| it.failure.is_none()));
         match last {
             Some((id, before)) if id == build.id && !Campaign::needs_rebase(&before, config) => {
                 campaign.configure(config);

@@ -7,3 +7,4 @@ mod values;
 
 pub(super) use parse::{JSON, TOML};
 pub(super) use serialize::FAMILY as SERIALIZE;
+pub(super) use values::infer;

@@ -46,7 +46,7 @@ fn reordered(kind: DynSolType, build: Option<&Build>) -> DynSolType {
 }
 
 /// Converts a value whose type is not given.
-pub(super) fn infer(value: &Value, build: Option<&Build>) -> Converted {
+pub(in crate::evm::cheatcodes) fn infer(value: &Value, build: Option<&Build>) -> Converted {
     match value {
         Value::Null => Ok(U256::ZERO.into()),
         Value::Bool(value) => Ok((*value).into()),

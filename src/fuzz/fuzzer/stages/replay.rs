@@ -5,6 +5,7 @@ use crate::{
     budget::catch,
     corpus::{PrefixHash, State},
     evm::Executor,
+    fork::reads,
     fuzz::fuzzer::{budget::TransactionBudget, context::Context},
     input::{Sequence, Setup},
     search::KeepState,
@@ -30,9 +31,13 @@ impl Stage for Replay {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let Some(sequence) = self.next.take() else { return cx.session.finish() };
         cx.is_uncapped = true;
-        if let Err(interrupted) = catch(|| replay(cx, executor, sequence.clone(), budget)) {
-            cx.session.shared.replays.put_back(sequence);
-            interrupted.resume();
+        match catch(|| reads::all_ran(|| replay(cx, executor, sequence.clone(), budget))) {
+            Ok(Ok(())) => {}
+            Ok(Err(_)) => cx.session.keep_unconfirmed(),
+            Err(interrupted) => {
+                cx.session.shared.replays.put_back(sequence);
+                interrupted.resume();
+            }
         }
         cx.is_uncapped = false;
         if cx.session.shared.replays.is_done() {

@@ -1,0 +1,34 @@
+//! The options that choose a fork, for each command that runs tests.
+
+use bellwether::project::{ForkSettings, Project};
+
+#[derive(Clone, clap::Args)]
+pub(crate) struct ForkArguments {
+    /// Start tests and harnesses on a fork: a node's URL, an alias of `[rpc_endpoints]`, or an anvil state file
+    #[arg(long, value_name = "URL", requires = "trust", help_heading = "Forks")]
+    fork_url: Option<String>,
+    /// Fork this block in place of the latest
+    #[arg(long, value_name = "BLOCK", help_heading = "Forks")]
+    fork_block_number: Option<u64>,
+}
+
+impl ForkArguments {
+    pub(crate) fn configure(&self, project: &mut Project) {
+        project.configure_fork(self.settings());
+    }
+
+    pub(crate) fn has_url(&self) -> bool {
+        self.fork_url.is_some()
+    }
+
+    fn settings(&self) -> ForkSettings {
+        ForkSettings::new(self.fork_url.as_deref(), self.fork_block_number)
+    }
+}
+
+/// Leaves out the URL, which may hold a key.
+impl std::fmt::Debug for ForkArguments {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.settings().fmt(f)
+    }
+}

@@ -1,0 +1,56 @@
+//! Replaces the state in the middle of a transaction. The journal is folded into the state first, so as in forge a frame that reverts
+//! afterwards undoes only what came later. If the whole transaction fails, the executor goes back to the state before it.
+
+use crate::evm::{
+    cheatcodes::{
+        block::{moment, set_chain_env, set_moment},
+        cheatcode::CheatCall,
+        error::CheatError,
+        journal::{self, SLOT_GAS},
+    },
+    cheats::CHEATCODE_ADDRESS,
+    snapshot::Snapshot,
+};
+use alloy_primitives::Address;
+use revm::JournalEntry;
+
+/// The state under the journal, for a change that leaves its accounts as they are.
+pub(super) fn state_mut<'a>(call: &'a mut CheatCall<'_>) -> &'a mut Snapshot {
+    let state = &mut call.machine.journaled_state.database;
+    call.machine.chain.replaced.get_or_insert_with(|| state.clone());
+    state
+}
+
+/// Goes on in the state that `change` makes of the current one. It also gets the contracts that this transaction has created.
+pub(in crate::evm::cheatcodes) fn change_state(
+    call: &mut CheatCall<'_>,
+    change: impl FnOnce(&mut Snapshot, &[Address]) -> Result<(), CheatError>,
+) -> Result<(), CheatError> {
+    let journal = &call.machine.journaled_state;
+    let (before, mut loaded) = (&journal.database, journal.state.clone());
+    call.cheats.created.extend(loaded.iter().filter(|(_, account)| account.is_created()).map(|(address, _)| *address));
+    // A persistent account of the chain takes along what was read of it.
+    for (_, account) in loaded.iter_mut().filter(|(address, _)| before.is_persistent(**address)) {
+        account.mark_touch();
+        account.storage.values_mut().for_each(|slot| slot.original_value = !slot.present_value);
+    }
+    let gas = SLOT_GAS * loaded.len() as u64 + journal.journal.len() as u64;
+    let mut state = before.with(loaded, moment(call.machine));
+    call.charge(gas)?;
+    change(&mut state, &call.cheats.created)?;
+    set_moment(call.machine, state.moment());
+    let before = std::mem::replace(state_mut(call), state);
+    let state = &call.machine.journaled_state.database;
+    if (before.active_fork(), before.forked_block()) != (state.active_fork(), state.forked_block()) {
+        let cheats = call.cheats.state_mut();
+        (cheats.chain_id, cheats.excess_blob_gas) = (None, None);
+        set_chain_env(call.machine, cheats);
+    }
+
+    let journal = &mut call.machine.journaled_state.inner;
+    journal.state.clear();
+    // The open frames' checkpoints count entries, so these stay, without an effect.
+    journal.journal.fill(JournalEntry::AccountWarmed { address: CHEATCODE_ADDRESS });
+    journal::account(call.machine, CHEATCODE_ADDRESS);
+    Ok(())
+}

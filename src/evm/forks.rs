@@ -1,0 +1,46 @@
+//! The [`Forks`] of a state: those that a test has created, which one is selected, and the accounts that all of them share.
+
+use super::{account_state::AccountState, moment::Moment, shared_map::SharedMap};
+use crate::fork::{Header, RemoteBlock, Source};
+use alloy_primitives::Address;
+use std::{collections::BTreeMap, sync::Arc};
+
+pub(super) type Accounts = SharedMap<Address, Arc<AccountState>>;
+
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(super) struct Forks {
+    /// By id.
+    pub(super) list: Vec<Fork>,
+    pub(super) active: Option<usize>,
+    /// The accounts that a test has made persistent, or revoked.
+    pub(super) persistent: BTreeMap<Address, bool>,
+    /// The contracts that the transaction which selected the first fork had created by then. Each fork starts with its own copy.
+    pub(super) initial: Accounts,
+}
+
+/// A chain at one block, with local changes.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Fork {
+    pub(super) source: Arc<Source>,
+    pub(super) block: Arc<RemoteBlock>,
+    /// Its changed accounts while it is not selected.
+    pub(super) accounts: Accounts,
+    /// Its block environment while it is not selected.
+    pub(super) moment: Moment,
+}
+
+impl Fork {
+    pub(super) fn new(source: Arc<Source>, block: Arc<RemoteBlock>) -> Self {
+        Self { source, moment: moment_of(&block.header), block, accounts: Accounts::default() }
+    }
+}
+
+pub(super) fn moment_of(header: &Header) -> Moment {
+    Moment {
+        timestamp: header.timestamp.to(),
+        number: header.l1_block_number.unwrap_or(header.number).to(),
+        prevrandao: header.prevrandao(),
+        base_fee: header.base_fee_per_gas.unwrap_or_default().to(),
+        coinbase: header.miner,
+    }
+}

@@ -1,0 +1,32 @@
+//! [`Patience`] decides which generated inputs wait for a fork's state. A function's first inputs do, so that it gets past the chain's
+//! contracts even in a short run. After that the fuzzer goes on without them.
+
+use crate::{fork::reads::OnMiss, input::CallId};
+use alloy_primitives::map::HashMap;
+
+/// The inputs of a function that wait for any state. Heuristic.
+const FIRST_INPUTS: u32 = 4;
+/// The further ones that wait for state which an earlier input needed too. Heuristic.
+const MAX_WAITS: u32 = 16;
+
+/// How much of it each function has used.
+#[derive(Default)]
+pub(super) struct Patience(HashMap<CallId, u32>);
+
+impl Patience {
+    /// The policy for a function's next input.
+    pub(super) fn next(&mut self, call: CallId) -> OnMiss {
+        match self.0.entry(call).or_default() {
+            used if *used < FIRST_INPUTS => {
+                *used += 1;
+                OnMiss::Wait
+            }
+            used if *used < FIRST_INPUTS + MAX_WAITS => OnMiss::WaitIfRepeated,
+            _ => OnMiss::PrefetchIfRepeated,
+        }
+    }
+
+    pub(super) fn count_wait(&mut self, call: CallId) {
+        *self.0.entry(call).or_default() += 1;
+    }
+}
