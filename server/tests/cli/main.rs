@@ -15,6 +15,7 @@ mod ci;
 mod compatibility;
 mod diff;
 mod doctor;
+mod forks;
 mod fuzz;
 mod ignores;
 mod known;

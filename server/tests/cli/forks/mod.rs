@@ -1,0 +1,247 @@
+//! Fork tests, against a real anvil and compared with the real forge.
+
+mod node;
+mod workspace;
+
+use crate::{
+    client::{Client, vscode},
+    support::files::{files, texts},
+};
+use node::{Fault, Node};
+use serde_json::{Value, json};
+use std::{collections::BTreeSet, fs};
+use workspace::{FOUNDRY, Run, SETTINGS, Workspace, has_key};
+
+const BUYER: &str = include_str!("Buyer.sol");
+const HEAD: &str = "pragma solidity ^0.8.20;\nimport '../src/Interfaces.sol';\nimport {vm} from './Vm.sol';\n";
+const STORAGE: &str = "eth_getStorageAt";
+
+/// Each test would pass or fail if missing state were zero, or if it could be caught.
+const READERS: &str = "contract ReadTest {
+    function test_reads() public { vm.createSelectFork('mainnet', 2); assert(address(MARKET.weth()) != address(0)); }
+    function test_catches() public { try this.test_reads() {} catch {} }
+    function test_fuzzed(uint8) public { vm.createSelectFork(vm.envString('NODE_URL'), 2); test_reads(); }
+}
+contract SetUpTest {
+    function setUp() public { vm.createSelectFork(vm.rpcUrl('mainnet'), 2); MARKET.weth(); }
+    function test_nothing() public {}
+}";
+
+fn buyer(node: &Node) -> Workspace {
+    Workspace::new(node, &[("src/Buyer.sol", BUYER), ("test/Buyer.t.sol", include_str!("Buyer.t.sol"))])
+}
+
+fn fixed_buyer() -> String {
+    BUYER.replace(">= msg.value * 9 / 10", "<= out")
+}
+
+fn with_tests(node: &Node, source: &str) -> Workspace {
+    Workspace::new(node, &[("test/A.t.sol", &format!("{HEAD}{source}"))])
+}
+
+/// The planted assertion, which is the only error.
+#[track_caller]
+fn planted(run: &Run) -> &Value {
+    let errors =
+        Vec::from_iter(run.json["findings"].as_array().into_iter().flatten().filter(|it| it["severity"] == "error"));
+    assert!(matches!(errors[..], [only] if only["file"] == "src/Buyer.sol" && only["line"] == 21), "{}", run.text);
+    assert!(errors[0].to_string().contains("chain 1 at block 2"), "{}", run.text);
+    errors[0]
+}
+
+fn assert_distinct(requests: &[String]) {
+    let mut seen = BTreeSet::new();
+    assert_eq!(requests.iter().find(|request| !seen.insert(*request)), None);
+    assert!(!seen.is_empty());
+}
+
+#[test]
+fn cheatcodes_end_as_under_forge_with_the_node_and_without() {
+    let mut node = Node::start();
+    let workspace = Workspace::new(&node, &[("test/A.t.sol", include_str!("Cheatcodes.t.sol"))]);
+    let ours = workspace.fuzz("--trust");
+    assert_distinct(&node.take_requests());
+    let theirs = workspace.forge();
+    assert!(theirs.iter().all(|(name, status)| name.contains("fails") == (status == "failed")), "{theirs:#?}");
+    assert_eq!(ours.verdicts(), theirs, "{}", ours.text);
+
+    node.stop();
+    fs::remove_dir_all(workspace.home().join(".foundry")).unwrap();
+    assert_eq!(workspace.fuzz("--trust").verdicts(), theirs);
+}
+
+#[test]
+fn a_bug_behind_a_forked_pool_is_found_from_each_source_and_its_test_turns_green() {
+    let mut node = Node::start();
+    let workspace = buyer(&node);
+    workspace.write("finding.json", &planted(&workspace.fuzz("--trust --corpus corpus")).to_string());
+    assert_eq!(workspace.run("replay finding.json --trust --trace").code, 0);
+    // forge's cache gets only what the project's own test reads.
+    assert_eq!(workspace.forge()["test_buy()"], "passed");
+    let (forges, aside) = (workspace.home().join(".foundry"), workspace.home().join("aside"));
+    fs::rename(&forges, &aside).unwrap();
+
+    let test = "test/Found.t.sol";
+    let write_test = || {
+        let written = workspace.run(&format!("test finding.json --trust --out {test}"));
+        assert!(fs::read_to_string(workspace.path(test)).is_ok_and(|it| it.contains("block 2")), "{}", written.text);
+    };
+    let failures = || workspace.forge().values().filter(|status| *status == "failed").count();
+    write_test();
+    assert_eq!(failures(), 1);
+    workspace.write("src/Buyer.sol", &fixed_buyer());
+    assert_eq!(failures(), 0);
+    workspace.write("src/Buyer.sol", BUYER);
+    fs::remove_dir_all(&forges).unwrap();
+
+    let state = node.stop();
+    let find_again = || {
+        fs::remove_file(workspace.path(test)).unwrap();
+        workspace.write("finding.json", &planted(&workspace.fuzz("--trust")).to_string());
+        write_test();
+        workspace.clear_cache();
+    };
+    find_again();
+    fs::rename(&aside, &forges).unwrap();
+    find_again();
+    workspace.write(".env", &format!("NODE_URL={}", state.display()));
+    find_again();
+}
+
+#[test]
+fn the_editor_underlines_the_bug_and_a_save_repeats_no_request() {
+    let node = Node::start();
+    let workspace = buyer(&node);
+    let mut client = Client::start_with(|command| workspace.enter(command));
+    client.initialize(vscode(), Some(&workspace.path("")), json!({ "trusted": true, "seed": 1, "workers": 1 }));
+    let file = workspace.path("src/Buyer.sol");
+    let is_underlined = |all: &[Value]| all.iter().any(|it| it["severity"] == 1 && it["range"]["start"]["line"] == 20);
+    let save = |client: &mut Client, text: &str| {
+        client.change(&file, json!([{ "text": text }]));
+        client.save(&file, text);
+    };
+    client.open(&file);
+    client.diagnostics_with(&file, "the assertion", is_underlined);
+    client.status_with(|it| it["message"].as_str().is_some_and(|it| it.contains("chain 1 at block 2: ")), "the fork");
+    save(&mut client, &fixed_buyer());
+    client.diagnostics_with(&file, "no assertion", |all| !is_underlined(all));
+    save(&mut client, &BUYER.replace("9 / 10", "8 / 10"));
+    client.diagnostics_with(&file, "the assertion again", is_underlined);
+    assert!(!has_key(&client.shut_down_while_fuzzing()));
+    assert_distinct(&node.take_requests());
+}
+
+#[test]
+fn a_bad_node_gives_no_verdict_and_a_rate_limit_is_waited_out() {
+    let mut node = Node::start();
+    let workspace = with_tests(&node, READERS);
+    for (method, fault, words) in [
+        ("eth_chainId", Fault::Result(json!("0xa")), "is on chain 10"),
+        ("eth_chainId", Fault::Status(401), "check the URL and its key"),
+        ("eth_getBlockByNumber", Fault::Result(Value::Null), "does not have this block"),
+        ("eth_getCode", Fault::Result(json!("")), "invalid answer"),
+        ("eth_chainId", Fault::Silence, "raise `fork.timeout`"),
+        ("eth_chainId", Fault::Status(429), "lower `fork.requestsPerSecond`"),
+        (STORAGE, Fault::Error("missing trie node"), "use an archive node"),
+        (STORAGE, Fault::Garbage, "invalid answer"),
+        (STORAGE, Fault::Result(json!("0x")), "invalid answer"),
+    ] {
+        let timeout = if matches!(fault, Fault::Silence | Fault::Status(429)) { 2 } else { 20 };
+        workspace.write("bellwether.toml", &format!("{SETTINGS}timeout = {timeout}"));
+        workspace.clear_cache();
+        node.fail(method, fault, usize::MAX);
+        workspace.fuzz("--trust").assert_all("not-run", words);
+        assert!(node.take_requests().len() < 30, "{words}");
+    }
+    node.fail(STORAGE, Fault::Status(429), 2);
+    workspace.fuzz("--trust").assert_all("passed", "of 20000 requests");
+
+    node.stop();
+    for file in workspace.cached() {
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace("\"value\":\"0xa", "\"value\":\"0x0")).unwrap();
+    }
+    workspace.fuzz("--trust").assert_all("not-run", "is damaged");
+    workspace.clear_cache();
+    workspace.fuzz("--trust").assert_all("not-run", "cannot be reached; start it");
+}
+
+#[test]
+fn a_node_gets_requests_only_with_trust_and_within_the_budget() {
+    let node = Node::start();
+    let workspace = with_tests(&node, READERS);
+    workspace.fuzz("").assert_all("not-run", "pass --trust");
+    assert!(workspace.run("doctor").text.contains("not contacted"));
+    workspace.write(".env", "");
+    workspace.fuzz("--trust").assert_all("not-run", "`NODE_URL`");
+    assert_eq!(node.take_requests(), [""; 0]);
+
+    workspace.write(".env", &node.variables);
+    workspace.write("bellwether.toml", "fork.maxRequests = 4");
+    workspace.fuzz("--trust").assert_all("not-run", "raise `fork.maxRequests`");
+    assert_eq!(node.take_requests().len(), 4);
+    assert!(workspace.run("doctor --trust").text.contains("chain 1 at block 3: 3 of 4 requests"));
+}
+
+#[test]
+fn random_accounts_do_not_flood_the_node_and_no_transaction_is_sent() {
+    let node = Node::start();
+    let source = "contract RandomTest {
+        function setUp() public { vm.createSelectFork('mainnet', 2); }
+        function test_scattered(bytes32 a, bytes32 b, bytes32 c) public { vm.load(address(MARKET), keccak256(abi.encode(a, b, c))); }
+        function test_sends() public { vm.rpc('eth_sendRawTransaction', '[\"0x\"]'); }
+    }";
+    with_tests(&node, source).fuzz("--trust").assert_all("not-run", "most inputs were dropped");
+    let requests = node.take_requests();
+    assert!(requests.len() < 400 && !requests.concat().contains("send"), "{}", requests.len());
+}
+
+#[test]
+fn stored_findings_and_inputs_outlast_missing_state() {
+    let node = Node::start();
+    let workspace = buyer(&node);
+    workspace.write("finding.json", &planted(&workspace.fuzz("--trust --corpus corpus")).to_string());
+    let stored = || {
+        BTreeSet::from_iter(
+            texts(&workspace.path("corpus")).into_iter().filter(|it| it.1.contains("BuyerTest")).map(|it| it.0),
+        )
+    };
+    let before = stored();
+    // Only the market's slots stay, which `setUp()` reads.
+    for file in workspace.cached() {
+        let text = fs::read_to_string(&file).unwrap();
+        fs::write(
+            file,
+            Vec::from_iter(text.lines().filter(|it| !it.contains("slot") || it.contains("0x5fbd"))).join("\n"),
+        )
+        .unwrap();
+    }
+    node.fail(STORAGE, Fault::Error("missing trie node"), usize::MAX);
+    workspace.fuzz("--trust --corpus corpus").assert_all("not-run", "archive node");
+    assert!(!before.is_empty() && stored().is_superset(&before), "{before:?} {:?}", files(&workspace.path("corpus")));
+    assert_eq!(workspace.run("replay finding.json --trust").code, 2);
+}
+
+#[test]
+fn flags_and_the_settings_of_each_tool_choose_the_fork() {
+    let node = Node::start();
+    let (url, holds) = (&node.url, "address(MARKET).code.length > 0 && MARKET.weth().balanceOf(OWNER) == 0");
+    let workspace =
+        with_tests(&node, &format!("contract ATest {{ function test_it() public view {{ require({holds}); }} }}"));
+    workspace.fuzz(&format!("--trust --fork-url {url} --fork-block-number 2")).assert_all("passed", "block 2");
+    workspace.fuzz("--trust --fork-url mainnet").assert_all("failed", "Found on a fork of chain 1 at block 3");
+    workspace.write("foundry.toml", &format!("{FOUNDRY}eth_rpc_url = '{url}'\nfork_block_number = 2"));
+    workspace.fuzz("--trust").assert_all("passed", "block 2");
+    workspace.fuzz("").assert_all("not-run", "pass --trust");
+
+    let fork = json!({ "forkModeEnabled": true, "rpcUrl": url, "rpcBlock": 2 });
+    let medusa = json!({ "fuzzing": { "chainConfig": { "forkConfig": fork } } }).to_string();
+    for (file, text, prefix) in
+        [("echidna.yaml", format!("rpcUrl: {url}\nrpcBlock: 2"), "echidna"), ("medusa.json", medusa, "property")]
+    {
+        let property = format!("function {prefix}_it() public view returns (bool) {{ return {holds}; }}");
+        let workspace =
+            with_tests(&node, &format!("contract A {{ uint256 n; function poke() public {{ n++; }} {property} }}"));
+        workspace.write(file, &text);
+        workspace.fuzz("--trust").assert_all("passed", "block 2");
+    }
+}
