@@ -3,7 +3,7 @@
 //! the copies mean the same is not known: each is proved by its own finding.
 
 use super::model::Finding;
-use crate::{oracle::Cause, project::Level};
+use crate::{compile::NodeKind, oracle::Cause, project::Level};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// A finding, and those of the same code in other contracts.
@@ -44,7 +44,11 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         let place = finding.violation.place.names(&finding.harness.build);
         // A line with a comment of its own may call for another decision than its copies.
         // An attack is placed at a function's head, which says nothing about the bug.
-        let attack = if crate::oracle::SAMPLED.contains(&oracle) { finding.what.as_str() } else { "" };
+        let attack = if crate::oracle::SAMPLED.contains(&oracle) {
+            finding.what.clone() + &attacked_code(finding)
+        } else {
+            String::new()
+        };
         let text = format!("{}{}{attack}", place.expression, comment(finding)).split_whitespace().collect::<String>();
         // Outside of functions nothing says that equal texts are copies.
         // Neither are two tests copies because they have one name.
@@ -75,6 +79,19 @@ fn of_one_text(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'
         together.entry((oracle, cause, text, function, number)).or_default().extend(group);
     }
     together.into_values()
+}
+
+/// The text of the functions that the last call of an error or a warning runs in the finding's file.
+fn attacked_code(finding: &Finding) -> String {
+    let id = finding.violation.place.source;
+    let source = finding.harness.build.source(id);
+    let functions =
+        source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Function && finding.level < Level::Information);
+    let run = functions.filter(|node| {
+        let lines = source.lines.line(node.span.start)..=source.lines.line(node.span.end);
+        finding.passed.iter().any(|(file, line)| *file == id && lines.contains(line))
+    });
+    run.map(|node| node.span.text(&source.text)).collect()
 }
 
 /// The comment that ends the line of an error or a warning.
