@@ -8,6 +8,10 @@ use super::{
 use crate::{
     budget::catch,
     evm::{Branch, Call, CallNode, CallTarget, Executor, Snapshot, Status},
+    fork::{
+        Missing,
+        reads::{self, OnMiss},
+    },
     harness::{Action, Harness},
     input::{Sequence, Setup, Transaction},
 };
@@ -148,7 +152,7 @@ impl<'a> Lockstep<'a> {
             if self.has_unshared_selector(transaction) {
                 break;
             }
-            let step = Arc::new(self.step(Action::Call(transaction), states, known.realigns));
+            let step = Arc::new(self.step(Action::Call(transaction), states, known.realigns, OnMiss::WaitIfRepeated));
             known.calls.push((transaction.clone(), step.clone()));
             steps.push(step);
         }
@@ -159,7 +163,7 @@ impl<'a> Lockstep<'a> {
         let (mut steps, mut states) = (Vec::new(), Some(self.genesis.clone()));
         for action in setup.steps().iter().map(Action::of) {
             let Some(before) = &states else { break };
-            let mut step = self.step(action, before, realigns);
+            let mut step = self.step(action, before, realigns, OnMiss::Wait);
             let is_written = self.harness.has_fixed_setup();
             if (is_written || action.transaction().is_none()) && !step.sides.iter().all(Effects::succeeded) {
                 step.next = None;
@@ -195,11 +199,20 @@ impl<'a> Lockstep<'a> {
             || self.harness.is_test_call(transaction.call) && !baseline.suits_tests()
     }
 
-    fn step(&mut self, action: Action<'_>, states: &[Snapshot; 2], realigns: bool) -> Step {
+    fn step(&mut self, action: Action<'_>, states: &[Snapshot; 2], realigns: bool, on_miss: OnMiss) -> Step {
         let call = self.harness.call(action, states[1].moment());
-        let sides = [0, 1].map(|side| self.effects(side, &states[side], &call));
-        if let Some(void) = sides.iter().find(|side| side.outcome.is_void()) {
-            self.tally.notes.insert(format!("some calls were {}", void.outcome.told(|_| None)));
+        let (sides, missing) = reads::with_last_miss(|| {
+            let (old, _) = reads::with_policy(on_miss, || self.effects(0, &states[0], &call));
+            let on_miss = if old.outcome.is_void() { OnMiss::Drop } else { OnMiss::Wait };
+            [old, reads::with_policy(on_miss, || self.effects(1, &states[1], &call)).0]
+        });
+        if missing.is_some() {
+            let reasons = sides
+                .iter()
+                .filter(|side| side.outcome.is_void())
+                .map(|side| String::from_utf8_lossy(&side.outcome.output));
+            let lasting = reasons.filter(|reason| *reason != Missing::Deferred.to_string());
+            self.tally.notes.extend(lasting.map(|reason| format!("some calls were not compared: {reason}")));
             let (edits, kinds, branches) = Default::default();
             return Step { call, sides, edits, kinds, branches, path: 0, next: None };
         }

@@ -115,7 +115,7 @@ impl Node {
 
     /// Has `job` run, unless one for this key is under way. The thread's [`OnMiss`] decides whether to wait for it.
     pub(super) fn fetch(self: &Arc<Self>, key: Key, job: Job) -> Result<(), Missing> {
-        if reads::is_void() {
+        if reads::is_void() || reads::on_miss() == OnMiss::Drop {
             return Err(Missing::Deferred);
         }
         let (policy, mut queue) = (reads::on_miss(), self.lock());

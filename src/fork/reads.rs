@@ -32,6 +32,8 @@ pub(crate) enum OnMiss {
     WaitIfRepeated,
     /// The input is dropped, and a later one finds the state.
     PrefetchIfRepeated,
+    /// No request is made.
+    Drop,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -196,6 +196,18 @@ fn random_accounts_do_not_flood_the_node_and_no_transaction_is_sent() {
 }
 
 #[test]
+fn the_search_fetches_no_account_that_it_made_up() {
+    let node = Node::start();
+    let test = include_str!("Buyer.t.sol")
+        .replace("test_buy()", "test_buy(uint64 more)")
+        .replace("1 ether", "1 ether + uint256(more)");
+    let workspace = Workspace::new(&node, &[("src/Buyer.sol", &fixed_buyer()), ("test/Buyer.t.sol", &test)]);
+    workspace.fuzz("--trust --contract BuyerTest").assert_all("passed", "block 2");
+    let accounts = Vec::from_iter(node.take_requests().into_iter().filter(|it| it.starts_with("eth_getCode")));
+    assert!(accounts.len() <= 8, "{accounts:#?}");
+}
+
+#[test]
 fn stored_findings_and_inputs_outlast_missing_state() {
     let node = Node::start();
     let workspace = buyer(&node);

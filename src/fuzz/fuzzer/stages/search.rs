@@ -4,6 +4,7 @@ use super::{invert::invert, stage::Stage};
 use crate::{
     corpus::{Objective, State, exchange::GoalPart},
     evm::{Executor, Observation, Preimage, Snapshot},
+    fork::reads::{self, OnMiss},
     fuzz::fuzzer::{budget::TransactionBudget, context::Context, cost::gas_of, share::SearchShare},
     harness::Action,
     input::{Setup, Transaction},
@@ -103,7 +104,9 @@ impl Runner for Running<'_, '_> {
         self.cx.session.count();
         let Context { session, cost, .. } = &mut *self.cx;
         let call = session.harness.call(Action::Call(transaction), snapshot.moment());
-        let outcome = self.executor.run_with_gas(snapshot, &call, cost.probe_cap(transaction.call));
+        // A probe changes stored addresses too, and no input will need those accounts.
+        let run = || self.executor.run_with_gas(snapshot, &call, cost.probe_cap(transaction.call));
+        let (outcome, _) = reads::with_policy(OnMiss::Drop, run);
         cost.total += gas_of(&outcome, self.executor.observation());
     }
 
