@@ -9,7 +9,7 @@ contract BuyerTest {
     Buyer buyer;
 
     function setUp() public {
-        vm.createSelectFork(url, 2);
+        vm.createSelectFork(url, 3);
         buyer = new Buyer();
     }
 

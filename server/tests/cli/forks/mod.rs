@@ -45,7 +45,7 @@ fn planted(run: &Run) -> &Value {
     let errors =
         Vec::from_iter(run.json["findings"].as_array().into_iter().flatten().filter(|it| it["severity"] == "error"));
     assert!(matches!(errors[..], [only] if only["file"] == "src/Buyer.sol" && only["line"] == 21), "{}", run.text);
-    assert!(errors[0].to_string().contains("chain 1 at block 2"), "{}", run.text);
+    assert!(errors[0].to_string().contains("chain 1 at block 3"), "{}", run.text);
     errors[0]
 }
 
@@ -84,7 +84,7 @@ fn a_bug_behind_a_forked_pool_is_found_from_each_source_and_its_test_turns_green
     let test = "test/Found.t.sol";
     let write_test = || {
         let written = workspace.run(&format!("test finding.json --trust --out {test}"));
-        assert!(fs::read_to_string(workspace.path(test)).is_ok_and(|it| it.contains("block 2")), "{}", written.text);
+        assert!(fs::read_to_string(workspace.path(test)).is_ok_and(|it| it.contains("block 3")), "{}", written.text);
     };
     let failures = || workspace.forge().values().filter(|status| *status == "failed").count();
     write_test();
@@ -122,7 +122,7 @@ fn the_editor_underlines_the_bug_and_a_save_repeats_no_request() {
     };
     client.open(&file);
     client.diagnostics_with(&file, "the assertion", is_underlined);
-    client.status_with(|it| it["message"].as_str().is_some_and(|it| it.contains("chain 1 at block 2: ")), "the fork");
+    client.status_with(|it| it["message"].as_str().is_some_and(|it| it.contains("chain 1 at block 3: ")), "the fork");
     save(&mut client, &fixed_buyer());
     client.diagnostics_with(&file, "no assertion", |all| !is_underlined(all));
     save(&mut client, &BUYER.replace("9 / 10", "8 / 10"));
@@ -202,7 +202,7 @@ fn the_search_fetches_no_account_that_it_made_up() {
         .replace("test_buy()", "test_buy(uint64 more)")
         .replace("1 ether", "1 ether + uint256(more)");
     let workspace = Workspace::new(&node, &[("src/Buyer.sol", &fixed_buyer()), ("test/Buyer.t.sol", &test)]);
-    workspace.fuzz("--trust --contract BuyerTest").assert_all("passed", "block 2");
+    workspace.fuzz("--trust --contract BuyerTest").assert_all("passed", "block 3");
     let accounts = Vec::from_iter(node.take_requests().into_iter().filter(|it| it.starts_with("eth_getCode")));
     assert!(accounts.len() <= 8, "{accounts:#?}");
 }
