@@ -1,5 +1,5 @@
 //! `fork` supplies the state of a live chain at one block: from memory, from caches on disk, or from a node. It only reads, executes
-//! nothing, and shows no URL. State that it cannot supply is [`Missing`], which voids the transaction that needed it.
+//! nothing, and shows no URL. State that it cannot supply is `Missing`, which voids the transaction that needed it.
 
 mod access;
 mod block;
