@@ -14,6 +14,7 @@ use revm::{bytecode::Bytecode, state::AccountInfo};
 use serde_json::{Value, json};
 use std::{
     fmt,
+    panic::RefUnwindSafe,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -30,6 +31,9 @@ pub(crate) struct RemoteBlock {
     hashes: DashMap<u64, B256>,
     backing: Backing,
 }
+
+/// Released types that hold a snapshot are unwind safe. The maps only gain whole entries, so a panic leaves them valid.
+impl RefUnwindSafe for RemoteBlock {}
 
 /// Where the state is that is not in memory.
 pub(super) enum Backing {

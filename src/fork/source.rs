@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
     fmt::{self, Write},
+    panic::RefUnwindSafe,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
@@ -40,6 +41,9 @@ pub(crate) struct Source {
     forge_cache: Option<PathBuf>,
     blocks: Mutex<BTreeMap<u64, Arc<RemoteBlock>>>,
 }
+
+/// For the same reason as a [`RemoteBlock`].
+impl RefUnwindSafe for Source {}
 
 /// What this process has asked of one node or state file.
 #[derive(Debug, Clone, PartialEq, Eq)]
