@@ -168,14 +168,19 @@ impl OracleSet {
         let is_property = harness.is_some_and(|harness| called_property(harness, execution.call).is_some());
         let is_test = harness.is_some_and(|harness| harness.kind() == HarnessKind::Test);
         let mut violations = Violations::new(&mut self.places);
+        // The oracles that read a placeholder for missing state of a fork.
+        let mut misled = Vec::new();
         for (oracle, ..) in self.oracles.iter().filter(is_asked) {
             if oracle.meta().id != PROPERTY && is_property && !is_test {
                 continue;
             }
             violations.ask(oracle.meta().id);
-            oracle.after_transaction(&execution, &mut violations);
+            let ((), missing) = reads::with_last_miss(|| oracle.after_transaction(&execution, &mut violations));
+            misled.extend(missing.map(|_| oracle.meta().id));
         }
-        violations.finish()
+        let mut found = violations.finish();
+        found.retain(|(_, violation)| !misled.contains(&violation.oracle));
+        found
     }
 
     /// Weighs a confirmed violation of the last call of a sequence, which is none if its last step belongs to the setup. Returns none

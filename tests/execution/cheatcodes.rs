@@ -272,6 +272,8 @@ fn sources() -> String {
 #[test]
 fn each_cheatcode_that_is_there_has_a_test() {
     let sources = sources();
+    let forks = Path::new(env!("CARGO_MANIFEST_DIR")).join("server/tests/cli/forks");
+    let with_node = ["Cheatcodes.t.sol", "mod.rs"].map(|name| std::fs::read_to_string(forks.join(name)).unwrap());
     let declared: BTreeSet<[u8; 4]> = [&*OURS, &*SINCE_1_8]
         .into_iter()
         .flat_map(|tests| &tests.build.contracts)
@@ -281,8 +283,12 @@ fn each_cheatcode_that_is_there_has_a_test() {
     for cheatcode in cheatcodes().filter(|cheatcode| cheatcode.support == Support::Supported) {
         // Assertions are called by their signatures.
         let named = format!("\"{}\"", cheatcode.signature);
+        let call = format!("vm.{}(", cheatcode.name());
+        let needs_node =
+            ["Fork", "Persistent", "transact", "rpc", "eth_", "getChain("].iter().any(|it| call.contains(it));
+        let is_tested_on_fork = needs_node && with_node.iter().any(|text| text.contains(&call));
         assert!(
-            declared.contains(&cheatcode.selector()) || sources.contains(&named),
+            declared.contains(&cheatcode.selector()) || sources.contains(&named) || is_tested_on_fork,
             "no test calls {}",
             cheatcode.signature
         );

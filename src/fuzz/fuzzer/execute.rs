@@ -157,7 +157,9 @@ impl Context {
             Arc::make_mut(&mut self.oracles.roles).learn(&session.harness.calls, transaction, executor, &outcome);
         }
         let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
-        for violation in self.oracles.judge_without(skipped, executor, &outcome) {
+        let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, &outcome));
+        missing.into_iter().for_each(|missing| self.records.note_missing(transaction.call, missing));
+        for violation in violations {
             // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
             // So would they with ether that was forced in.
             let mut calls = state.ancestors().filter_map(|state| Some(&state.from.as_ref()?.1)).chain([transaction]);

@@ -191,6 +191,18 @@ fn solidity_tests_have_their_own_settings() {
 }
 
 #[test]
+fn solidity_tests_can_start_on_a_fork() {
+    let (tree, project) = with(
+        "export default { solidity: '0.8.30', test: { solidity: { forking: {
+            url: 'https://a.test', blockNumber: 7n, rpcEndpoints: { base: 'https://b.test' } } } } }",
+    );
+    let fork = &project.fork_config;
+    assert_eq!((&fork.url, fork.block), (&Some("https://a.test".into()), Some(7)));
+    assert_eq!(fork.endpoints["base"].url, "https://b.test".into());
+    assert!(tree.show_warnings(&project).is_empty());
+}
+
+#[test]
 fn a_spread_that_cannot_be_read_is_a_warning_with_its_line() {
     let warned = |config: &str| with(config).1.warnings.iter().map(|it| it.line.unwrap()).collect::<Vec<_>>();
     let settings =

@@ -4,10 +4,11 @@ mod node;
 mod workspace;
 
 use crate::{
+    ci::git,
     client::{Client, vscode},
     support::files::{files, texts},
 };
-use node::{Fault, Node};
+use node::{Fault, KEY, Node};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs};
 use workspace::{FOUNDRY, Run, SETTINGS, Workspace, has_key};
@@ -99,6 +100,13 @@ fn a_bug_behind_a_forked_pool_is_found_from_each_source_and_its_test_turns_green
         fs::remove_file(workspace.path(test)).unwrap();
         workspace.write("finding.json", &planted(&workspace.fuzz("--trust")).to_string());
         write_test();
+        // forge cannot fork without a node.
+        let verdicts = [&fixed_buyer(), BUYER].map(|source| {
+            workspace.write("src/Buyer.sol", source);
+            let all = workspace.fuzz("--trust").verdicts();
+            String::from_iter(all.into_iter().filter(|it| it.0.starts_with("test_regression")).map(|it| it.1))
+        });
+        assert_eq!(verdicts, ["passed", "failed"]);
         workspace.clear_cache();
     };
     find_again();
@@ -256,4 +264,34 @@ fn flags_and_the_settings_of_each_tool_choose_the_fork() {
         workspace.write(file, &text);
         workspace.fuzz("--trust").assert_all("passed", "block 2");
     }
+}
+
+#[test]
+fn a_key_in_a_header_is_sent_and_one_that_a_dependency_uses_is_masked() {
+    let node = Node::start();
+    let library = "pragma solidity ^0.8.20; import {vm} from '../../test/Vm.sol';
+        function chainOf(string memory url) returns (bytes32) { return bytes32(bytes(vm.rpcJson(url, 'eth_chainId', '[]'))); }";
+    let test = format!(
+        "{HEAD}import {{chainOf}} from '../lib/chains/Chains.sol'; contract ATest {{
+            function test_header() public {{ require(chainOf('mainnet') == '\"0x1\"'); }}
+            function test_tells() public {{ string memory url = vm.envString('NODE_URL'); chainOf(url); revert(url); }} }}"
+    );
+    let workspace = Workspace::new(&node, &[("lib/chains/Chains.sol", library), ("test/A.t.sol", &test)]);
+    let endpoint = format!("{{ endpoint = '{}', auth = 'Bearer {KEY}' }}", node.url.replace(KEY, ""));
+    workspace.write("foundry.toml", &FOUNDRY.replace("'${NODE_URL}'", &endpoint));
+    let run = workspace.fuzz("--trust --corpus corpus");
+    assert!(run.verdicts().values().eq(["passed", "failed"]) && run.text.contains("/redacted-"), "{}", run.text);
+}
+
+#[test]
+fn the_behaviour_diff_runs_on_the_fork() {
+    let node = Node::start();
+    let workspace = buyer(&node);
+    workspace.write("src/Buyer.sol", &fixed_buyer());
+    for arguments in [&["init"][..], &["add", "."], &["commit", "-m", "first"]] {
+        git(&workspace.path(""), arguments);
+    }
+    workspace.write("src/Buyer.sol", &fixed_buyer().replace("997", "999"));
+    let run = workspace.run("diff --trust --workers 1 --seed 1 --executions 4000");
+    assert!(run.code == 1 && run.text.contains("UniswapV2: K"), "{}", run.text);
 }

@@ -13,7 +13,7 @@ use std::{
 use tempfile::TempDir;
 
 pub(super) const SOLC: &str = "0.8.30";
-/// The secret part of the relay's URL.
+/// The secret that the relay expects in its URL or in a header.
 pub(super) const KEY: &str = "s3cr3tK";
 const OWNER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 const MARKET: &str = "0x5FbDB2315678afecb367f032d93F642f64180aa3";
@@ -28,7 +28,7 @@ const ARTIFACTS: [(&str, &str); 6] = [
     ("@safe-global/safe-contracts@1.4.1", "build/artifacts/contracts/proxies/SafeProxy.sol/SafeProxy.json"),
 ];
 
-static MARKET_CODE: LazyLock<String> = LazyLock::new(|| {
+pub(super) static MARKET_CODE: LazyLock<String> = LazyLock::new(|| {
     let constants = ARTIFACTS.map(|(pin, file)| {
         let artifact: Value = serde_json::from_slice(&fs::read(package(pin).join(file)).unwrap()).unwrap();
         let code = artifact["bytecode"].as_str().unwrap().trim_start_matches("0x");
@@ -155,7 +155,10 @@ fn populate(address: &str, code: &str) -> String {
 }
 
 fn serve(mut stream: &TcpStream, relay: &Mutex<Relay>) -> Option<()> {
-    let request = receive(stream)?;
+    let (head, request) = receive(stream)?;
+    if !head.contains(KEY) {
+        return send(stream, "HTTP/1.1 401 Unauthorized", "");
+    }
     let mut state = relay.lock().unwrap();
     state.requests.push(format!("{} {}", request["method"].as_str()?, request["params"]));
     let upstream = state.upstream.clone()?;
@@ -182,7 +185,7 @@ fn serve(mut stream: &TcpStream, relay: &Mutex<Relay>) -> Option<()> {
 fn post(address: &str, request: &Value) -> Option<Value> {
     let stream = TcpStream::connect(address).ok()?;
     send(&stream, &format!("POST / HTTP/1.1\r\nhost: {address}"), &request.to_string())?;
-    receive(&stream)
+    Some(receive(&stream)?.1)
 }
 
 fn send(mut stream: &TcpStream, head: &str, body: &str) -> Option<()> {
@@ -190,8 +193,9 @@ fn send(mut stream: &TcpStream, head: &str, body: &str) -> Option<()> {
     stream.write_all(format!("{head}\r\n{fields}\r\n\r\n{body}").as_bytes()).ok()
 }
 
-fn receive(stream: &TcpStream) -> Option<Value> {
+/// The head and the body of a message.
+fn receive(stream: &TcpStream) -> Option<(String, Value)> {
     let mut reader = BufReader::new(stream);
-    reader.by_ref().lines().map_while(Result::ok).find(String::is_empty)?;
-    serde_json::Deserializer::from_reader(reader).into_iter().next()?.ok()
+    let head = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+    Some((head, serde_json::Deserializer::from_reader(reader).into_iter().next()?.ok()?))
 }

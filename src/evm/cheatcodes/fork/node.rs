@@ -45,18 +45,15 @@ pub(super) fn access<'a>(call: &'a CheatCall<'_>) -> Result<&'a Arc<ForkAccess>,
 
 /// Whether the project's tests may fork, so that a variable may hold a node's URL.
 pub(in crate::evm::cheatcodes) fn uses_forks(call: &CheatCall<'_>) -> bool {
-    call.chain().fork.is_some()
-        || [".createFork(", ".createSelectFork(", ".rpc("].iter().any(|it| is_in_sources(call, it))
+    let calls = [".createFork(", ".createSelectFork(", ".rpc(", ".rpcJson("];
+    let mut sources = call.build().into_iter().flat_map(|build| &build.sources);
+    call.chain().fork.is_some() || sources.any(|source| calls.iter().any(|it| source.text.contains(it)))
 }
 
 /// The masked form of a URL. One that the sources spell out stays, since a test may compare with it.
 pub(in crate::evm::cheatcodes) fn hide_key(call: &CheatCall<'_>, url: &str) -> Option<String> {
-    masked(url).filter(|_| !is_in_sources(call, url))
-}
-
-fn is_in_sources(call: &CheatCall<'_>, text: &str) -> bool {
     let mut sources = call.build().into_iter().flat_map(|build| &build.sources);
-    sources.any(|source| (source.is_test || !source.foreign) && source.text.contains(text))
+    masked(url).filter(|_| !sources.any(|source| (source.is_test || !source.foreign) && source.text.contains(url)))
 }
 
 fn url(call: &CheatCall<'_>, alias: &str) -> Result<String, CheatError> {
