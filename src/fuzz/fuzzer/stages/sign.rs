@@ -46,8 +46,10 @@ impl Stage for Sign {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let Some(call) = self.left.pop() else { return };
         self.root = self.root.take().or_else(|| {
-            let setup = cx.roots[0].setup.with_signers(World::owner(), &World::senders())?;
-            Some(Arc::new(State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter)))
+            // The first root may have drawn arguments, which name no owner. It stands in if the plan cannot be deployed.
+            let bases = [&cx.session.harness.setup, &*cx.roots[0].setup];
+            let mut setups = bases.map(|it| it.with_signers(World::owner(), &World::senders())).into_iter().flatten();
+            setups.find_map(|it| Some(Arc::new(State::root(cx.set_up(executor, &it).1?, it, &cx.session.meter))))
         });
         let Some(root) = &self.root else { return self.left.clear() };
         let transaction = cx.generator.transaction(&mut cx.rng, call);
