@@ -1,17 +1,19 @@
 //! An [`Ordinary`] sequence is the start of each attack: a sampled one, without what no honest user would do.
 
 use super::{
-    calls::{call_of, donation, own, sized},
-    effects::{has_effect, is_plain, spent},
+    calls::{call_of, donation, moves, own, sized},
+    effects::{callee, has_effect, is_of_token, is_plain, received, spent},
     lab::Lab,
 };
 use crate::{
+    evm::CallKind,
     experiment::{
+        Asset,
         Intervention::{Insert, Replace},
         Run, Scenario, magnitude, map_accounts,
     },
     input::{EnvStep, InstanceId, Transaction},
-    world::users,
+    world::{World, users},
 };
 use alloy_primitives::{Address, U256};
 
@@ -55,11 +57,7 @@ impl Ordinary {
     pub(crate) fn realistic(mut self, lab: &mut Lab<'_>) -> Self {
         let most = lab.runner.ledger(self.run.last()).entries().map(|it| magnitude(it.2)).max();
         if most.is_some_and(|it| !REAL_BITS.contains(&it.bit_len())) {
-            let resized = self.run.records.iter().map(|it| match lab.moves_assets(it) {
-                true => sized(lab, &it.transaction, UNIT),
-                false => it.transaction.clone(),
-            });
-            let mut calls = Vec::from_iter(resized);
+            let mut calls = resized(lab, &self.run);
             // The last call may take an id, or all that its sender has.
             if !self.prefer(lab, calls.clone()) {
                 calls[self.scenario.last()] = self.last().clone();
@@ -67,6 +65,37 @@ impl Ordinary {
             }
         }
         self
+    }
+
+    /// If the last call consults a contract in which earlier calls have moved assets: only the calls that it needs, with real amounts, and
+    /// with a deposit from which it can be paid. The fuzzer's own trades leave absurd prices and empty pools.
+    pub(crate) fn with_liquidity(&self, lab: &mut Lab<'_>) -> Option<Self> {
+        let table = &lab.harness.calls;
+        self.run.records.iter().find(|record| {
+            let call = &record.transaction;
+            call.call.target != InstanceId::MAIN
+                && !is_of_token(table, call.call)
+                && self.run.calls.iter().any(|it| it.kind == CallKind::Static && it.target == callee(table, call))
+                && lab.moves_assets(record)
+        })?;
+        // The smallest amount needs no funds.
+        let smallest = self.instead(lab, &[sized(lab, self.last(), U256::ONE)]);
+        let base = if lab.success(&smallest, &[]).is_some() { smallest } else { self.scenario.clone() };
+        let needed = base.minimized(|it| lab.success(it, &[]).is_some_and(|it| lab.moves_assets(it.last())));
+        let run = lab.success(&needed, &[])?;
+        let real = Scenario::new(needed.start, resized(lab, &run));
+        let own = moves(lab, World::owner()).into_iter().filter(|it| it.call.target == InstanceId::MAIN);
+        let assets = table.deployed().map(|it| Asset::Erc20(it.1.address)).chain([Asset::Ether]);
+        let gifts = assets.filter_map(|it| donation(table, it, (World::owner(), table.main().address), UNIT));
+        let deposits = Vec::from_iter(own.map(|it| sized(lab, &it, UNIT)).chain(gifts).map(|it| vec![it]));
+        [Vec::new()].into_iter().chain(deposits).find_map(|deposit| {
+            let scenario = lab.vary(&real, &[Insert(real.last(), deposit)]);
+            let run = lab
+                .success(&scenario, &[])
+                .filter(|run| run.records.iter().all(|it| it.succeeded() && !lab.is_setting(it)))?;
+            received(lab.runner.ledger(run.last()), self.last().sender)?;
+            Some(Self { scenario, run, attacker: self.attacker })
+        })
     }
 
     /// The same where the attacker can copy the last sender's deposit. In a test's world it first needs the tokens and an approval.
@@ -125,4 +154,13 @@ impl Ordinary {
     pub(super) fn behind(&self, lab: &Lab<'_>, calls: &[Transaction]) -> Scenario {
         lab.vary(&self.scenario, &[Insert(self.scenario.last(), calls.to_vec())])
     }
+}
+
+/// The calls of a run, with one token in each that moves assets.
+fn resized(lab: &mut Lab<'_>, run: &Run) -> Vec<Transaction> {
+    let calls = run.records.iter().map(|it| match lab.moves_assets(it) {
+        true => sized(lab, &it.transaction, UNIT),
+        false => it.transaction.clone(),
+    });
+    calls.collect()
 }

@@ -107,6 +107,15 @@ impl Ordinary {
         handovers.map(|it| then(&self.scenario, &[it, claim.clone()])).collect()
     }
 
+    /// The attacker, who has no position, twice asks each function for one unit of each asset that the last call moved.
+    pub(crate) fn exits_without_position(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let moved = lab.runner.ledger(self.run.last()).entries().filter(|it| it.1 == self.last().sender);
+        let exits = moved.flat_map(|(asset, ..)| {
+            Position::of(lab, &self.run, self.attacker, InstanceId::MAIN, asset).exits(lab, EnvStep::default())
+        });
+        exits.map(|it| then(&self.scenario, &[it.call.clone(), it.call])).collect()
+    }
+
     /// If the last call is a deposit: the attacker makes the smallest one and a donation before it.
     pub(crate) fn first_deposits(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let call = own(&lab.harness.calls, self.last(), self.attacker);

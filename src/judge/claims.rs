@@ -10,7 +10,7 @@ use crate::{
     },
     experiment::{
         Intervention::{self, Drop, Repeat, Replace},
-        Law, OUTSIDER, Override, Run, Scenario, Select, Term, magnitude, map_accounts,
+        Law, OUTSIDER, Override, Run, Scenario, Select, Term, map_accounts,
     },
     input::{EnvStep, InstanceId, Transaction},
     witness::Witness,
@@ -70,10 +70,7 @@ pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
     let (once, attacker) = (with_entries(call, &|_| 1).filter(|it| is_uniform && it != call)?, call.sender);
     let single = lab.success(scenario, &[Replace(scenario.last(), vec![once.clone()])])?;
     let ledger = lab.runner.ledger(single.last());
-    let (asset, _, due) = ledger
-        .entries()
-        .find(|it| it.1 == attacker && it.2.is_positive())
-        .filter(|_| spent(ledger, attacker).is_none())?;
+    let (asset, due) = credited(ledger, attacker).filter(|_| spent(ledger, attacker).is_none())?;
     let again =
         lab.after(&single, &once).is_some_and(|it| !lab.runner.ledger(it.last()).change(asset, attacker).is_zero());
     let run = lab.success(scenario, &[]).filter(|_| !again)?;
@@ -82,15 +79,15 @@ pub(crate) fn doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
             books::changes(attacker, &it.last().before, it).into_iter().filter(|it| Some(it.0) != asset.token()),
         )
     };
-    let paid = Some(lab.runner.ledger(run.last()).change(asset, attacker))
-        .filter(|it| *it > due && booked(&run) == booked(&single))?;
+    let (_, paid) = credited(lab.runner.ledger(run.last()), attacker)
+        .filter(|it| it.0 == asset && it.1 > due && booked(&run) == booked(&single))?;
     let holding = Term::holding(asset, attacker);
     let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, single.last())?));
     let loss = format!(
         "{} gets {} for a claim of {}, which a second call does not pay again.",
         lab.name(attacker),
-        asset.text(lab.harness, magnitude(paid)),
-        asset.text(lab.harness, magnitude(due))
+        asset.text(lab.harness, paid),
+        asset.text(lab.harness, due)
     );
     let remedy = "Mark each entry as used before the next.";
     Some(Witness::new(scenario.clone(), law, "a claim can be repeated within one batch", loss, remedy))

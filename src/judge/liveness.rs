@@ -9,7 +9,7 @@ use crate::{
         exits::{Position, waits},
     },
     code::PANIC_SELECTOR,
-    evm::{Edge, Operator, Status},
+    evm::{Branch, Edge, Operator, Status},
     experiment::{
         Asset,
         Intervention::{self, Drop, Insert, React, Replace},
@@ -186,11 +186,13 @@ pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run)
 
 /// Whether the attack's last call fails at an equality that `honest` passes, whichever call the victim makes first.
 fn is_final(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, honest: &Run) -> bool {
-    let is_strict = run.branches.iter().rfind(|it| it.in_source).is_some_and(|check| {
-        matches!(check.operator, Operator::Equal | Operator::Differ)
-            && check.left != check.right
-            && honest.branches.iter().any(|it| Edge::of(it) == Edge::of(check).other())
-    });
+    let takes = |edge: Edge| honest.branches.iter().any(|it| Edge::of(it) == edge);
+    let departs = |check: &Branch| takes(Edge::of(check).other());
+    // Via-IR gives the jump of a `require` no source range.
+    let is_strict =
+        run.branches.iter().rfind(|it| it.in_source || departs(it) && !takes(Edge::of(it))).is_some_and(|check| {
+            matches!(check.operator, Operator::Equal | Operator::Differ) && check.left != check.right && departs(check)
+        });
     let calls = moves(lab, run.last().transaction.sender).into_iter();
     let mut repairs = calls.filter(|it| it.arguments.iter().all(|it| it.as_address().is_some()));
     is_strict && !repairs.any(|repair| lab.success(attack, &[Insert(attack.last(), vec![repair])]).is_some())

@@ -21,6 +21,7 @@ pub(crate) mod privilege;
 pub(crate) mod reentry;
 pub(crate) mod restrictions;
 pub(crate) mod reverts;
+pub(crate) mod rounding;
 mod search;
 pub(crate) mod settings;
 pub(crate) mod signatures;

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     attack::{
         Lab, Ordinary,
+        calls::leaves,
         effects::{has_effect, is_user},
     },
     evm::Status,
@@ -68,7 +69,7 @@ impl Oracle for AccessControl {
 
 /// Tries to make an ordinary call without the right to, or to profit from it.
 fn search(lab: &mut Lab<'_>, last: &Record) -> Option<Witness> {
-    let ordinary = (has_effect(last) || last.transaction.arguments.iter().any(|it| it.as_bytes().is_some()))
+    let ordinary = (has_effect(last) || leaves(&mut last.transaction.clone()).iter().any(|it| it.as_bytes().is_some()))
         .then(|| Ordinary::of(lab))??;
     let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {
         first_exploit(lab, |lab| ordinary.takeovers(lab), if_succeeds(privilege::judge))

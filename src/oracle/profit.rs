@@ -16,7 +16,7 @@ use crate::{
     evm::{CallTarget, FailureKind, Instruments, Status},
     experiment::Transfer,
     input::{CallId, InstanceId, Parameter, Type},
-    judge::{Judge, claims, first_exploit, gain},
+    judge::{Judge, claims, first_exploit, gain, rounding},
     project::Level,
     witness::{Cause, Violation, Witness},
     world::is_actor,
@@ -91,7 +91,7 @@ impl Oracle for Profit {
         let others: &[Judge] = if wants_one_call {
             &[claims::doubled_claim]
         } else {
-            &[claims::endless_claim, claims::handed_over, gain::dilution]
+            &[claims::endless_claim, claims::handed_over, gain::dilution, rounding::judge]
         };
         let exploit = ((is_one_call == wants_one_call).then(|| gain::judge(lab, &scenario)).flatten())
             .or_else(|| others.iter().find_map(|judge| judge(lab, &scenario)))
@@ -115,7 +115,8 @@ fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Witness> {
         .or_else(|| first_exploit(lab, |lab| ordinary.handovers(lab), claims::handed_over))
         .or_else(|| {
             // Rounding shows with the fuzzer's own amounts, and all else with real ones.
-            let mut both = vec![ordinary.clone(), ordinary.realistic(lab)];
+            let real = ordinary.with_liquidity(lab).unwrap_or_else(|| ordinary.clone().realistic(lab));
+            let mut both = vec![ordinary.clone(), real];
             both.dedup_by(|one, other| one.scenario.calls == other.scenario.calls);
             both.into_iter().find_map(|ordinary| {
                 let ordinary = ordinary.funded(lab);
@@ -123,4 +124,5 @@ fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Witness> {
                     .or_else(|| first_exploit(lab, |lab| ordinary.first_deposits(lab), gain::dilution))
             })
         })
+        .or_else(|| first_exploit(lab, |lab| ordinary.exits_without_position(lab), rounding::judge))
 }

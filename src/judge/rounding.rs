@@ -1,0 +1,57 @@
+//! Gain from a debit that is rounded down to nothing. Each call pays too little for the other judges, which ignore dust.
+
+use super::gain::has_unseen_payment;
+use crate::{
+    attack::{
+        Lab, books,
+        calls::{is_named, sized},
+        effects::{dust, is_plain, is_user, payer, received, spent},
+        exits::Position,
+        numbers,
+    },
+    experiment::{Law, Scenario, Term},
+    input::{EnvStep, InstanceId},
+    witness::Witness,
+};
+
+/// An account without a position withdraws dust twice, from a function that rejects its larger request and debits a depositor for one.
+pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
+    let (table, [earlier @ .., first, call]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
+    let attacker = call.sender;
+    let is_fair = first == call
+        && is_user(attacker)
+        && call.call.target == InstanceId::MAIN
+        && earlier.iter().all(|it| it.sender != attacker)
+        && scenario.calls.iter().all(|it| is_plain(table, it))
+        && !is_named(table, scenario, attacker);
+    let run = is_fair.then(|| lab.success(scenario, &[]))??;
+    let ledger = lab.runner.ledger(run.last());
+    let (asset, paid) = received(ledger, attacker).filter(|_| !ledger.has_loss(&[attacker]))?;
+    let is_free = numbers(table, call).iter().any(|it| it.1 == paid)
+        && books::changes(attacker, &scenario.start, &run).iter().all(|it| Some(it.0) == asset.token())
+        && !has_unseen_payment(lab, run.last());
+    let contract = payer(ledger, asset).filter(|_| is_free)?;
+    run.records.iter().find(|deposit| {
+        let holder = deposit.transaction.sender;
+        spent(lab.runner.ledger(deposit), holder).is_some_and(|it| it.0 == asset)
+            && Position::of(lab, &run, holder, InstanceId::MAIN, asset).exits(lab, EnvStep::default()).iter().any(
+                |exit| {
+                    exit.call.call == call.call
+                        && exit.paid > dust(paid)
+                        && lab.after(&run, &exit.call).is_some_and(|it| books::is_debited(holder, &it))
+                        && lab.after(&run, &sized(lab, call, exit.paid)).is_none()
+                },
+            )
+    })?;
+    let holding = Term::holding(asset, attacker);
+    let held = holding.value(&mut lab.runner, run.last())?.checked_sub(paid)?;
+    let loss = format!(
+        "{} has no position, and gets {} from {} with each call.",
+        lab.name(attacker),
+        asset.text(lab.harness, paid),
+        lab.name(contract)
+    );
+    let law = Law::AtMost(holding, Term::Number(held));
+    let witness = Witness::new(scenario.clone(), law, "a small withdrawal is free", loss, "Round the debit up.");
+    lab.as_planned(scenario, |lab, it| lab.success(it, &[]).is_some()).then(|| witness.starting(earlier.len()))
+}
