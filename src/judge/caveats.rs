@@ -1,13 +1,20 @@
 //! Preconditions that a deployed system is unlikely to meet. Each lowers a finding to information and says why.
 
 use crate::{
-    attack::{Lab, Sighting, UNIT, books::has_part, calls::sent_by, senders::bystanders},
+    attack::{
+        Lab, Sighting, UNIT,
+        books::{has_part, is_keyed_by},
+        calls::{call_of, sent_by},
+        senders::bystanders,
+    },
     code::Stage,
     compile::NodeKind,
-    evm::{selectors::BALANCE_OF, signatures::SIGNERS},
-    experiment::{Intervention, Override, Record, Scenario, map_amounts},
+    evm::{CallKind, selectors::BALANCE_OF, signatures::SIGNERS},
+    experiment::{Intervention, Override, Record, Run, Scenario, map_amounts},
     harness::Action,
-    input::{CallId, Deed, Field, FunctionKind, Parameter, Reaction, Sequence, Transaction, Type, Value},
+    input::{
+        CallId, Deed, Field, FunctionKind, InstanceId, Origin, Parameter, Reaction, Sequence, Transaction, Type, Value,
+    },
     project::Level,
     witness::{Cause, Violation},
     world::{World, is_actor, is_deployer},
@@ -113,8 +120,35 @@ pub(crate) fn names_own_contract(lab: &Lab<'_>) -> bool {
 pub(crate) fn needs_lying_token(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let scenario = lab.has_reaction().then(|| lab.minimal(violation)).flatten();
     let Some(run) = scenario.and_then(|it| lab.runner.run(&it)) else { return false };
-    let mut calls = run.records.iter().filter_map(|it| lab.runner.run(&it.scenario())).flat_map(|it| it.calls);
-    calls.any(|it| is_actor(it.target) && it.selector() == Some(BALANCE_OF))
+    run.records.iter().any(|record| {
+        // In a test's world, the test contract and its accounts answer too.
+        let answering = record.transaction.reaction.as_ref().map(|it| it.account);
+        let mut calls = lab.runner.run(&record.scenario()).into_iter().flat_map(|it| it.calls);
+        calls.any(|it| (is_actor(it.target) || Some(it.target) == answering) && it.selector() == Some(BALANCE_OF))
+    })
+}
+
+/// Whether an instance is a stand-in, or a mock of the project.
+pub(super) fn is_mock(lab: &Lab<'_>, id: InstanceId) -> bool {
+    let build = &lab.harness.build;
+    lab.harness.calls.instance(id).origin == Origin::StandIn
+        || lab.harness.contract_of(id).is_some_and(|id| {
+            let (file, name) = build.qualified_name(id);
+            build.source(build.contract(id).source).is_test || lab.products.support(file, name).is_some()
+        })
+}
+
+/// Whether a token stores no balances itself, and its last call asks a mock to change them.
+pub(crate) fn leaves_balances_to_mock(lab: &mut Lab<'_>, run: &Run) -> bool {
+    let (table, sender) = (&lab.harness.calls, run.last().transaction.sender);
+    let token = table.main().address;
+    let mut callees = run.calls.iter().filter(|it| it.kind == CallKind::Call && it.target != token);
+    let query = call_of(table, (sender, token), "balanceOf(address)", vec![sender.into()]);
+    callees.any(|it| table.at(it.target).is_some_and(|id| is_mock(lab, id)))
+        && query.and_then(|it| lab.after(run, &it)).is_some_and(|asked| {
+            let mut reads = lab.runner.executor.observation().reads.iter();
+            !reads.any(|it| it.address == token && is_keyed_by(sender, it.slot, &asked.preimages))
+        })
 }
 
 /// Whether the last call carries a signature, in a world whose setup or deployer gave a signer a role.
@@ -193,6 +227,6 @@ pub(crate) fn open_until_initialized(lab: &mut Lab<'_>, initializer: &Transactio
     }
 }
 
-fn is_division(violation: &Violation) -> bool {
+pub(super) fn is_division(violation: &Violation) -> bool {
     matches!(violation.cause, Cause::Panic(0x12) | Cause::Invalid(Some(NodeKind::Division)))
 }

@@ -1,5 +1,6 @@
 //! Whether a failed check only rejects its input: reruns the call with other arguments, and right after the setup.
 
+use super::caveats::is_division;
 use crate::{
     attack::{Lab, arguments::others, numbers},
     code::{BlockId, Exit, ProgramId},
@@ -88,6 +89,16 @@ pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) ->
     let is_batch = run.last().transaction.arguments.iter().any(|it| it.as_array().is_some_and(|items| items.len() > 1));
     let largest = given.iter().map(|it| it.1).max().filter(|_| is_batch);
     Some(is_untouched && is_given && (passes_above(other) || largest.is_some_and(passes_above)))
+}
+
+/// Whether the called function divides by one of its arguments that is zero, or by the length of one that is empty.
+pub(crate) fn divides_by_argument(lab: &Lab<'_>, violation: &Violation) -> Option<bool> {
+    let (call, Place { source, span, .. }) = (lab.last.as_ref()?.transaction, violation.place);
+    lab.harness.definition(call.call).filter(|it| is_division(violation) && it.0 == source && it.1.contains(span))?;
+    let words = Vec::from_iter(Definition::at(&lab.harness.build.source(source).text, span).words());
+    let ([.., "/" | "%", divisor] | [.., "/" | "%", divisor, ".", "length"]) = words[..] else { return None };
+    let mut arguments = lab.harness.calls.function(call.call).inputs.iter().zip(&call.arguments);
+    Some(arguments.any(|(parameter, value)| parameter.name == divisor && *value == parameter.ty.zero()))
 }
 
 /// Whether the check fails on a word that a stand-in or an attacker's contract has just returned.

@@ -1,5 +1,6 @@
 //! Privilege: an attacker gains a role if its own calls, and no holder's, take it past a check of `msg.sender`.
 
+use super::caveats::is_mock;
 use crate::{
     attack::{
         Lab, books,
@@ -221,13 +222,9 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
     let Some(run) = lab.runner.run(&record.scenario()) else { return false };
     run.calls.iter().filter(|node| node.depth > 0).any(|node| {
         let Some(id) = harness.calls.at(node.target).filter(|id| *id != InstanceId::MAIN) else { return false };
-        let (instance, build) = (harness.calls.instance(id), &harness.build);
-        let is_mock = harness.contract_of(id).is_some_and(|id| {
-            let (file, name) = build.qualified_name(id);
-            build.source(build.contract(id).source).is_test || lab.products.support(file, name).is_some()
-        });
+        let instance = harness.calls.instance(id);
         !instance.interface.is_token()
-            && (instance.origin == Origin::StandIn || is_mock && books::has_part(&node.input, &sender[..]))
+            && (instance.origin == Origin::StandIn || is_mock(lab, id) && books::has_part(&node.input, &sender[..]))
     })
 }
 

@@ -71,7 +71,10 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
             );
             Weight::always("The failing operand comes from a stand-in or from an attacker's contract.")
         }
-        Err(_) if checks::has_untouched_operand(trial, violation) == Some(true) => {
+        Err(_)
+            if checks::divides_by_argument(trial, violation) == Some(true)
+                || checks::has_untouched_operand(trial, violation) == Some(true) =>
+        {
             trial.lower(Level::Information, "no earlier call changed the failing operand");
             Weight::always("The earlier calls only opened the way to this check.")
         }

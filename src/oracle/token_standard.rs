@@ -10,9 +10,14 @@ use super::{
 };
 use crate::{
     attack::calls::call_of,
+    code::Stage,
     experiment::{Conformance, Intervention::Replace, Law},
+    harness::Harness,
     input::{CallId, CallTable, Function, FunctionKind, Interface, Transaction, Value},
-    judge::restrictions::{bypassed_lock, idle_pause},
+    judge::{
+        caveats::leaves_balances_to_mock,
+        restrictions::{bypassed_lock, idle_pause},
+    },
     project::Level,
     spec::{FunctionRules, STANDARDS, Standard},
     witness::{Cause, Violation, Witness},
@@ -50,6 +55,7 @@ impl Oracle for TokenStandard {
         if let Some((harness, function)) = dispatched(execution)
             && execution.call.scripted.is_none()
             && rules_of(harness.interface(), function).next().is_some()
+            && runs_own_code(harness, execution)
         {
             violations
                 .add(function_place(harness, CallId::main(function.id)), Cause::Other("token standard is violated"));
@@ -72,6 +78,9 @@ impl Oracle for TokenStandard {
                 trial
                     .lower(Level::Information, "a dependency or a setting of the generated world may cause the revert");
             }
+            if leaves_balances_to_mock(trial, &run) {
+                trial.lower(Level::Information, "a mock changes the balances, so add the real contract to `[world]`");
+            }
             if rule.is_minor {
                 trial.lower(Level::Information, "no tokens are at risk in this contract");
             }
@@ -85,6 +94,12 @@ impl Oracle for TokenStandard {
         })?;
         Some(exploit.weight(trial))
     }
+}
+
+/// Whether the transaction ran the token's code. Its account may be empty, or a proxy that now points elsewhere.
+fn runs_own_code(harness: &Harness, execution: &Execution<'_>) -> bool {
+    let own = harness.programs.first_like(harness.programs.id(harness.contract, Stage::Runtime));
+    execution.observation().blocks.iter().any(|it| harness.programs.first_like(it.program) == own)
 }
 
 /// The rules for a function, by the standards that the ABI shows.

@@ -16,6 +16,16 @@ use std::sync::Arc;
 
 /// The findings at the last of these calls, which are written as in `bellwether.toml` and separated by semicolons.
 pub fn findings(build: &Arc<Build>, contract: &str, calls: &str) -> Vec<Arc<Finding>> {
+    findings_after(build, contract, calls, |call| call)
+}
+
+/// The same after an edit of each call that the text cannot express.
+pub fn findings_after(
+    build: &Arc<Build>,
+    contract: &str,
+    calls: &str,
+    edit: fn(Transaction) -> Transaction,
+) -> Vec<Arc<Finding>> {
     let id = build.find_contract("", contract).unwrap_or_else(|| panic!("no {contract}: {:#?}", build.diagnostics));
     let harness = Arc::new(Harness::new(build.clone(), Arc::new(Programs::of(build)), id).unwrap());
     let account = |name: &str| {
@@ -27,7 +37,8 @@ pub fn findings(build: &Arc<Build>, contract: &str, calls: &str) -> Vec<Arc<Find
         ACTORS.iter().find(|actor| actor.name == name).map(|actor| actor.address).or(instance.map(|it| it.address))
     };
     let parse = |call: &str| Transaction::from_text(call.trim(), &harness.calls, World::owner(), &account).unwrap();
-    let sequence = Sequence { setup: harness.setup.clone(), transactions: calls.split(';').map(parse).collect() };
+    let sequence =
+        Sequence { setup: harness.setup.clone(), transactions: calls.split(';').map(parse).map(edit).collect() };
     harness.run(&mut harness.executor(), &sequence, |step| {
         if (1..sequence.transactions.len()).contains(&step.left) {
             assert_eq!(step.outcome.told(|_| None), "ok", "{contract}: {} calls before the end of {calls}", step.left);
