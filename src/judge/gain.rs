@@ -13,7 +13,6 @@ use crate::{
     },
     evm::CallKind,
     experiment::{
-        Asset,
         Intervention::{Drop, Replace},
         Law, Record, Scenario, Select, Term, Transfer, magnitude,
     },
@@ -211,16 +210,20 @@ fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
     let attack = &run.records[from..];
     (attack.len() > 1 && attack.iter().all(|it| it.transaction.sender == attacker)).then_some(())?;
     let before = lab.runner.run(&Scenario::new(scenario.start.clone(), scenario.calls[..from].to_vec()))?;
-    // A payment that writes no entry is a donation.
-    let is_booked = |it: &Record, sender| {
+    // A payment that raises no entry is a donation or repays a debt, and an entry without a payment may be that debt.
+    let is_booked = |lab: &mut Lab<'_>, it: &Record, sender| {
         it.transaction.sender == sender
-            && (!it.transaction.value.is_zero() || *asset != Asset::Ether)
-            && it.before.changes(&it.after).iter().any(|it| is_entry(it.1) && Some(it.0) != asset.token())
+            && lab.runner.ledger(it).change(*asset, sender).is_negative()
+            && it
+                .before
+                .changes(&it.after)
+                .iter()
+                .any(|it| is_entry(it.1) && it.3 > it.2 && Some(it.0) != asset.token())
     };
     BTreeSet::from_iter(scenario.calls[..from].iter().map(|it| it.sender)).into_iter().find(|victim| {
         let ledger = lab.ledger_of(&before, *victim);
         // One who put in two assets has traded with the attacker, and one who got an asset has borrowed.
-        let is_depositor = before.records.iter().any(|it| is_booked(it, *victim))
+        let is_depositor = before.records.iter().any(|it| is_booked(lab, it, *victim))
             && received(&ledger, *victim).is_none()
             && ledger.entries().all(|it| it.1 != *victim || it.0 == *asset || it.2.is_positive());
         spent(&ledger, *victim).filter(|_| is_depositor).is_some_and(|(_, principal)| {
