@@ -133,9 +133,17 @@ pub(crate) fn template(lab: &Lab<'_>, id: CallId, account: Address) -> Transacti
                 *named = account
             }
             (Type::Array(item), Value::Array(items)) if known.is_none() => items.push(item.zero()),
+            // The other orders of a batch would have to succeed too.
+            (Type::Array(item), Value::Array(items)) if matches!(**item, Type::Tuple { .. }) => items.truncate(1),
             _ => {}
         }
     }
+    // The accounts inside of structs. One that was empty in a call that worked is an unused option.
+    call.replace_words(table, |field, word| {
+        let is_account = field.leaf(table.function(id)) == Some(&Type::Address)
+            && table.at(Address::from_word(word.into())).is_none();
+        (is_account && (known.is_none() || !word.is_zero())).then(|| account.into_word().into())
+    });
     call
 }
 

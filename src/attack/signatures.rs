@@ -20,7 +20,12 @@ pub(crate) fn with_funds(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Scena
     let (call, contract) = (&run.last().transaction, callee(table, &run.last().transaction));
     let asset =
         Transfer::all(&run.last().outcome.logs).find(|it| it.from == contract).map_or(Asset::Ether, |it| it.asset);
-    let funds = donation(table, asset, (World::owner(), contract), UNIT << 2)?;
+    // Where a signer has deployed the world, the owner has no tokens.
+    let mut gifts = World::senders()
+        .into_iter()
+        .filter(|it| *it != call.sender)
+        .filter_map(|it| donation(table, asset, (it, contract), UNIT << 2));
+    let funds = gifts.find(|it| lab.after(&run, it).is_some_and(|it| lab.moves_assets(it.last())))?;
     Some(lab.vary(scenario, &[Replace(scenario.last(), vec![funds, sized(lab, call, UNIT)])]))
 }
 

@@ -17,7 +17,7 @@ use crate::{
     },
     project::Level,
     witness::{Cause, Violation},
-    world::{World, is_actor, is_deployer},
+    world::{Blueprint, World, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
@@ -136,6 +136,12 @@ pub(super) fn is_mock(lab: &Lab<'_>, id: InstanceId) -> bool {
             let (file, name) = build.qualified_name(id);
             build.source(build.contract(id).source).is_test || lab.products.support(file, name).is_some()
         })
+}
+
+/// Whether an account is the implementation of the planned proxy.
+pub(super) fn is_behind_proxy(lab: &Lab<'_>, account: Address) -> bool {
+    let id = lab.harness.calls.at(account);
+    matches!(lab.harness.blueprint(InstanceId::MAIN), Blueprint::Proxy { implementation, .. } if Some(*implementation) == id)
 }
 
 /// Whether a token stores no balances itself, and its last call asks a mock to change them.

@@ -150,6 +150,9 @@ impl Attack {
         if !is_repeatable && self.payout.profit(lab, &self.scenario, &[at_once]).is_none() {
             lab.lower(Level::Warning, "it works only after a wait, so it may be the end of an auction or a forfeit");
         }
+        if caveats::is_behind_proxy(lab, self.payout.payer) {
+            lab.lower(Level::Information, "it takes only funds that were sent to the implementation, not to its proxy");
+        }
         if self.takes_overpayment(lab) {
             lab.lower(
                 Level::Information,

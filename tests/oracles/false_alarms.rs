@@ -64,3 +64,12 @@ fn any_account_that_makes_up_its_balances_is_a_lying_token() {
     }));
     assert!(found.starts_with("information[overflow]") && found.contains("misreports its balances"), "{found}");
 }
+
+#[test]
+fn ether_that_was_sent_past_the_proxy_is_information() {
+    let source = "pragma solidity ^0.8.0; contract A { bool ready = true; address admin; receive() external payable {}
+        function initialize() external { require(!ready); (ready, admin) = (true, msg.sender); }
+        function sweep() external { require(admin == address(0) || admin == msg.sender); payable(msg.sender).transfer(address(this).balance); } }";
+    let found = reported(source, "a2.receive{value: 90000}(); alice: a2.sweep()");
+    assert!(found.starts_with("information[ether-theft]"), "{found}");
+}
