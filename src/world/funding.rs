@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     evm::{Snapshot, Status, selectors::TRANSFER_FROM},
-    input::{CallId, EnvStep, Function, InstanceId, Mutability, Transaction, Type, Value},
+    input::{CallId, EnvStep, Function, InstanceId, Mutability, Origin, Transaction, Type, Value},
 };
 use alloy_primitives::{Address, U256};
 
@@ -26,10 +26,15 @@ impl Draft<'_> {
     /// Finds the calls that give everyone some of each token.
     pub(super) fn fund(&mut self, state: Snapshot) -> Prepared {
         let table = self.generator.calls.clone();
-        let others = || table.deployed().skip(1).map(|(id, _)| id);
+        let behind = |id: InstanceId| match table.instance(id).origin {
+            Origin::Proxy(implementation) => Some(implementation),
+            _ => None,
+        };
+        let dependencies = || table.deployed().skip(1).map(|(id, _)| id);
+        let others = || dependencies().filter(|id| dependencies().all(|other| behind(other) != Some(*id)));
         let tokens: Vec<Token> = others().filter_map(|id| self.token(id)).take(MAX_TOKENS).collect();
         let markets = others().filter(|id| {
-            let instance = table.instance(*id);
+            let instance = table.instance(behind(*id).unwrap_or(*id));
             !self.companions.callers.contains(id)
                 && instance.interface.by_signature("transferFrom(address,address,uint256)").is_none()
                 && memchr::memmem::find(&state.code(instance.address), &TRANSFER_FROM).is_some()

@@ -58,7 +58,7 @@ pub(super) fn best_world(
     tried: &mut TriedWorlds,
     winner: &mut Option<Winner>,
 ) -> Result<Plan, WorldError> {
-    let alternatives = Alternatives::of(&declared.companions, choice);
+    let alternatives = Alternatives::of(&declared.companions, declared.plan.as_ref().ok().map(|it| &it.setup), choice);
     let is_small = |plan: &Plan| plan.calls.main().interface.state_changing().len() < MANY_FUNCTIONS;
     if alternatives.pick(&Picks::new()).deployment_order() == [InstanceId::MAIN]
         && declared.plan.as_ref().is_ok_and(is_small)
@@ -110,7 +110,9 @@ impl Ranking<'_> {
         let swaps = &self.alternatives.swaps;
         let own: Picks = swaps.iter().map(|swap| swap.is_preferred.then_some(0)).collect();
         let mocked: Picks = swaps.iter().map(|swap| swap.is_mock.then_some(0)).collect();
-        let changes = swaps.iter().enumerate().flat_map(|(at, swap)| {
+        let (ordinary, last): (Vec<_>, Vec<_>) = swaps.iter().enumerate().partition(|it| it.1.substitutes.is_empty());
+        let last = Vec::from_iter(last.into_iter().map(|(at, swap)| (at, self.alternatives.replaces_stand_in(swap))));
+        let changes = ordinary.into_iter().flat_map(|(at, swap)| {
             let options = (0..swap.options.len()).map(Some).chain((!swap.is_needed).then_some(None));
             options.map(move |pick| (at, pick))
         });
@@ -132,6 +134,16 @@ impl Ranking<'_> {
         }
         if best.as_ref().is_none_or(|best| best.is_locked) {
             self.challenge(&mut best, &mut seen, vec![None; own.len()]);
+        }
+        for (at, is_real) in last {
+            let mut picks = best.as_ref().map_or(&own, |best| &best.picks).clone();
+            picks[at] = Some(0);
+            // A stand-in lets any call succeed, so its score says nothing against the real contract.
+            let former = best.take_if(|_| is_real);
+            self.challenge(&mut best, &mut seen, picks);
+            if former.is_some() && best.as_ref().is_none_or(|it| it.is_locked || it.rehearsal.score == 0) {
+                best = former;
+            }
         }
         let mut best = best?;
         let grants = self.move_grants_to_setup(&mut best);

@@ -188,3 +188,34 @@ fn a_vault_on_a_built_in_token() {
     place
         .check(&[(*found).clone()], &[SOLC], &[], |root| write(&root.join("src/C.sol"), &text.replace("== 0", ">= n")));
 }
+
+/// Finds the `assert` of `A` that needs a working `Pair`, and checks its test under forge.
+fn check_with_pair(pair: &str) {
+    let source = format!(
+        "pragma solidity ^0.8.20; interface ICoin {{ function tag() external view returns (uint); }}
+        contract Coin {{ uint public tag = 1; }} contract Pair {{ uint public count; {pair} }}
+        contract A {{ Pair pair; uint seen; constructor(Pair it) {{ pair = it; }}
+            function step() external {{ uint had = pair.count(); pair.bump(); seen += pair.count() - had; }}
+            function check() external view {{ assert(seen < 2); }} }}"
+    );
+    let place = Workplace::of_files([("foundry.toml", ""), ("src/A.sol", &source)]);
+    let finding = place.first_found("A", 1, |it| it.violation.oracle == "assertion").unwrap();
+    place
+        .check(&[finding], &[SOLC], &[], |root| write(&root.join("src/A.sol"), &source.replace("assert(", "require(")));
+}
+
+#[test]
+fn a_locked_dependency_gets_a_proxy() {
+    check_with_pair(
+        "bool ready = true; uint size; function initialize() external { require(!ready); (ready, size) = (true, 1); }
+        function bump() external { require(size > 0); count += size; }",
+    );
+}
+
+#[test]
+fn a_dependency_gets_distinct_instances_for_types_that_overlap() {
+    check_with_pair(
+        "constructor(Coin one, ICoin other) { require(address(one) != address(other) && one.tag() == other.tag()); }
+        function bump() external { count += 1; }",
+    );
+}

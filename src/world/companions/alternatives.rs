@@ -4,11 +4,13 @@
 //! All candidates share one list of instances, which only appends to the list that declared types give. An instance that a candidate
 //! does not use keeps its name and address, so a stored sequence replays whichever candidate is chosen.
 
+mod substitutes;
+
 use super::{Choice, Companions, candidates, counted, interface};
 use crate::{
     code::Stage,
     compile::{ContractId, TRANSFERRED_TOKEN},
-    input::{Function, InstanceId},
+    input::{Function, InstanceId, Setup},
     names::{self, is_called_initializer},
     spec::hook,
     world::{blueprint::Blueprint, inference::infer_types, mocks::Mock, wanted_type::ANYTHING},
@@ -34,6 +36,7 @@ pub(in crate::world) struct Alternatives {
 }
 
 /// A dependency that can be replaced.
+#[derive(Default)]
 pub(in crate::world) struct Swap {
     /// The parameter types that get the replacement.
     types: Vec<String>,
@@ -47,10 +50,12 @@ pub(in crate::world) struct Swap {
     pub(in crate::world) is_needed: bool,
     /// Whether a mock wins a tie: the project's match has another role, as a stablecoin that would be its own collateral.
     pub(in crate::world) is_preferred: bool,
+    /// Instances, each with the one that takes its place for every type. Such a swap has one option, and is tried last.
+    pub(in crate::world) substitutes: Vec<(InstanceId, InstanceId)>,
 }
 
 impl Alternatives {
-    pub(in crate::world) fn of(declared: &Companions, choice: Choice<'_>) -> Self {
+    pub(in crate::world) fn of(declared: &Companions, setup: Option<&Setup>, choice: Choice<'_>) -> Self {
         let mut all = Companions { created_at: None, ..declared.clone() };
         all.provide_inferred(choice);
         let (standards, others) = all.demand(choice);
@@ -68,12 +73,12 @@ impl Alternatives {
             this.all.placed.insert(replacement, address);
             let options = vec![vec![replacement]];
             this.swaps.push(Swap {
-                types: Vec::new(),
                 retired: vec![id],
                 options,
                 is_mock: true,
                 is_needed: true,
                 is_preferred: true,
+                ..Swap::default()
             });
         }
         // Configured calls were written for the best match.
@@ -84,6 +89,9 @@ impl Alternatives {
         }
         if may_depend_on_forced_ether(choice) {
             this.all.add(Blueprint::of_mock(Mock::EtherForcer), choice);
+        }
+        if let Some(setup) = setup {
+            this.add_substitutes(setup, choice);
         }
         this
     }
@@ -96,6 +104,7 @@ impl Alternatives {
             world.unused.extend(others.flat_map(|(_, option)| option));
             let Some(chosen) = pick.map(|at| &swap.options[at]) else { continue };
             world.unused.extend(&swap.retired);
+            swap.substitutes.iter().for_each(|(old, new)| world.put_in_place(*old, *new));
             for name in &swap.types {
                 let fitting = world.fitting.entry(name.clone()).or_default();
                 // Varied setups still use a stand-in: it is the token that returns false, or the feed with a negative price.
@@ -159,7 +168,7 @@ impl Alternatives {
             ids
         };
         let options = options.into_iter().map(add).collect();
-        self.swaps.push(Swap { types, retired, options, is_mock, is_needed, is_preferred });
+        self.swaps.push(Swap { types, retired, options, is_mock, is_needed, is_preferred, ..Swap::default() });
     }
 
     /// Whether a call in `bellwether.toml` names one of these instances, which then has to stay.

@@ -1,0 +1,114 @@
+//! Substitutes for dependencies that do not work as declared types provide them: a proxy for one that cannot be initialized, and
+//! the real contract for a stand-in whose constructor lacked distinct arguments.
+
+use super::{Alternatives, Swap};
+use crate::{
+    input::{InstanceId, Setup, SetupStep},
+    names::is_called_initializer,
+    world::{
+        blueprint::Blueprint,
+        companions::{Choice, Companions, MAX_INSTANCES, blueprint_of, candidates, counted, fits, interface},
+    },
+};
+use std::collections::BTreeSet;
+
+impl Alternatives {
+    /// Adds the swaps. `setup` is that of the declared world.
+    pub(super) fn add_substitutes(&mut self, setup: &Setup, choice: Choice<'_>) {
+        let all = &self.all;
+        let given = all.fitting.values().flatten().chain(all.kept.iter().flat_map(|it| &it.1));
+        let dependencies = BTreeSet::from_iter(given.copied().filter(|id| {
+            !all.is_subject(usize::from(id.0)) && !all.placed.contains_key(id) && !self.is_configured(&[*id], choice)
+        }));
+        self.substitute(&dependencies, |all, id| all.add_refused(id, choice));
+        self.substitute(&dependencies, |all, id| all.add_proxy(id, setup, choice));
+    }
+
+    /// One swap for all instances that get a substitute, since a function often needs several of them.
+    fn substitute(
+        &mut self,
+        ids: &BTreeSet<InstanceId>,
+        add: impl Fn(&mut Companions, InstanceId) -> Option<InstanceId>,
+    ) {
+        let before = self.all.blueprints.len();
+        let substitutes = Vec::from_iter(ids.iter().filter_map(|id| {
+            let has_room = self.all.blueprints.len() < MAX_INSTANCES;
+            Some((*id, has_room.then(|| add(&mut self.all, *id))??))
+        }));
+        if !substitutes.is_empty() {
+            let added = (before..self.all.blueprints.len()).map(|at| InstanceId(at as u16)).collect();
+            self.swaps.push(Swap { options: vec![added], substitutes, ..Swap::default() });
+        }
+    }
+
+    /// Whether a swap gives the world a real contract for a stand-in.
+    pub(in crate::world) fn replaces_stand_in(&self, swap: &Swap) -> bool {
+        swap.substitutes.iter().any(|it| self.all.blueprint(it.0).contract().is_none())
+    }
+}
+
+impl Companions {
+    /// Passes `new` wherever `old` was passed, unless this candidate does not use `old`.
+    pub(super) fn put_in_place(&mut self, old: InstanceId, new: InstanceId) {
+        if self.unused.contains(&old) {
+            self.unused.insert(new);
+            return;
+        }
+        let kept = self.kept.iter_mut().flat_map(|it| &mut it.1);
+        let uses = self.fitting.values_mut().flatten().chain(kept).chain(&mut self.callers);
+        uses.filter(|id| **id == old).for_each(|id| *id = new);
+        if self.blueprint(new).implementation().is_none() {
+            self.unused.insert(old);
+        }
+    }
+
+    /// A proxy for a contract with an initializer that the setup could not call.
+    fn add_proxy(&mut self, id: InstanceId, setup: &Setup, choice: Choice<'_>) -> Option<InstanceId> {
+        let Blueprint::Contract(contract) = *self.blueprint(id) else { return None };
+        let interface = &self.interfaces[usize::from(id.0)];
+        let initializes = |function| is_called_initializer(&interface.function(function).name);
+        let is_initialized = setup
+            .steps()
+            .iter()
+            .any(|step| matches!(step, SetupStep::Call(it) if it.call.target == id && initializes(it.call.function)));
+        let is_locked = !is_initialized
+            && interface.functions.iter().any(|it| it.can_change_state() && initializes(it.id))
+            && self.blueprints[0].implementation() != Some(id);
+        is_locked.then(|| self.add(Blueprint::Proxy { implementation: id, contract, by: None }, choice))
+    }
+
+    /// The contract behind a stand-in, if it was refused while one instance served for several of its constructor's types.
+    fn add_refused(&mut self, id: InstanceId, choice: Choice<'_>) -> Option<InstanceId> {
+        let Blueprint::StandIn(name) = self.blueprint(id) else { return None };
+        let best = candidates(name, Choice { refused: &BTreeSet::new(), ..choice }).into_iter().next();
+        let contract = best.filter(|it| choice.refused.contains(it))?;
+        let wanted = counted(&interface(contract, choice).constructor);
+        let needed = |name: &str| -> usize {
+            let rivals = wanted.iter().filter(|it| fits(&blueprint_of(it.0, &candidates(it.0, choice)), name, choice));
+            rivals.map(|it| it.1).sum()
+        };
+        wanted.iter().find(|(name, count)| needed(name) > **count)?;
+
+        let mut larger = self.clone();
+        let real = larger.add(Blueprint::Contract(contract), choice);
+        let first = usize::from(real.0);
+        // The options of other swaps count as provided, although this candidate may not deploy them.
+        for name in wanted.keys() {
+            let fitting = self.blueprints[1..].iter().filter(|it| fits(it, name, choice)).count();
+            let optional = self.fitting.get(name).map_or(0, |given| fitting.saturating_sub(given.len()));
+            larger.provide(name, needed(name) + optional, choice.configured.0, first, choice);
+        }
+        larger.complete(first, None, choice);
+        // All candidates share their code, so one contract that cannot be linked would fail them all.
+        let added = larger.blueprints[first..].iter().flat_map(Blueprint::code);
+        added.into_iter().all(|it| choice.build.contract(it).creation.links.is_empty()).then_some(())?;
+        larger.fit_all(choice);
+        for (name, given) in &self.fitting {
+            let fitting = larger.fitting.entry(name.clone()).or_default();
+            fitting.retain(|id| *id > real);
+            fitting.splice(0..0, given.iter().copied());
+        }
+        *self = larger;
+        Some(real)
+    }
+}
