@@ -23,6 +23,7 @@ use crate::{
     witness::{Cause, Violation, Witness},
     world::{is_actor, users},
 };
+use alloy_primitives::U256;
 
 const META: OracleMeta = oracle_meta! {
     id: "token-standard",
@@ -119,7 +120,7 @@ fn names_function(rules: &[Rules]) -> bool {
     rules.iter().any(|it| it.1.wildcard().is_none())
 }
 
-/// The call, then the same with the arguments that the rules try, and for an NFT after an approval.
+/// The call, then the same with the arguments that the rules try, and for an NFT or a vault's exit after an approval.
 fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Option<Vec<Vec<Transaction>>> {
     let table = &trial.harness.calls;
     let run = trial.runner.run(&trial.last_call()?)?;
@@ -136,8 +137,17 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], call: &Transaction) -> Optio
         {
             let spender = users().find(|it| !call.names(*it, table)).unwrap_or(call.sender);
             call_of(table, (*from, table.main().address), "approve(address,uint256)", vec![spender.into(), id.clone()])
+                .map(|it| vec![it, call.clone()])
+        }
+        [Value::Uint(..), Value::Address(_), Value::Address(owner)]
+            if *owner == call.sender && names_function(rules) =>
+        {
+            let sender = users().find(|it| it != owner)?;
+            let allowance = vec![sender.into(), (U256::ONE << 95_usize).into()];
+            call_of(table, (*owner, table.main().address), "approve(address,uint256)", allowance)
+                .map(|it| vec![it, Transaction { sender, ..call.clone() }])
         }
         _ => None,
     };
-    Some(all.into_iter().map(|call| vec![call]).chain(approval.map(|it| vec![it, call.clone()])).collect())
+    Some(all.into_iter().map(|call| vec![call]).chain(approval).collect())
 }

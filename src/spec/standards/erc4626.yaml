@@ -133,6 +133,7 @@ groups:
     define:
       assets: old(previewRedeem(shares))
       amount: assets
+      allowed: old(allowance(owner, msg.sender))
       received: asset().balanceOf(receiver)
       # The fee of the asset's own transfer is not the vault's fault.
       keeps_some: asset().balanceOf(this) + assets > old(asset().balanceOf(this))
@@ -145,3 +146,8 @@ groups:
       - msg: vault emits no `Withdraw` event
         harm: Indexers show wrong positions.
         prop: "#if_succeeds ordinary && is_actor(receiver) ==> emits(Withdraw(msg.sender, receiver, owner));"
+      - msg: a withdrawal does not spend the allowance
+        harm: The spender can repeat it until the owner has nothing left.
+        prop: >-
+          #if_succeeds ordinary && owner != msg.sender && is_user(msg.sender) && allowed > 0 && allowed < 2 ** 96
+          && balanceOf(owner) < old(balanceOf(owner)) ==> allowance(owner, msg.sender) < allowed;
