@@ -26,9 +26,14 @@ pub(crate) fn is_keyed_by(account: Address, slot: U256, preimages: &[Preimage]) 
     keys(account, preimages).any(|key| slot.wrapping_sub(key) < U256::from(MAX_MEMBERS))
 }
 
+/// The hash at which the mapping entry with this slot starts.
+pub(crate) fn entry_of(slot: U256, preimages: &[Preimage]) -> Option<&Preimage> {
+    preimages.iter().find(|it| slot.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS))
+}
+
 /// How many of the nested mapping keys that lead to a slot contain an account.
 pub(crate) fn times_keyed(account: Address, slot: U256, preimages: &[Preimage]) -> usize {
-    let entry = |slot: U256| preimages.iter().find(|it| slot.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS));
+    let entry = |slot| entry_of(slot, preimages);
     let outer = |it: &&Preimage| entry(U256::from_be_bytes(*it.bytes.last_chunk::<32>()?));
     std::iter::successors(entry(slot), outer).filter(|it| has_part(&it.bytes, account.as_slice())).count()
 }

@@ -3,7 +3,7 @@
 use crate::{
     code::PANIC_SELECTOR,
     evm::{Outcome, SlotWrite, Snapshot, Status},
-    experiment::{Asset, Ledger, Record, magnitude},
+    experiment::{Asset, Ledger, Record, Transfer, magnitude},
     harness::Harness,
     input::{CallId, CallTable, FunctionKind, InstanceId, Transaction},
     world::users,
@@ -101,4 +101,11 @@ pub(crate) fn panics(outcome: &Outcome) -> bool {
 /// The first asset that an account has more of, also a minted one, and how much.
 pub(crate) fn credited(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
     ledger.entries().find(|it| it.1 == account && it.2.is_positive()).map(|it| (it.0, magnitude(it.2)))
+}
+
+/// Whether the sender pays ether or tokens in its call, even if the call pays more back.
+pub(crate) fn is_paid_for(record: &Record) -> bool {
+    let call = &record.transaction;
+    !call.value.is_zero()
+        || Transfer::all(&record.outcome.logs).any(|it| it.from == call.sender && !it.amount.is_zero())
 }

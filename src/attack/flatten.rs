@@ -3,8 +3,9 @@
 use super::lab::Lab;
 use crate::{
     experiment::{
+        Compared, Divergence, Experiment,
         Intervention::{self, React, Replace},
-        Scenario,
+        Run, Scenario,
     },
     harness::Harness,
     input::{Deed, EnvStep, Reaction, Transaction},
@@ -62,4 +63,25 @@ pub(crate) fn pairs(harness: &Harness, open: &Transaction) -> Vec<[Transaction; 
         pairs.extend([outer.clone(), reacting(&outer, Deed::Answer)].map(|outer| [outer, relay.clone()]));
     }
     pairs
+}
+
+/// Compares a run with each of its flattened forms; `None` if one of them has no divergence that `counts`.
+pub(crate) fn against_all(
+    lab: &mut Lab<'_>,
+    experiment: Experiment<'_>,
+    run: &Run,
+    counts: impl Fn(&Divergence) -> bool,
+) -> Option<Vec<Compared>> {
+    let each = experiment.interventions.chunks(1).map(|interventions| {
+        let mut compared = Experiment { interventions, ..experiment }.against(&mut lab.runner, run.clone())?;
+        compared.divergences.retain(&counts);
+        (!compared.divergences.is_empty()).then_some(compared)
+    });
+    each.collect()
+}
+
+/// Neither the last call nor its callback, and each of them alone.
+pub(crate) fn subsets(harness: &Harness, scenario: &Scenario) -> impl Iterator<Item = Intervention> {
+    let alone = pairs(harness, &scenario.calls[scenario.last()]).into_iter().flatten().map(|call| vec![call]);
+    [Vec::new()].into_iter().chain(alone).map(|calls| Replace(scenario.last(), calls))
 }

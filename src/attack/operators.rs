@@ -34,10 +34,14 @@ impl Ordinary {
         calls.map(|it| self.instead(lab, &[it])).collect()
     }
 
-    /// The attacker makes the last call, if that is of the deployer or of an account of a test.
-    pub(crate) fn copies(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let copy = Transaction { sender: self.attacker, ..self.last().clone() };
-        Vec::from_iter((!is_user(self.last().sender)).then(|| self.instead(lab, &[copy])))
+    /// The attacker makes the last call without its ether: in its place, and after only the calls that move no assets.
+    pub(crate) fn copies(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let copy = Transaction { sender: self.attacker, value: U256::ZERO, ..self.last().clone() };
+        let paying = (0..self.scenario.last()).filter(|at| lab.moves_assets(&self.run.records[*at])).collect();
+        let whole = self.instead(lab, &[copy]);
+        let mut both = vec![lab.vary(&whole, &[Drop(Select::At(paying))]), whole];
+        both.dedup_by_key(|it| it.calls.len());
+        both
     }
 
     /// If the last call passes one argument on to an address in another: the attacker makes it approve each token.

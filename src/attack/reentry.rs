@@ -1,9 +1,15 @@
 //! Inserts callbacks into the last call, and prepares the deposits that they need.
 
-use super::{books, callbacks::OpenCall, lab::Lab};
+use super::{
+    books,
+    callbacks::OpenCall,
+    calls::{sent_by, then},
+    lab::Lab,
+    senders::{Role, recast},
+};
 use crate::{
     experiment::{
-        Intervention::{Insert, React},
+        Intervention::{Insert, React, Replace},
         Scenario, map_amounts,
     },
     input::{Deed, FunctionKind, Reaction, Transaction, Value},
@@ -55,8 +61,49 @@ pub(crate) fn callbacks(
     [Deed::Repeat].into_iter().chain(calls).map(reacting).collect()
 }
 
+/// Callbacks that draw on ether. A victim may deposit first, and an accomplice may repeat the last call.
+pub(crate) fn on_deposits(lab: &mut Lab<'_>, scenario: Scenario, violation: &Violation) -> Option<Vec<Scenario>> {
+    let table = &lab.harness.calls;
+    let by_user = recast(table, &scenario, Role::LastSender, users().next()?);
+    let (callee, scenario) = [scenario, by_user].into_iter().find_map(|it| Some((called(lab, &it, violation)?, it)))?;
+    let (person, mut others) = (callee.account, Vec::from_iter(users().filter(|user| *user != callee.account)));
+    others.sort_by_key(|user| scenario.calls.iter().any(|call| call.sender == *user));
+    let [victim, accomplice, ..] = others[..] else { return None };
+    let deposits = scenario.calls[..scenario.last()].iter().enumerate().rev();
+    let deposits = deposits.filter(|(_, call)| call.sender == person && !call.value.is_zero());
+    let mirrored: Vec<_> = deposits.map(|(at, call)| Insert(at, vec![sent_by(table, call, victim)])).collect();
+    let plain = [lab.vary(&scenario, &mirrored), scenario];
+    let mut bases: Vec<_> = plain.into_iter().flat_map(|it| [withdrawing(lab, &it, person, 1), it]).collect();
+    let prepared: Vec<_> = bases.iter().filter_map(|base| funded_and_approved(lab, base, person)).collect();
+    bases.extend(prepared);
+    let mut attacks = Vec::new();
+    for base in viable(lab, bases) {
+        let mut again = Transaction { sender: accomplice, ..base.calls[base.last()].clone() };
+        again.put_in_place(person, accomplice, table);
+        for attack in callbacks(lab, &base, &callee, accomplice) {
+            attacks.extend([attack.clone(), then(&attack, std::slice::from_ref(&again))]);
+        }
+    }
+    Some(attacks)
+}
+
+/// Callbacks that draw on the attacker's internal balances. The scenario's own comes first.
+pub(crate) fn on_balances(lab: &mut Lab<'_>, scenario: Scenario, violation: &Violation) -> Option<Vec<Scenario>> {
+    let (callee, open) = (called(lab, &scenario, violation)?, scenario.last());
+    let own = scenario.calls[open].calls_back().then(|| scenario.clone());
+    // After the first half of a call, the attacker already has a balance in the second.
+    let mut half = Transaction { value: scenario.calls[open].value >> 1, ..scenario.calls[open].clone() };
+    map_amounts(&lab.harness.calls, &mut half, |amount| amount >> 1);
+    let in_two = (half != scenario.calls[open])
+        .then(|| lab.vary(&scenario, &[Replace(open, vec![half; 2]), React(open, Some(callee.clone()))]));
+    let bases = [Some(withdrawing(lab, &scenario, callee.account, 1)), in_two, Some(scenario)];
+    let accomplice = users().rfind(|user| *user != callee.account)?;
+    let bases = viable(lab, bases.into_iter().flatten().collect());
+    Some(own.into_iter().chain(bases.iter().flat_map(|it| callbacks(lab, it, &callee, accomplice))).collect())
+}
+
 /// The distinct scenarios whose last call gets as far as calling another account.
-pub(crate) fn viable(lab: &mut Lab<'_>, scenarios: Vec<Scenario>) -> Vec<Scenario> {
+fn viable(lab: &mut Lab<'_>, scenarios: Vec<Scenario>) -> Vec<Scenario> {
     let mut viable: Vec<Scenario> = Vec::new();
     for scenario in scenarios {
         if viable.iter().all(|it| it.calls != scenario.calls)
@@ -69,7 +116,7 @@ pub(crate) fn viable(lab: &mut Lab<'_>, scenarios: Vec<Scenario>) -> Vec<Scenari
 }
 
 /// The scenario whose last call asks for a fraction of the attacker's ether deposits.
-pub(crate) fn withdrawing(lab: &Lab<'_>, scenario: &Scenario, attacker: Address, divisor: u8) -> Scenario {
+fn withdrawing(lab: &Lab<'_>, scenario: &Scenario, attacker: Address, divisor: u8) -> Scenario {
     let own = scenario.calls[..scenario.last()].iter().filter(|call| call.sender == attacker);
     let (amount, mut changed) = (own.fold(U256::ZERO, |sum, call| sum.saturating_add(call.value)), scenario.clone());
     map_amounts(&lab.harness.calls, &mut changed.calls[scenario.last()], |_| amount / U256::from(divisor));
@@ -77,7 +124,7 @@ pub(crate) fn withdrawing(lab: &Lab<'_>, scenario: &Scenario, attacker: Address,
 }
 
 /// Prepares callbacks into other contracts: each of them holds ether and may spend the attacker's tokens.
-pub(crate) fn funded_and_approved(lab: &Lab<'_>, scenario: &Scenario, attacker: Address) -> Option<Scenario> {
+fn funded_and_approved(lab: &Lab<'_>, scenario: &Scenario, attacker: Address) -> Option<Scenario> {
     let (table, amount) = (&lab.harness.calls, scenario.calls.iter().map(|call| call.value).max()?);
     let mut calls = Vec::new();
     for call in table.state_changing().iter().filter(|call| !table.is_created(call.target)) {

@@ -7,12 +7,18 @@ use super::{
     ordinary::UNIT,
 };
 use crate::{
-    evm::signatures::{PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror},
-    experiment::{Asset, Intervention::Replace, Scenario, Transfer},
+    evm::signatures::{ECRECOVER, PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror},
+    experiment::{Asset, Intervention::Replace, Run, Scenario, Transfer},
     input::{CallTable, EnvStep, Transaction, Value},
     world::World,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{U256, uint};
+
+/// The x coordinates of secp256k1's generator and of its double.
+const FORGED_R: [U256; 2] = uint!([
+    0x79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798_U256,
+    0xc6047f9441ed7d6d3045406e95c07cd85c778e4b8cef3ca7abac09b95c709ee5_U256,
+]);
 
 /// The scenario whose last call asks for a real amount, of a contract that can pay it several times.
 pub(crate) fn with_funds(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Scenario> {
@@ -43,6 +49,19 @@ pub(crate) fn invalid(table: &CallTable, call: &Transaction) -> Transaction {
     let mut invalid = call.clone();
     invalid.replace_arguments(table, |word| (word == U256::from_be_bytes(PLACEHOLDER_S.0)).then_some(U256::ZERO));
     invalid
+}
+
+/// The last call of a run with two other values for each `r`. They recover accounts whose keys nobody has.
+pub(crate) fn forgeries(table: &CallTable, run: &Run) -> [Transaction; 2] {
+    let is_r = |word: [u8; 32]| {
+        let mut recoveries = run.calls.iter().filter(|it| it.code == ECRECOVER && !it.output.is_empty());
+        Signer::of_placeholder(&word).is_some() || recoveries.any(|it| it.input.get(64..96) == Some(&word))
+    };
+    FORGED_R.map(|r| {
+        let mut forged = run.last().transaction.clone();
+        forged.replace_arguments(table, |word| is_r(word.to_be_bytes()).then_some(r));
+        forged
+    })
 }
 
 /// Converts between 65 bytes and the 64 of ERC-2098.

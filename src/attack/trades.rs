@@ -5,6 +5,7 @@ use super::{
     calls::{addressed, donation, leaves, moves, own, sent_by, sized, then, with_entries},
     effects::{callee, credited, has_effect, payout, received, spent},
     exits::Position,
+    gain::gain,
     lab::Lab,
     ordinary::{Ordinary, UNIT},
 };
@@ -25,21 +26,6 @@ const PUSH: u64 = 3;
 const PRICE_MOVE: u64 = (PUSH + 1) * (PUSH + 1);
 /// A tenth of the whole tokens that each account starts with.
 const RESERVE: u64 = 100;
-
-/// A run whose last sender has more of one asset, at the expense of others, and no less of any.
-pub(crate) struct Gain {
-    pub(crate) run: Run,
-    pub(crate) asset: Asset,
-    pub(crate) amount: U256,
-}
-
-pub(crate) fn gain(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Gain> {
-    let run = lab.success(scenario, &[])?;
-    let attacker = run.last().transaction.sender;
-    let ledger = lab.ledger_of(&run, attacker);
-    let (asset, amount) = received(&ledger, attacker).filter(|_| !ledger.has_loss(&[attacker]))?;
-    Some(Gain { run, asset, amount })
-}
 
 /// An attack so far, and the contract and asset in which it is to be closed.
 type Open = (Scenario, InstanceId, Asset);
@@ -76,16 +62,18 @@ impl Ordinary {
 
     /// A payout is asked for again, also of a contract that has the funds for it.
     pub(crate) fn repetitions(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let (table, mut last) = (&lab.harness.calls, self.last().clone());
+        let (table, mut last) = (&lab.harness.calls, Transaction { value: U256::ZERO, ..self.last().clone() });
         let Some((recipient, asset, due)) = payout(lab.runner.ledger(self.run.last()), last.sender) else {
             return Vec::new();
         };
         if recipient != last.sender {
             last.sender = self.attacker;
         }
-        let funds = donation(table, asset, (World::owner(), callee(table, &last)), due);
-        let twice = [last.clone(), Transaction { env: EnvStep::default(), ..last }];
-        let funded = funds.map(|it| [&[it][..], &twice].concat());
+        let twice = [last.clone(), Transaction { env: EnvStep::default(), ..last.clone() }];
+        // In a test's world, the owner has no tokens.
+        let gift = |from| donation(table, asset, (from, callee(table, &last)), due);
+        let own = gift(self.last().sender).filter(|_| lab.harness.has_fixed_setup());
+        let funded = gift(World::owner()).into_iter().chain(own).map(|it| [&[it][..], &twice].concat());
         [twice.to_vec()].into_iter().chain(funded).map(|it| self.instead(lab, &it)).collect()
     }
 

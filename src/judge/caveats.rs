@@ -5,11 +5,16 @@ use crate::{
         Lab, Sighting, UNIT,
         books::{has_part, is_keyed_by},
         calls::{call_of, sent_by},
+        effects::is_user,
         senders::bystanders,
     },
     code::Stage,
     compile::NodeKind,
-    evm::{CallKind, selectors::BALANCE_OF, signatures::SIGNERS},
+    evm::{
+        CallKind,
+        selectors::{BALANCE_OF, TRANSFER_FROM},
+        signatures::SIGNERS,
+    },
     experiment::{Intervention, Override, Record, Run, Scenario, map_amounts},
     harness::Action,
     input::{
@@ -17,7 +22,7 @@ use crate::{
     },
     project::Level,
     witness::{Cause, Violation},
-    world::{Blueprint, World, is_actor, is_deployer},
+    world::{World, is_actor, is_deployer},
 };
 use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
@@ -116,7 +121,7 @@ pub(crate) fn names_own_contract(lab: &Lab<'_>) -> bool {
     call.words(table).iter().any(is_own)
 }
 
-/// Whether the violation needs a call that reads a balance from an attacker's contract, which may report any.
+/// Whether the violation needs a call that reads a balance or pulls tokens from an attacker's contract, which may report any amount.
 pub(crate) fn needs_lying_token(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let scenario = lab.has_reaction().then(|| lab.minimal(violation)).flatten();
     let Some(run) = scenario.and_then(|it| lab.runner.run(&it)) else { return false };
@@ -124,8 +129,29 @@ pub(crate) fn needs_lying_token(lab: &mut Lab<'_>, violation: &Violation) -> boo
         // In a test's world, the test contract and its accounts answer too.
         let answering = record.transaction.reaction.as_ref().map(|it| it.account);
         let mut calls = lab.runner.run(&record.scenario()).into_iter().flat_map(|it| it.calls);
-        calls.any(|it| (is_actor(it.target) || Some(it.target) == answering) && it.selector() == Some(BALANCE_OF))
+        calls.any(|it| {
+            (is_actor(it.target) || Some(it.target) == answering)
+                && matches!(it.selector(), Some(BALANCE_OF | TRANSFER_FROM))
+        })
     })
+}
+
+/// Whether the violation needs the answers of an attacker's contract that a privileged account passed to the contract.
+pub(crate) fn needs_trusted_attacker(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+    let Some(Scenario { calls, .. }) = lab.has_reaction().then(|| lab.minimal(violation)).flatten() else {
+        return false;
+    };
+    let mut answering = calls.iter().filter_map(|it| it.reaction.as_ref()).filter(|it| it.answer.is_some());
+    answering.any(|it| calls.iter().any(|call| !is_user(call.sender) && call.names(it.account, &lab.harness.calls)))
+}
+
+/// Whether an operand is a number that a privileged account set, and the last caller passes neither.
+pub(crate) fn is_set_by_owner(lab: &mut Lab<'_>, operands: &[U256]) -> bool {
+    let table = &lab.harness.calls;
+    let Some(run) = lab.scenario().and_then(|it| lab.runner.run(&it)) else { return false };
+    let passes =
+        |it: &Record| it.transaction.words(table).iter().any(|it| it.1 > U256::ONE && operands.contains(&it.1));
+    !passes(run.last()) && run.records.iter().any(|it| passes(it) && lab.is_setting(it))
 }
 
 /// Whether an instance is a stand-in, or a mock of the project.
@@ -138,10 +164,10 @@ pub(super) fn is_mock(lab: &Lab<'_>, id: InstanceId) -> bool {
         })
 }
 
-/// Whether an account is the implementation of the planned proxy.
+/// Whether an account is the implementation of a planned proxy.
 pub(super) fn is_behind_proxy(lab: &Lab<'_>, account: Address) -> bool {
-    let id = lab.harness.calls.at(account);
-    matches!(lab.harness.blueprint(InstanceId::MAIN), Blueprint::Proxy { implementation, .. } if Some(*implementation) == id)
+    let table = &lab.harness.calls;
+    table.at(account).is_some_and(|id| table.deployed().any(|it| it.1.origin == Origin::Proxy(id)))
 }
 
 /// Whether a token stores no balances itself, and its last call asks a mock to change them.
@@ -235,4 +261,15 @@ pub(crate) fn open_until_initialized(lab: &mut Lab<'_>, initializer: &Transactio
 
 pub(super) fn is_division(violation: &Violation) -> bool {
     matches!(violation.cause, Cause::Panic(0x12) | Cause::Invalid(Some(NodeKind::Division)))
+}
+
+/// Whether a call reaches a stand-in or an account without code, either of which may be a token that the ledger cannot read.
+pub(super) fn has_unseen_payment(lab: &mut Lab<'_>, record: &Record) -> bool {
+    let table = &lab.harness.calls;
+    let is_made_up = |it: Address| {
+        !record.after.has_code(it) || table.at(it).is_some_and(|it| table.instance(it).origin == Origin::StandIn)
+    };
+    lab.runner.run(&record.scenario()).is_none_or(|run| {
+        run.calls.iter().any(|it| it.kind == CallKind::Call && !it.input.is_empty() && is_made_up(it.target))
+    })
 }

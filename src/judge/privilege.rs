@@ -178,10 +178,8 @@ fn vacant_guard(
 pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Option<Witness> {
     let (table, outer) = (&lab.harness.calls, &last.last().transaction);
     let inner = outer.call_back().filter(|_| outer.at.is_some_and(is_user)).unwrap_or(outer);
-    let direct = Transaction { sender: outer.sender, reaction: None, ..inner.clone() };
-    let attacker = users()
-        .find(|it| !direct.names(*it, table))
-        .filter(|_| lab.harness.reads_origin() && direct.value.is_zero())?;
+    let direct = Transaction { sender: outer.sender, reaction: None, value: U256::ZERO, ..inner.clone() };
+    let attacker = users().find(|it| !direct.names(*it, table)).filter(|_| lab.harness.reads_origin())?;
     let scenario = lab.scenario()?;
     let mut instead = |call: Transaction| lab.success(&scenario, &[Replace(scenario.last(), vec![call])]);
     instead(direct.clone()).filter(|_| is_deployer(direct.sender))?;

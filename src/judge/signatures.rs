@@ -1,19 +1,20 @@
 //! Signatures: one approval takes effect twice, or for values that it does not cover. Two calls carry the same approval exactly if
 //! they pass the same digest to `ecrecover`, however the signature is encoded.
 
+use super::privilege::asks_mock_authority;
 use crate::{
     attack::{
         Lab,
         books::{has_part, is_keyed_by},
         calls::with_word,
         effects::{callee, has_effect},
-        signatures::invalid,
+        signatures::{forgeries, invalid},
     },
     evm::{
         Edge,
         signatures::{ECRECOVER, SIGNERS},
     },
-    experiment::{Intervention::Replace, Law, Run, Scenario, magnitude},
+    experiment::{Intervention::Replace, Law, OUTSIDER, Run, Scenario, magnitude},
     input::{Field, Transaction, Type},
     witness::Witness,
     world::users,
@@ -176,4 +177,38 @@ pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witn
             "Reject a recovered address of zero.",
         )
     })
+}
+
+/// A forged signature does the same for every sender. Either nothing uses the recovered account, or the run leaves the path of the
+/// real signature and still ends in its state. An optional signature does neither.
+pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
+    let real =
+        lab.success(scenario, &[]).filter(|it| has_effect(it.last()) && it.last().transaction.reaction.is_none())?;
+    let signer_of = |run: &Run| {
+        let mut recoveries = run.calls.iter().filter(|it| it.code == ECRECOVER && it.output.len() == 32);
+        recoveries.next().map(|it| Address::from_slice(&it.output[12..]))
+    };
+    let [forged, other] = signer_of(&real).map(|_| forgeries(&lab.harness.calls, &real))?;
+    let attack = lab.vary(scenario, &[Replace(scenario.last(), vec![forged])]);
+    let is_same = |it: &Run| it.end().changes(real.end()).is_empty() && it.calls.iter().all(|it| it.success);
+    let run = lab.success(&attack, &[]).filter(is_same)?;
+    let (signer, outcome) = (signer_of(&run)?, &run.last().outcome);
+    let word = U256::from_be_slice(&signer[..]);
+    let compared = lab.runner.executor.observation().comparisons.iter().map(|it| [it.left, it.right]);
+    let mut compared = compared.chain(run.branches.iter().map(|it| [it.left, it.right]));
+    let data = run.preimages.iter().map(|it| &it.bytes[..]).chain(run.calls.iter().map(|it| &it.input[..]));
+    let is_used = compared.any(|it| it.contains(&word) && !it.contains(&U256::ZERO) && it[0] != it[1])
+        || data.chain([&outcome.output[..]]).any(|it| has_part(it, &signer[..]));
+    let takes_other_path = run.branches.iter().map(Edge::of).ne(real.branches.iter().map(Edge::of));
+    (!is_used || takes_other_path).then_some(())?;
+
+    let by_outsider = Transaction { sender: OUTSIDER, value: U256::ZERO, ..other.clone() };
+    let mut instead = |call| lab.success(scenario, &[Replace(scenario.last(), vec![call])]).filter(is_same);
+    instead(other).filter(|it| [it, &real].iter().all(|it| it.last().outcome.logs == outcome.logs))?;
+    instead(by_outsider)?;
+    let is_real =
+        lab.runner.ledger(run.last()) == lab.runner.ledger(real.last()) && !asks_mock_authority(lab, run.last());
+    let loss = "A made-up signature has the same effect as a real one, whoever sends it.".to_owned();
+    let witness = Witness::new(attack, Law::Reverts, "any signature is accepted", loss, "Check the recovered address.");
+    is_real.then_some(witness)
 }

@@ -1,6 +1,5 @@
 //! Callbacks that gain nothing, but read or leave state that the flattened calls never reach.
 
-use super::reentry;
 use crate::{
     attack::{
         Lab, flatten,
@@ -56,7 +55,7 @@ fn inconsistent_write(lab: &mut Lab<'_>, attack: &Scenario, run: &Run) -> Option
     let experiment =
         Experiment { scenario: attack, interventions, observables: &[Observable::Storage], relation: Relation::Equal };
     let callee = run.last().transaction.reaction.as_ref()?.account;
-    let mut all = reentry::against_all(lab, experiment, run, |divergence| {
+    let mut all = flatten::against_all(lab, experiment, run, |divergence| {
         matches!(*divergence, Divergence::Slot { account, slot, words }
             if account != callee && !is_actor(account) && words[0] != run.last().before.slot(account, slot))
     })?;

@@ -1,36 +1,41 @@
 //! Privilege without a guard: a free call that never looks at its sender does what a contract with roles reserves for them.
 
 use super::{
-    gain::has_unseen_payment,
+    caveats::has_unseen_payment,
     privilege::{asks_mock_authority, guard},
     settings::{REMEDY, open_settings, overwritten},
 };
 use crate::{
     attack::{
         Lab, UNIT,
-        books::{has_part, is_keyed_by},
-        calls::{by_outsider, moves, variants, with_word},
+        books::{entry_of, has_part, is_keyed_by},
+        calls::{by_outsider, moves, sent_by, variants, with_word},
         effects::{has_effect, is_entry, is_plain},
         numbers,
     },
-    evm::CallKind,
-    experiment::{Asset, Intervention::Repeat, Law, OUTSIDER, Run, Scenario, Term, magnitude},
+    evm::{CallKind, Snapshot},
+    experiment::{
+        Asset,
+        Intervention::{Repeat, Replace},
+        Law, OUTSIDER, Run, Scenario, Term, magnitude,
+    },
     input::{EnvStep, InstanceId, Transaction},
     witness::Witness,
     world::{ACTORS, World},
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use std::rc::Rc;
 
-/// The last call mints, sets a value or flips a switch, for anyone.
+/// The last call mints, sets a value, flips a switch or revokes a role, for anyone.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
-    let is_free =
-        call.call.target == InstanceId::MAIN && is_plain(table, call) && !table.function(call.call).is_payable();
-    (is_free && has_effect(run.last())).then_some(())?;
+    let is_free = call.call.target == InstanceId::MAIN && is_plain(table, call) && call.value.is_zero();
+    (is_free && has_effect(run.last()) && ignores_value(lab, run)).then_some(())?;
     let exploit = match lab.moves_assets(run.last()) {
         true => mint(lab, run),
-        false if ignores_sender(lab, run) => setting(lab, scenario, run).or_else(|| switch(lab, scenario, run)),
+        false if ignores_sender(lab, run) => {
+            [setting, switch, revocation].into_iter().find_map(|judge| judge(lab, scenario, run))
+        }
         false => None,
     }?;
     let attack = lab.scenario_of(exploit.sequence.clone()?)?;
@@ -38,7 +43,19 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option
     (is_real && lab.as_planned(&attack, |lab, it| lab.success(it, &[]).is_some())).then_some(exploit)
 }
 
-/// Whether an outsider's copy of the last call does the same, and neither compares its sender, looks it up nor passes it on.
+/// Whether the last call neither checks nor stores its ether. A function may be `payable` only to save gas.
+fn ignores_value(lab: &mut Lab<'_>, run: &Run) -> bool {
+    let mut paid = run.last().scenario();
+    paid.calls[0].value = UNIT;
+    let operands = |it: &Run| Vec::from_iter(it.branches.iter().map(|it| (it.left, it.right)));
+    !lab.harness.calls.function(paid.calls[0].call).is_payable()
+        || lab
+            .success(&paid, &[])
+            .is_some_and(|it| operands(&it) == operands(run) && it.end().changes(run.end()).is_empty())
+}
+
+/// Whether an outsider's copy of the last call does the same, and neither looks its sender up nor passes it on. A comparison that
+/// the outsider fails has not kept it out.
 fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
     let mut copy = run.last().scenario();
     copy.calls[0].sender = OUTSIDER;
@@ -47,29 +64,35 @@ fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
             other.preimages.iter().map(|it| &it.bytes[..]).chain(other.calls.iter().map(|it| &it.input[..]));
         other.end().changes(run.end()).is_empty()
             && !bytes.any(|it| has_part(it, &OUTSIDER[..]))
-            && other.branches.iter().all(|it| ![it.left, it.right].contains(&OUTSIDER.into_word().into()))
+            && other.branches.iter().all(|it| [it.left, it.right] != [U256::from_be_slice(&OUTSIDER[..]); 2])
     })
 }
 
-/// Of these calls, those that a check of the sender reserves after the run, each as its holder makes it.
-fn restricted(lab: &mut Lab<'_>, run: &Run, calls: impl Iterator<Item = Transaction>) -> Vec<Transaction> {
-    let state = Rc::new(run.end().clone());
+/// Of these calls, those that a check of the sender reserves in a state, each as its holder makes it.
+fn restricted(lab: &mut Lab<'_>, state: &Snapshot, calls: impl Iterator<Item = Transaction>) -> Vec<Transaction> {
+    let state = Rc::new(state.clone());
     let reserved = calls.filter(|it| it.call.target == InstanceId::MAIN).filter_map(|call| {
         let denied = Transaction { sender: OUTSIDER, env: EnvStep::default(), ..call };
-        let (sender, _) = lab.after(run, &denied).is_none().then(|| guard(lab, &state, &denied))??;
+        let attempt = Scenario::new(state.clone(), vec![denied.clone()]);
+        let (sender, _) = lab.success(&attempt, &[]).is_none().then(|| guard(lab, &state, &denied))??;
         Some(Transaction { sender, ..denied })
     });
     reserved.collect()
 }
 
-/// The name of a restricted function that takes only an account, a role and a flag, as those do that appoint one.
-fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
-    let (table, user) = (&lab.harness.calls, run.last().transaction.sender);
-    let calls = moves(lab, World::owner()).into_iter().filter_map(|mut call| {
-        *call.arguments.iter_mut().find(|it| it.as_address().is_some())? = user.into();
-        numbers(table, &call).is_empty().then_some(call)
-    });
-    restricted(lab, run, calls).iter().map(|it| table.function(it.call).name.clone()).min()
+/// A restricted function that shows the contract to have roles: one that takes an account and no number, as those do that appoint
+/// one, or any if there are several and they are at least half of the other functions.
+fn sign_of_roles(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
+    let (table, own) = (&lab.harness.calls, &run.last().transaction);
+    let mut calls = moves(lab, World::owner());
+    calls.retain(|it| it.call.target == InstanceId::MAIN && it.call != own.call);
+    let accounts = calls.iter_mut().filter_map(|it| it.arguments.iter_mut().find(|it| it.as_address().is_some()));
+    accounts.for_each(|it| *it = own.sender.into());
+    let reserved = restricted(lab, run.end(), calls.iter().cloned());
+    let are_most = reserved.len() > 1 && 2 * reserved.len() >= calls.len();
+    let appoints =
+        |it: &Transaction| it.arguments.iter().any(|it| it.as_address().is_some()) && numbers(table, it).is_empty();
+    reserved.iter().filter(|it| are_most || appoints(it)).map(|it| table.function(it.call).name.clone()).min()
 }
 
 /// Right after the setup, an outsider mints as much of the contract's token as it asks for, again and again.
@@ -95,7 +118,7 @@ fn mint(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
         "{} gets {} for nothing, and may ask for any amount. `{}` is restricted, so the contract has roles.",
         lab.name(to),
         asset.text(lab.harness, amount),
-        appointment(lab, run)?
+        sign_of_roles(lab, run)?
     );
     Some(Witness::new(lab.scenario_of(vec![at_once])?, Law::Reverts, "anyone can mint", loss, REMEDY))
 }
@@ -106,6 +129,15 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness>
     let open = Some(open_settings(lab, last)).filter(|it| !it.is_empty())?;
     let mut chosen = variants(table, &last.transaction).flat_map(|other| overwritten(lab, last, other));
     let (contract, slot) = chosen.find(|it| open.contains(it))?;
+    let law = Law::Equal(Term::Stored(contract, slot), Term::Number(last.before.slot(contract, slot)));
+    if let Some(author) = author(run, contract, slot) {
+        let loss = format!(
+            "The record names {}, who made it. Any account can put a value of its choice there.",
+            lab.name(author)
+        );
+        let remedy = "Check that the caller owns the record.";
+        return Some(Witness::new(scenario.clone(), law, "anyone can edit another account's record", loss, remedy));
+    }
     // A table in which a number picks the entry may be shared on purpose.
     let written = last.before.changes(&last.after);
     let mut others = numbers(table, &last.transaction)
@@ -125,23 +157,71 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness>
     let loss = format!(
         "Any account can replace {} with a value of its choice. `{}` is restricted, so the contract has roles.",
         holder.map_or("it".to_owned(), |it| format!("{}'s entry", it.name)),
-        appointment(lab, run)?
+        sign_of_roles(lab, run)?
     );
-    let law = Law::Equal(Term::Stored(contract, slot), Term::Number(last.before.slot(contract, slot)));
     Some(Witness::new(scenario.clone(), law, "anyone can overwrite a setting", loss, REMEDY))
 }
 
-/// The call does nothing but what a restricted call undoes exactly, and needs neither a wait nor a payment.
+/// The account that made the record with this slot, through another function, and that the record still names.
+fn author(run: &Run, contract: Address, slot: U256) -> Option<Address> {
+    let (last, earlier) = run.records.split_last()?;
+    let start = entry_of(slot, &run.preimages)?.hash;
+    let made = earlier.iter().rfind(|record| {
+        let Transaction { sender, call, .. } = record.transaction;
+        let names = |word: U256| has_part(&word.to_be_bytes::<32>(), &sender[..]);
+        sender != last.transaction.sender
+            && call != last.transaction.call
+            && record.before.changes(&record.after).into_iter().any(|(of, member, old, new)| {
+                (of, old) == (contract, U256::ZERO)
+                    && entry_of(member, &run.preimages).is_some_and(|it| it.hash == start)
+                    && names(new)
+                    && names(last.before.slot(of, member))
+            })
+    })?;
+    Some(made.transaction.sender)
+}
+
+/// Right after the setup, the call erases a role: its holder then fails the check that it passed.
+fn revocation(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Witness> {
+    let erases =
+        |run: &Run| run.last().before.changes(run.end()).into_iter().find(|it| it.3 < it.2 && it.3 & it.2 == it.3);
+    let call = erases(run).map(|_| Transaction { env: EnvStep::default(), ..run.last().transaction.clone() })?;
+    let scenario = lab.scenario_of(vec![call])?;
+    let run = lab.success(&scenario, &[])?;
+    let (contract, slot, old, _) = erases(&run)?;
+    let calls = moves(lab, World::owner()).into_iter().map(|it| sent_by(&lab.harness.calls, &it, OUTSIDER));
+    let lost = restricted(lab, &scenario.start, calls).into_iter().filter(|call| {
+        let holder = call.sender;
+        (has_part(&old.to_be_bytes::<32>(), &holder[..]) || is_keyed_by(holder, slot, &run.preimages))
+            && lab.success(&scenario, &[Replace(0, vec![call.clone()])]).is_some()
+            && lab.after(&run, call).is_none()
+    });
+    let lost = lost.min_by_key(|it| it.call)?;
+    let loss =
+        format!("{} can no longer call `{}`.", lab.name(lost.sender), lab.harness.calls.function(lost.call).name);
+    let law = Law::Equal(Term::Stored(contract, slot), Term::Number(old));
+    Some(Witness::new(scenario, law, "anyone can revoke a role", loss, REMEDY))
+}
+
+/// The call takes at most accounts, does nothing but what a restricted call undoes exactly, and needs neither a wait nor a payment.
 fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, last) = (&lab.harness.calls, run.last());
     let changes = last.before.changes(&last.after);
-    let is_switch = last.transaction.arguments.is_empty()
-        && changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty())
+    let arguments = &last.transaction.arguments;
+    let named = arguments.iter().map(|it| it.as_address()).collect::<Option<Vec<_>>>()?;
+    let is_of_named = |slot| named.iter().any(|it| is_keyed_by(*it, slot, &run.preimages));
+    let is_switch =
+        // An account's flag. A checkpoint of its rewards is open on purpose.
+        (named.is_empty() || matches!(changes[..], [(_, slot, old, new)] if is_of_named(slot) && (old ^ new).is_power_of_two())) && changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty() || is_of_named(it.1))
         && run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.moves_assets(it))
         && lab.after(run, &last.transaction).is_none_or(|it| !has_effect(it.last()));
     let &(contract, slot, old, _) = changes.first().filter(|_| is_switch)?;
-    let calls = scenario.calls.iter().cloned().chain(moves(lab, World::owner()));
-    let undoing = restricted(lab, run, calls)
+    let opposites = moves(lab, World::owner()).into_iter().map(|mut call| {
+        let accounts = call.arguments.iter_mut().filter(|it| it.as_address().is_some());
+        accounts.zip(arguments).for_each(|(own, named)| own.clone_from(named));
+        call
+    });
+    let undoing = restricted(lab, run.end(), scenario.calls.iter().cloned().chain(opposites))
         .into_iter()
         .find(|it| lab.after(run, it).is_some_and(|it| it.end().changes(&last.before).is_empty()))?;
     let loss =

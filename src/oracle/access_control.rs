@@ -61,22 +61,29 @@ impl Oracle for AccessControl {
             true => judges.into_iter().find_map(|judge| judge(lab, &scenario, &run)),
             false => privilege::origin_check(lab, &run),
         };
-        let exploit = (shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| search(lab, run.last())))
-            .or_else(|| is_by_user.then(|| unguarded::judge(lab, &scenario, &run))?);
+        let exploit = shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| {
+            let last = run.last();
+            let takes_data = || leaves(&mut last.transaction.clone()).iter().any(|it| it.as_bytes().is_some());
+            let ordinary = (has_effect(last) || takes_data()).then(|| Ordinary::of(lab)).flatten();
+            // A proven harm says more than a missing guard. The call itself comes before its copies, so that an exploit stays as it is.
+            (ordinary.as_ref().and_then(|it| search(lab, it.clone(), last)))
+                .or_else(|| is_by_user.then(|| unguarded::judge(lab, &scenario, &run))?)
+                .or_else(|| {
+                    let ordinary = ordinary?;
+                    first_exploit(lab, |lab| ordinary.copies(lab), if_succeeds(unguarded::judge))
+                })
+        });
         Some(exploit?.weight(lab))
     }
 }
 
 /// Tries to make an ordinary call without the right to, or to profit from it.
-fn search(lab: &mut Lab<'_>, last: &Record) -> Option<Witness> {
-    let ordinary = (has_effect(last) || leaves(&mut last.transaction.clone()).iter().any(|it| it.as_bytes().is_some()))
-        .then(|| Ordinary::of(lab))??;
+fn search(lab: &mut Lab<'_>, ordinary: Ordinary, last: &Record) -> Option<Witness> {
     let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {
         first_exploit(lab, |lab| ordinary.takeovers(lab), if_succeeds(privilege::judge))
     } else {
         first_exploit(lab, |lab| ordinary.impersonations(lab), if_succeeds(loss::judge))
             .or_else(|| first_exploit(lab, |lab| ordinary.forwarded_approvals(lab), if_succeeds(loss::forced_approval)))
-            .or_else(|| first_exploit(lab, |lab| ordinary.copies(lab), if_succeeds(unguarded::judge)))
     };
     taken.or_else(|| match lab.moves_assets(last) {
         true => first_exploit(lab, |lab| ordinary.realistic(lab).front_runs(lab), settings::abuse),

@@ -13,8 +13,8 @@ use crate::{
     evm::{Branch, CallTarget, FailureKind, Instruments, Status},
     harness::Harness,
     judge::{
+        gain::theft::{self, Theft},
         hijack::{self, Copied, Trick},
-        theft::{self, Theft},
     },
     project::Level,
     witness::{Cause, Evidence, Getter, Grounds, Replay, Violation},

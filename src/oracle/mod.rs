@@ -68,8 +68,8 @@ pub use crate::{
     compat::oracle::*,
     judge::{
         attacker::{StrangerPower, Strangers},
-        reentry::Reentry,
-        theft::Theft,
+        gain::reentry::Reentry,
+        gain::theft::Theft,
     },
     witness::{
         Arrival, Cause, Compared, ComparedWord, Difference, Evidence, Expected, Getter, Grounds, Moved, Mover,

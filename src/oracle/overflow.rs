@@ -94,8 +94,18 @@ impl Oracle for Overflow {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
         } else if caveats::needs_lying_token(trial, violation) {
             trial.lower(Level::Information, "it needs a token of the attacker that misreports its balances");
-        } else {
-            caveats::arbitrary_numbers(trial, violation);
+        } else if caveats::needs_trusted_attacker(trial, violation) {
+            trial.lower(
+                Level::Information,
+                "it needs a privileged account to make the attacker's contract a dependency",
+            );
+        } else if !caveats::arbitrary_numbers(trial, violation)
+            && caveats::is_set_by_owner(trial, &difference.wrap.operands)
+        {
+            trial.lower(
+                Level::Warning,
+                "an operand is a privileged account's setting, so check its range in the setter",
+            );
         }
         if let Some(reason) = intent::wrapping(&trial.harness().build, violation.place, &difference.wrap) {
             trial.lower(Level::Information, reason);

@@ -16,7 +16,10 @@ use crate::{
     evm::{CallTarget, FailureKind, Instruments, Status},
     experiment::Transfer,
     input::{CallId, InstanceId, Parameter, Type},
-    judge::{Judge, claims, first_exploit, gain, rounding},
+    judge::{
+        Judge, first_exploit,
+        gain::{self, claims, inflation, rounding},
+    },
     project::Level,
     witness::{Cause, Violation, Witness},
     world::is_actor,
@@ -91,7 +94,7 @@ impl Oracle for Profit {
         let others: &[Judge] = if wants_one_call {
             &[claims::doubled_claim]
         } else {
-            &[claims::endless_claim, claims::handed_over, gain::dilution, rounding::judge]
+            &[claims::endless_claim, claims::handed_over, inflation::dilution, rounding::judge]
         };
         let exploit = ((is_one_call == wants_one_call).then(|| gain::judge(lab, &scenario)).flatten())
             .or_else(|| others.iter().find_map(|judge| judge(lab, &scenario)))
@@ -121,7 +124,7 @@ fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Option<Witness> {
             both.into_iter().find_map(|ordinary| {
                 let ordinary = ordinary.funded(lab);
                 first_exploit(lab, |lab| ordinary.trades(lab), gain::judge)
-                    .or_else(|| first_exploit(lab, |lab| ordinary.first_deposits(lab), gain::dilution))
+                    .or_else(|| first_exploit(lab, |lab| ordinary.first_deposits(lab), inflation::dilution))
             })
         })
         .or_else(|| first_exploit(lab, |lab| ordinary.exits_without_position(lab), rounding::judge))

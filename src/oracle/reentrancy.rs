@@ -15,7 +15,7 @@ use crate::{
     experiment::{Experiment, Intervention, Observable, Relation},
     input::{Deed, Reaction},
     judge::{
-        reentry::{self, Reentry},
+        gain::reentry::{self, Reentry},
         stale,
     },
     project::Level,

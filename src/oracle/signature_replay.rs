@@ -19,7 +19,7 @@ use crate::{
     input::{CallId, CallTable},
     judge::{
         first_exploit,
-        signatures::{SignedRun, twice, unbound, uncovered, zero_signer},
+        signatures::{SignedRun, any_signer, twice, unbound, uncovered, zero_signer},
     },
     project::Level,
     witness::{Cause, Violation, Witness},
@@ -62,7 +62,7 @@ impl Oracle for SignatureReplay {
 
     fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
         let scenario = lab.scenario()?;
-        let found = zero_signer(lab, &scenario).or_else(|| misuse(lab, &scenario));
+        let found = [zero_signer, any_signer, misuse].into_iter().find_map(|judge| judge(lab, &scenario));
         let is_harmless = lab.may_search && found.as_ref().is_none_or(|it| !it.caveats.is_empty());
         let funded = is_harmless.then(|| with_funds(lab, &scenario)).flatten().and_then(|it| misuse(lab, &it));
         Some(found.into_iter().chain(funded).min_by_key(|it| !it.caveats.is_empty())?.weight(lab))

@@ -3,9 +3,11 @@
 use crate::{
     exploits::reported,
     given,
-    support::{sandbox::Sandbox, told},
+    support::{exploits::signed, sandbox::Sandbox, told},
 };
+use alloy_primitives::U256;
 use bellwether::input::{Deed, Reaction, Transaction};
+use std::cell::OnceCell;
 
 #[test]
 fn a_division_by_an_empty_list_only_rejects_the_call() {
@@ -72,4 +74,66 @@ fn ether_that_was_sent_past_the_proxy_is_information() {
         function sweep() external { require(admin == address(0) || admin == msg.sender); payable(msg.sender).transfer(address(this).balance); } }";
     let found = reported(source, "a2.receive{value: 90000}(); alice: a2.sweep()");
     assert!(found.starts_with("information[ether-theft]"), "{found}");
+}
+
+#[test]
+fn an_optional_or_logged_signature_may_be_anyones() {
+    for use_of_it in ["if (it == address(9)) count += 5;", "emit Seen(it);"] {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ uint count; event Seen(address it);
+            function visit(uint8 v, bytes32 r, bytes32 s) external {{
+                address it = ecrecover(keccak256(abi.encode(this, count++)), v, r, s); {use_of_it} }} }}"
+        );
+        assert_eq!(reported(&source, &signed("alice: visit(VRS)")), "", "{use_of_it}");
+    }
+}
+
+#[test]
+fn a_setter_with_a_price_is_for_sale_even_at_zero() {
+    let board = |check: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ address admin = msg.sender; uint price; uint text;
+            function sweep(address to) external {{ require(msg.sender == admin); payable(to).transfer(address(this).balance); }}
+            function post(uint n) external payable {{ {check} text = n; }} }}"
+        );
+        reported(&source, "alice: post(7)")
+    };
+    assert_eq!(board("require(msg.value >= price);"), "");
+    assert!(board("").starts_with("warning[access-control]"));
+}
+
+#[test]
+fn an_overflow_of_the_owners_making_is_no_error() {
+    let source = "pragma solidity ^0.8.0;
+        contract A { address admin = msg.sender; address feed; uint discount; uint price;
+            function set(address it, uint n) external { require(msg.sender == admin); (feed, discount) = (it, n); }
+            function quote() external { unchecked { price = 10000 - discount; } }
+            function sync(address) external { (, bytes memory said) = feed.staticcall('rate');
+                unchecked { price = 10000 - abi.decode(said, (uint)); } } }";
+    assert!(reported(source, "set(owner, 10001); alice: quote()").starts_with("warning[overflow]"));
+    let build = Sandbox::new(&format!("//- src/A.sol\n{source}")).build();
+    let found = told::text(&given::findings_after(&build, "A", "set(bob, 0); alice: sync(bob)", |call| {
+        let (account, answer) = (call.arguments[0].as_address().unwrap(), Some(U256::from(10001)));
+        Transaction { reaction: Some(Box::new(Reaction { account, deed: Deed::Answer, answer })), ..call }
+    }));
+    assert!(found.starts_with("information[overflow]") && found.contains("a dependency"), "{found}");
+}
+
+#[test]
+fn a_loan_that_is_repaid_by_minting_a_test_token_is_no_gain() {
+    let source = "interface IBorrower { function use() external; }
+        contract Coin { mapping(address => uint) public balanceOf; event Transfer(address indexed, address indexed, uint);
+            function approve(address, uint) external {}
+            function mint(address to, uint64 n) external { balanceOf[to] += n; emit Transfer(address(0), to, n); }
+            function transfer(address to, uint n) external { balanceOf[msg.sender] -= n; balanceOf[to] += n; emit Transfer(msg.sender, to, n); } }
+        contract A { Coin coin; constructor(Coin it) { coin = it; }
+            function lend(uint n) external { uint had = coin.balanceOf(address(this));
+                coin.transfer(msg.sender, n); IBorrower(msg.sender).use(); require(coin.balanceOf(address(this)) >= had); } }";
+    let (mint, calls) = (OnceCell::new(), "alice: coin.mint(this, 5); alice: lend(5)");
+    let found = given::findings_after(&Sandbox::single(source).build(), "A", calls, |call| {
+        let mint = mint.get_or_init(|| call.clone());
+        let reaction = Reaction { account: call.sender, deed: Deed::Call(Box::new(mint.clone())), answer: None };
+        Transaction { reaction: (*mint != call).then(|| Box::new(reaction)), ..call }
+    });
+    assert_eq!(told::text(&found), "");
 }

@@ -24,7 +24,7 @@ pub fn findings_after(
     build: &Arc<Build>,
     contract: &str,
     calls: &str,
-    edit: fn(Transaction) -> Transaction,
+    edit: impl Fn(Transaction) -> Transaction,
 ) -> Vec<Arc<Finding>> {
     let id = build.find_contract("", contract).unwrap_or_else(|| panic!("no {contract}: {:#?}", build.diagnostics));
     let harness = Arc::new(Harness::new(build.clone(), Arc::new(Programs::of(build)), id).unwrap());

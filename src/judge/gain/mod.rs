@@ -1,32 +1,33 @@
-//! Gain: an attacker ends with more of one asset and no less of any other. Only the ledger counts, so the gain is cashed in. It may be a
-//! reward or arbitrage, so a control experiment must show where it comes from.
+//! Gain: an attacker ends with more of one asset and no less of any other. That may be a reward or arbitrage, so a control experiment
+//! must show where it comes from. `profit`, `ether-theft` and `reentrancy` differ in their controls.
 
+pub(crate) mod claims;
+mod depositors;
+pub(crate) mod inflation;
+pub(crate) mod reentry;
+pub(crate) mod rounding;
+pub(crate) mod theft;
+
+use super::caveats::has_unseen_payment;
 use crate::{
     attack::{
         Lab, books,
         calls::{then, with_word},
-        effects::{callee, credited, dust, is_entry, is_of_token, is_plain, is_user, payer, received, spent},
-        exits::{Position, ids},
+        effects::{callee, dust, is_of_token, is_plain, is_user, payer, received, spent},
+        exits::ids,
+        gain::{Gain, gain},
         numbers,
         operators::in_later_blocks,
-        trades::{Gain, gain},
     },
-    evm::CallKind,
     experiment::{
         Intervention::{Drop, Replace},
-        Law, Record, Scenario, Select, Term, Transfer, magnitude,
+        Law, Record, Scenario, Select, Term, Transfer,
     },
-    input::{CallTable, Deed, EnvStep, FunctionKind, InstanceId, Origin, Transaction},
+    input::{Deed, EnvStep, FunctionKind, InstanceId, Transaction},
     witness::Witness,
     world::is_actor,
 };
 use alloy_primitives::{Address, U256};
-use std::collections::BTreeSet;
-
-const INFLATION: &str = "the first depositor can inflate the share price";
-const VIRTUAL_SHARES: &str = "Add virtual shares, or count deposits instead of reading the balance.";
-/// A front-runner that takes less than one part in this many of a deposit only collects a fee. Heuristic.
-const VICTIM_SHARE: u64 = 10;
 
 /// A title, the position of the faulty call, and a remedy.
 type Cause = (&'static str, usize, &'static str);
@@ -66,7 +67,7 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Witn
     // An owner's setting may be an absurd price, but no price explains a refund.
     let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
         found.run.records.iter().all(|it| !lab.is_setting(it)).then_some(())?;
-        [own_contract, manipulation, round_trip, sandwich, deposits_of_others]
+        [own_contract, manipulation, round_trip, inflation::sandwich, deposits_of_others]
             .into_iter()
             .find_map(|control| control(lab, scenario, from, &found))
     })?;
@@ -75,7 +76,7 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Witn
     {
         return None;
     }
-    let Gain { run, asset, amount } = found;
+    let Gain { run, asset, amount, .. } = found;
     let victim = attack.iter().map(|call| call.sender).find(|sender| *sender != attacker);
     let victim = victim.or_else(|| payer(&lab.ledger_of(&run, attacker), asset))?;
     let holding = Term::holding(asset, attacker);
@@ -183,59 +184,16 @@ fn manipulation(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gai
     })
 }
 
-/// The attacker takes a part of a deposit that has no slippage limit, which an earlier depositor does not without the attacker's other calls.
-fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let (table, enter) = (&lab.harness.calls, &scenario.calls[from]);
-    let [at] = Vec::from_iter((from..scenario.last()).filter(|at| scenario.calls[*at].sender != enter.sender))[..]
-    else {
-        return None;
-    };
-    let deposit = Some(&found.run.records[at]).filter(|it| it.transaction.call == enter.call)?;
-    let (asset, deposited) = spent(lab.runner.ledger(deposit), deposit.transaction.sender)?;
-    // A payment that the contract does not book buys no shares.
-    deposit.before.changes(&deposit.after).into_iter().find(|change| Some(change.0) != asset.token())?;
-    let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);
-    let others = Vec::from_iter((from + 1..at).filter(|it| scenario.calls[*it].call != enter.call));
-    let mut needs = |calls| !gain(lab, &lab.vary(scenario, &[Drop(Select::At(calls))])).is_some_and(|it| is_large(&it));
-    (!has_limit(table, enter) && is_large(found) && needs(others) && needs(vec![at])).then_some((
-        INFLATION,
-        from,
-        VIRTUAL_SHARES,
-    ))
-}
-
 /// Whatever the attacker does, an account that only deposited could withdraw its principal before, and cannot afterwards.
 fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let (Gain { run, asset, .. }, attacker) = (found, scenario.calls[from].sender);
-    let attack = &run.records[from..];
+    let (attack, attacker) = (&found.run.records[from..], scenario.calls[from].sender);
     (attack.len() > 1 && attack.iter().all(|it| it.transaction.sender == attacker)).then_some(())?;
-    let before = lab.runner.run(&Scenario::new(scenario.start.clone(), scenario.calls[..from].to_vec()))?;
-    // A payment that raises no entry is a donation or repays a debt, and an entry without a payment may be that debt.
-    let is_booked = |lab: &mut Lab<'_>, it: &Record, sender| {
-        it.transaction.sender == sender
-            && lab.runner.ledger(it).change(*asset, sender).is_negative()
-            && it
-                .before
-                .changes(&it.after)
-                .iter()
-                .any(|it| is_entry(it.1) && it.3 > it.2 && Some(it.0) != asset.token())
-    };
-    BTreeSet::from_iter(scenario.calls[..from].iter().map(|it| it.sender)).into_iter().find(|victim| {
-        let ledger = lab.ledger_of(&before, *victim);
-        // One who put in two assets has traded with the attacker, and one who got an asset has borrowed.
-        let is_depositor = before.records.iter().any(|it| is_booked(lab, it, *victim))
-            && received(&ledger, *victim).is_none()
-            && ledger.entries().all(|it| it.1 != *victim || it.0 == *asset || it.2.is_positive());
-        spent(&ledger, *victim).filter(|_| is_depositor).is_some_and(|(_, principal)| {
-            let [had, has] =
-                [&before, run].map(|it| Position::of(lab, it, *victim, InstanceId::MAIN, *asset).worth(lab));
-            found.amount > dust(principal) && has.saturating_add(dust(principal)) < had.min(principal)
-        })
-    })?;
+    let mut shortfalls = depositors::shortfalls(lab, scenario, from, found).into_iter();
+    shortfalls.find(|it| found.amount.min(it.had.min(it.principal) - it.has) > dust(it.principal))?;
     // What the last call pays alone is a gift, or else a theft.
     let is_certain = gain(lab, &lab.vary(scenario, &[Drop(Select::At((from..scenario.last()).collect()))])).is_none()
         && attack.iter().all(|it| !has_unseen_payment(lab, it))
-        && in_later_blocks(lab, scenario, from).iter().all(|it| gain(lab, it).is_some());
+        && is_riskless(lab, scenario, from, gain);
     is_certain.then_some((
         "an attacker profits from the deposits of others",
         scenario.last(),
@@ -243,53 +201,13 @@ fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
     ))
 }
 
-/// Whether a call reaches a stand-in or an account without code, either of which may be a token that the ledger cannot read.
-pub(super) fn has_unseen_payment(lab: &mut Lab<'_>, record: &Record) -> bool {
-    let table = &lab.harness.calls;
-    let is_made_up = |it: Address| {
-        !record.after.has_code(it) || table.at(it).is_some_and(|it| table.instance(it).origin == Origin::StandIn)
-    };
-    lab.runner.run(&record.scenario()).is_none_or(|run| {
-        run.calls.iter().any(|it| it.kind == CallKind::Call && !it.input.is_empty() && is_made_up(it.target))
-    })
-}
-
-/// The attacker's deposit and donation leave the last depositor, who pays more than both, with no more shares than the attacker.
-/// No exit is needed, so this also judges a vault that queues its withdrawals.
-pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
-    let (table, [.., enter, gift, deposit]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
-    let (attacker, victim, from) = (enter.sender, deposit.sender, scenario.last() - 2);
-    let is_fair = is_user(attacker)
-        && (gift.sender, enter.call, enter.call.target) == (attacker, deposit.call, InstanceId::MAIN)
-        && attacker != victim
-        && (is_of_token(table, gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
-        && !has_limit(table, deposit)
-        && scenario.calls.iter().all(|it| is_plain(table, it));
-    let run =
-        is_fair.then(|| lab.success(scenario, &[]))?.filter(|run| run.records.iter().all(|it| !lab.is_setting(it)))?;
-    let (own, ledger) = (lab.ledger_of(&run, attacker), lab.runner.ledger(run.last()));
-    let (shares, held) = credited(&own, attacker).filter(|_| received(&own, attacker).is_none())?;
-    let ((asset, cost), got) = (spent(&own, attacker)?, magnitude(ledger.change(shares, victim)));
-    let paid = spent(ledger, victim).filter(|it| it.0 == asset && it.1 > cost.saturating_add(cost >> 1))?.1;
-    let honest = lab.success(scenario, &[Drop(Select::At(vec![from + 1]))]).filter(|_| got <= held)?;
-    let due = magnitude(lab.runner.ledger(honest.last()).change(shares, victim));
-    let loss = format!(
-        "{} pays {} and gets no more shares than {}, who paid {}.",
-        lab.name(victim),
-        asset.text(lab.harness, paid),
-        lab.name(attacker),
-        asset.text(lab.harness, cost)
-    );
-    let law = Law::AtMost(Term::holding(shares, attacker).plus(1), Term::holding(shares, victim));
-    (due / U256::from(VICTIM_SHARE) > held
-        && lab.as_planned(scenario, |lab, it| {
-            lab.success(it, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
-        }))
-    .then(|| Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from))
-}
-
-/// Whether a deposit has a second number, which may limit its slippage. One that repeats its ether does not.
-fn has_limit(table: &CallTable, deposit: &Transaction) -> bool {
-    let numbers = numbers(table, deposit);
-    numbers.len() > 1 || !deposit.value.is_zero() && numbers.iter().any(|it| it.1 != deposit.value)
+/// Whether the attacker gains alone from the position `from` on, at once, in each of the next blocks. This excludes bets and interest.
+fn is_riskless(
+    lab: &mut Lab<'_>,
+    scenario: &Scenario,
+    from: usize,
+    gain: impl Fn(&mut Lab<'_>, &Scenario) -> Option<Gain>,
+) -> bool {
+    scenario.calls[from..].iter().all(|it| it.sender == scenario.calls[from].sender)
+        && in_later_blocks(lab, scenario, from).iter().all(|it| gain(lab, it).is_some())
 }

@@ -1,11 +1,10 @@
 //! Gain from one entitlement that pays more than once: in another call, in one batch, or to another account.
 
-use super::gain::has_unseen_payment;
 use crate::{
     attack::{
         Lab, books,
         calls::{sent_by, variants, with_entries},
-        effects::{credited, is_customer, is_plain, is_user, payer, payout, spent},
+        effects::{credited, is_customer, is_entry, is_plain, is_user, payer, payout, spent},
         numbers,
     },
     experiment::{
@@ -13,6 +12,7 @@ use crate::{
         Law, OUTSIDER, Override, Run, Scenario, Select, Term, map_accounts,
     },
     input::{EnvStep, InstanceId, Transaction},
+    judge::caveats::has_unseen_payment,
     witness::Witness,
 };
 use alloy_primitives::{Address, U256};
@@ -31,10 +31,18 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
         payout(ledger, call.sender).filter(|_| !ledger.has_loss(&[call.sender]) && call.value.is_zero())?;
     let contract = payer(ledger, asset).filter(|it| *it == table.main().address && Some(*it) != asset.token())?;
     let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_mul(U256::from(4))));
+    let is_allotted =
+        due > U256::ONE && books::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due);
+    // A total that follows the payouts does not stop the next one, while the recipient's entry stands.
+    let is_total = |(_, slot, old, new): (Address, U256, U256, U256)| {
+        let follows = |shift: usize| [old.wrapping_sub(new), new.wrapping_sub(old)].contains(&(due << shift));
+        is_allotted && !is_entry(slot) && (0..256).step_by(8).any(follows)
+    };
     let mut paid = |call: Transaction, to: Address| {
         let run =
             lab.success(&run.last().scenario(), &[Replace(0, vec![call.clone()]), Repeat(0..1, 1), funds.clone()])?;
-        let is_recorded = run.last().before.changes(run.end()).iter().any(|it| Some(it.0) != asset.token());
+        let is_recorded =
+            run.last().before.changes(run.end()).into_iter().any(|it| Some(it.0) != asset.token() && !is_total(it));
         Some(lab.runner.ledger(run.last()).taken(asset, &[to])).filter(|it| !it.is_zero() && !is_recorded)
     };
     let mut for_outsider = call.clone();
@@ -45,19 +53,23 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
         && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
     let is_open = is_claim && paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
     // A role that the setup or the deployer gave may include any number of payouts.
-    let has_stake = run.records.iter().any(|it| {
-        it.transaction.sender == recipient && is_user(recipient) && lab.runner.ledger(it).has_loss(&[recipient])
-    });
-    let is_allotted =
-        || books::keys(recipient, &run.preimages).any(|slot| run.end().slot(contract, slot) == due && due > U256::ONE);
+    let stakes = Vec::from_iter((0..at).filter(|at| {
+        scenario.calls[*at].sender == recipient && lab.runner.ledger(&run.records[*at]).has_loss(&[recipient])
+    }));
+    let has_stake = !stakes.is_empty()
+        && (is_user(recipient) || {
+            let funds = Intervention::Override(0, Override::Fund(asset, contract, due.saturating_add(due)));
+            let unstaked = lab.runner.run(&lab.vary(scenario, &[Drop(Select::At(stakes)), funds]))?;
+            unstaked.records.iter().all(|it| credited(lab.runner.ledger(it), recipient).is_none())
+        });
     let holding = Term::holding(asset, recipient);
     let law = Law::AtMost(holding.clone(), Term::Number(holding.value(&mut lab.runner, &run.records[at - 1])?));
     let loss = format!(
-        "{} gets {} with each call, and no storage records it.",
+        "{} gets {} with each call, and its claim does not fall.",
         lab.name(recipient),
         asset.text(lab.harness, due)
     );
-    (is_claim && (is_open || recipient == call.sender && (has_stake || is_allotted()))).then(|| {
+    (is_claim && (is_open || recipient == call.sender && (has_stake || is_allotted))).then(|| {
         Witness::new(scenario.clone(), law, "a claim can be repeated", loss, "Deduct the claim before paying it.")
     })
 }

@@ -1,6 +1,5 @@
 //! Gain from a debit that is rounded down to nothing. Each call pays too little for the other judges, which ignore dust.
 
-use super::gain::has_unseen_payment;
 use crate::{
     attack::{
         Lab, books,
@@ -11,6 +10,7 @@ use crate::{
     },
     experiment::{Law, Scenario, Term},
     input::{EnvStep, InstanceId},
+    judge::caveats::has_unseen_payment,
     witness::Witness,
 };
 

@@ -3,17 +3,15 @@
 use crate::{
     attack::{
         Lab, books,
-        calls::sent_by,
+        effects::is_of_token,
         exits::is_claim,
-        flatten,
-        reentry::{callbacks, called, funded_and_approved, viable, withdrawing},
-        senders::{Role, recast},
+        flatten::{self, against_all},
+        reentry::{on_balances, on_deposits},
     },
     evm::selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM},
     experiment::{
-        Asset, Compared, Divergence, Experiment,
-        Intervention::{self, Insert, React, Replace},
-        Observable, Relation, Run, Scenario, magnitude, map_amounts,
+        Asset, Compared, Divergence, Experiment, Intervention::Replace, Observable, Relation, Run, Scenario, Transfer,
+        magnitude,
     },
     input::{Deed, Reaction, Transaction},
     project::Level,
@@ -37,56 +35,20 @@ pub struct Reentry {
     pub attack: Vec<Transaction>,
 }
 
-/// An attack that gains ether. A victim may deposit first, and an accomplice may repeat the last call.
+/// An attack that gains ether.
 pub(crate) fn ether_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Reentry> {
-    let (table, scenario) = (&lab.harness.calls, lab.scenario()?);
-    if let Some(open) = scenario.calls.iter().rposition(|call| call.reaction.is_some()) {
-        return gains_ether(lab, scenario, open, violation);
-    }
-    let by_user = recast(table, &scenario, Role::LastSender, users().next()?);
-    let (callee, scenario) = [scenario, by_user].into_iter().find_map(|it| Some((called(lab, &it, violation)?, it)))?;
-    let (person, mut others) = (callee.account, Vec::from_iter(users().filter(|user| *user != callee.account)));
-    others.sort_by_key(|user| scenario.calls.iter().any(|call| call.sender == *user));
-    let [victim, accomplice, ..] = others[..] else { return None };
-    let deposits = scenario.calls[..scenario.last()].iter().enumerate().rev();
-    let deposits = deposits.filter(|(_, call)| call.sender == person && !call.value.is_zero());
-    let mirrored: Vec<_> = deposits.map(|(at, call)| Insert(at, vec![sent_by(table, call, victim)])).collect();
-    let plain = [lab.vary(&scenario, &mirrored), scenario];
-    let mut bases: Vec<_> = plain.into_iter().flat_map(|it| [withdrawing(lab, &it, person, 1), it]).collect();
-    let prepared: Vec<_> = bases.iter().filter_map(|base| funded_and_approved(lab, base, person)).collect();
-    bases.extend(prepared);
-    viable(lab, bases).into_iter().find_map(|base| {
-        let open = base.last();
-        let mut again = Transaction { sender: accomplice, ..base.calls[open].clone() };
-        again.put_in_place(person, accomplice, table);
-        callbacks(lab, &base, &callee, accomplice).into_iter().find_map(|attack| {
-            let assisted = lab.vary(&attack, &[Insert(open + 1, vec![again.clone()])]);
-            [attack, assisted].into_iter().find_map(|attack| gains_ether(lab, attack, open, violation))
-        })
-    })
+    let scenario = lab.scenario()?;
+    let attacks = if lab.has_reaction() { vec![scenario] } else { on_deposits(lab, scenario, violation)? };
+    attacks.into_iter().find_map(|attack| gains_ether(lab, attack, violation))
 }
 
 /// An attack after which the attacker has more assets or internal balances than after any order or subset of its calls.
 pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
-    let scenario = lab.scenario()?;
-    let (callee, open) = (called(lab, &scenario, violation)?, scenario.last());
     let mut uncashed = None;
-    let mut judge = |lab: &mut Lab<'_>, attack: Scenario| {
-        let (proof, is_cashed) = is_ahead(lab, &attack, callee.account, violation)?;
+    let cashed = on_balances(lab, lab.scenario()?, violation)?.into_iter().find_map(|attack| {
+        let (proof, is_cashed) = is_ahead(lab, &attack, violation)?;
         uncashed.get_or_insert_with(|| (proof.clone(), attack.calls.clone()));
         is_cashed.then_some((proof, attack.calls))
-    };
-    let shown = scenario.calls[open].calls_back().then(|| judge(lab, scenario.clone())).flatten();
-    // After the first half of a call, the attacker already has a balance in the second.
-    let mut half = Transaction { value: scenario.calls[open].value >> 1, ..scenario.calls[open].clone() };
-    map_amounts(&lab.harness.calls, &mut half, |amount| amount >> 1);
-    let in_two = (half != scenario.calls[open])
-        .then(|| lab.vary(&scenario, &[Replace(open, vec![half; 2]), React(open, Some(callee.clone()))]));
-    let bases = [Some(withdrawing(lab, &scenario, callee.account, 1)), in_two, Some(scenario)];
-    let accomplice = users().rfind(|user| *user != callee.account)?;
-    let cashed = shown.or_else(|| {
-        let mut bases = viable(lab, bases.into_iter().flatten().collect()).into_iter();
-        bases.find_map(|base| callbacks(lab, &base, &callee, accomplice).into_iter().find_map(|it| judge(lab, it)))
     });
     if cashed.is_none() && uncashed.is_some() {
         lab.lower(Level::Information, "no call turns the larger number into an asset, so it may be a debt or a count");
@@ -96,22 +58,8 @@ pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<T
     Some(attack)
 }
 
-/// Compares a run with each of its flattened forms; `None` if one of them has no divergence that `counts`.
-pub(super) fn against_all(
-    lab: &mut Lab<'_>,
-    experiment: Experiment<'_>,
-    run: &Run,
-    counts: impl Fn(&Divergence) -> bool,
-) -> Option<Vec<Compared>> {
-    let each = experiment.interventions.chunks(1).map(|interventions| {
-        let mut compared = Experiment { interventions, ..experiment }.against(&mut lab.runner, run.clone())?;
-        compared.divergences.retain(&counts);
-        (!compared.divergences.is_empty()).then_some(compared)
-    });
-    each.collect()
-}
-
-fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, open: usize, violation: &Violation) -> Option<Reentry> {
+fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Option<Reentry> {
+    let open = attack.calls.iter().rposition(|call| call.reaction.is_some())?;
     let person = attack.calls[open].reaction.as_ref().filter(|it| attack.calls[open].at != Some(it.account))?.account;
     let attackers =
         Vec::from_iter(BTreeSet::from_iter(attack.calls[open..].iter().map(|it| it.sender).chain([person])));
@@ -159,17 +107,11 @@ fn token_entries(
 }
 
 /// The proof of a gain, and whether the attacker can cash it in.
-fn is_ahead(
-    lab: &mut Lab<'_>,
-    attack: &Scenario,
-    person: Address,
-    violation: &Violation,
-) -> Option<(Counterfactual, bool)> {
+fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Option<(Counterfactual, bool)> {
     let (run, open) = (lab.sighting(attack, violation)?.run, attack.last());
-    let subsets = flatten::pairs(lab.harness, &attack.calls[open]).into_iter().flatten().map(|call| vec![call]);
-    let subsets = [Vec::new()].into_iter().chain(subsets).map(|calls| Replace(open, calls));
-    let interventions: Vec<Intervention> =
-        flatten::orders(lab.harness, attack, open).into_iter().chain(subsets).collect();
+    let person = attack.calls[open].reaction.as_ref()?.account;
+    let mut interventions = flatten::orders(lab.harness, attack, open);
+    interventions.extend(flatten::subsets(lab.harness, attack));
     let observables = &[Observable::Storage, Observable::Holdings(vec![person])];
     let experiment =
         Experiment { scenario: attack, interventions: &interventions, observables, relation: Relation::Equal };
@@ -189,7 +131,10 @@ fn is_ahead(
         }
         _ => false,
     })?;
-    let pays = lab.runner.ledger(run.last()).has_loss(&[person]) || books::is_debited(person, &run);
+    // Minting at a token stands for buying it.
+    let buys = attack.calls[open].call_back().is_some_and(|it| is_of_token(&lab.harness.calls, it.call))
+        && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != person);
+    let pays = buys || lab.runner.ledger(run.last()).has_loss(&[person]) || books::is_debited(person, &run);
     if pays && flatten::expects_callback(lab, attack) {
         return None;
     }

@@ -1,0 +1,96 @@
+//! An attacker's [`Gain`] is the objective of the operators, and what the gain judge rules on. Only the ledger counts, so it is cashed in.
+
+use super::{
+    Lab, Sighting,
+    effects::{callee, is_paid_for, received},
+};
+use crate::{
+    evm::FailureKind,
+    experiment::{Amount, Asset, Intervention, Ledger, Run, Scenario, Transfer, magnitude},
+    witness::Violation,
+    world::is_actor,
+};
+use alloy_primitives::{Address, U256};
+
+/// A run whose attacker has more of one asset, at the expense of others, and no less of any.
+pub(crate) struct Gain {
+    pub(crate) run: Run,
+    pub(crate) asset: Asset,
+    pub(crate) amount: U256,
+    /// Whether the attacker paid something in on the way.
+    pub(crate) has_stake: bool,
+}
+
+/// The last sender's gain of any asset.
+pub(crate) fn gain(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Gain> {
+    measure(lab, scenario, None)
+}
+
+fn measure(lab: &mut Lab<'_>, scenario: &Scenario, only: Option<Payout>) -> Option<Gain> {
+    let (table, run) = (&lab.harness.calls, lab.runner.run(scenario).filter(Run::succeeded)?);
+    let last = &run.last().transaction;
+    let (attacker, payer) = only.map_or((last.sender, table.main().address), |it| (it.attacker, it.payer));
+    let (mut total, mut costs, mut has_stake) = (Ledger::default(), Vec::new(), false);
+    for record in run.records.iter().filter(|it| it.transaction.sender == attacker && it.succeeded()) {
+        let (callee, ledger) = (callee(table, &record.transaction), lab.runner.ledger(record));
+        // Minting at the token stands for buying it. What the attacker buys for a contract may reach the payer, and is a cost.
+        if callee != payer && ledger.entries().all(|it| it.0.token() == Some(callee) && it.2.is_positive()) {
+            costs.extend(ledger.entries().filter(|it| it.1 == payer || !is_actor(it.1) && record.after.has_code(it.1)));
+            continue;
+        }
+        total.merge(ledger);
+        has_stake |= ledger.has_loss(&[attacker]) || is_paid_for(record);
+        if only.is_some() && record.transaction.call != last.call {
+            costs.extend(ledger.entries().filter(|it| it.1 == attacker && it.2.is_positive()));
+        }
+    }
+    let asset = only.map(|it| it.asset).or_else(|| Some(received(&total, attacker)?.0))?;
+    let cost: Amount = costs.iter().filter(|it| it.0 == asset).map(|it| it.2).sum();
+    let amount = total.taken(asset, &[attacker]).saturating_sub(magnitude(cost));
+    // A trade stays one if its price is zero, or is in a token that the ledger cannot read.
+    let transfers = || run.records.iter().flat_map(|it| Transfer::all(&it.outcome.logs));
+    let is_price = |paid: Transfer| {
+        paid.from == attacker
+            && paid.asset != asset
+            && !transfers().any(|it| (it.asset, it.to) == (paid.asset, attacker))
+    };
+    let is_gain = !amount.is_zero() && !total.has_loss(&[attacker]) && !transfers().any(is_price);
+    is_gain.then_some(Gain { run, asset, amount, has_stake })
+}
+
+/// A payment to the sender of the last call.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Payout {
+    pub(crate) asset: Asset,
+    pub(crate) payer: Address,
+    pub(crate) attacker: Address,
+}
+
+impl Payout {
+    /// The payment at the violation, if the ledger confirms it.
+    pub(crate) fn of(lab: &mut Lab<'_>, scenario: &Scenario, violation: &Violation) -> Option<Self> {
+        let Sighting { run, failure } = lab.sighting(scenario, violation)?;
+        let (token, payer) = match failure.kind {
+            FailureKind::CallOut { account, .. } => (None, account),
+            FailureKind::TokenMove { token, from, .. } => (Some(token), from),
+            _ => return None,
+        };
+        let (attacker, ledger) = (run.last().transaction.sender, lab.runner.ledger(run.last()));
+        let mut assets = ledger.entries().map(|(asset, ..)| asset);
+        let asset = assets.find(|asset| asset.token() == token && ledger.change(*asset, attacker).is_positive())?;
+        Some(Self { asset, payer, attacker })
+    }
+
+    /// The gain of this asset after interventions. Payouts of other functions than the last do not count, so that a theft is
+    /// reported where it happens.
+    pub(crate) fn gain(self, lab: &mut Lab<'_>, scenario: &Scenario, interventions: &[Intervention]) -> Option<Gain> {
+        measure(lab, &lab.vary(scenario, interventions), Some(self))
+    }
+
+    /// What the payer received in each call of another account, by position.
+    pub(crate) fn deposits(self, lab: &mut Lab<'_>, run: &Run) -> Vec<(usize, U256)> {
+        let others = run.records.iter().enumerate().filter(|(_, it)| it.transaction.sender != self.attacker);
+        let received = others.map(|(at, record)| (at, lab.runner.ledger(record).change(self.asset, self.payer)));
+        received.filter(|(_, amount)| amount.is_positive()).map(|(at, amount)| (at, magnitude(amount))).collect()
+    }
+}

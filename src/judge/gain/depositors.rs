@@ -1,0 +1,66 @@
+//! Whose expense a gain is at: the depositors that can withdraw less after the attack than without it.
+
+use crate::{
+    attack::{
+        Lab, books,
+        calls::by_outsider,
+        effects::{is_entry, received, spent},
+        exits::{Position, waits},
+        gain::Gain,
+    },
+    experiment::{Asset, Intervention::Drop, OUTSIDER, Run, Scenario, Select},
+    input::InstanceId,
+};
+use alloy_primitives::{Address, U256};
+use std::collections::BTreeSet;
+
+/// An account that only deposited, and can no longer withdraw its principal.
+pub(super) struct Shortfall {
+    pub(super) depositor: Address,
+    pub(super) principal: U256,
+    /// What it can withdraw without the attack, and after it.
+    pub(super) had: U256,
+    pub(super) has: U256,
+}
+
+/// The attack is the last sender's calls from the position `from` on.
+pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, gain: &Gain) -> Vec<Shortfall> {
+    let (asset, attacker) = (gain.asset, gain.run.last().transaction.sender);
+    let attack = (from..scenario.calls.len()).filter(|at| scenario.calls[*at].sender == attacker);
+    let honest = lab.vary(scenario, &[Drop(Select::At(attack.collect()))]);
+    let Some(run) = lab.runner.run(&honest) else { return Vec::new() };
+    let shortfall = |depositor| {
+        let ledger = lab.ledger_of(&run, depositor);
+        // One who put in two assets has traded with the attacker, and one who got an asset has borrowed.
+        let only_deposits = received(&ledger, depositor).is_none()
+            && ledger.entries().all(|it| it.1 != depositor || it.0 == asset || it.2.is_positive());
+        let (_, principal) = spent(&ledger, depositor).filter(|_| only_deposits)?;
+        // A payment that raises no entry is a donation or repays a debt.
+        let deposit = run.records.iter().rfind(|it| {
+            it.transaction.sender == depositor
+                && lab.runner.ledger(it).change(asset, depositor).is_negative()
+                && it
+                    .before
+                    .changes(&it.after)
+                    .iter()
+                    .any(|it| is_entry(it.1) && it.3 > it.2 && Some(it.0) != asset.token())
+        })?;
+        let contract = deposit.transaction.call.target;
+        let had = own_claim(lab, &run, depositor, contract, asset)?;
+        let has = Position::of(lab, &gain.run, depositor, contract, asset).worth(lab);
+        (has < had.min(principal)).then_some(Shortfall { depositor, principal, had, has })
+    };
+    BTreeSet::from_iter(honest.calls.iter().map(|it| it.sender)).into_iter().filter_map(shortfall).collect()
+}
+
+/// The most that an account can withdraw, apart from a prize that any caller gets.
+fn own_claim(lab: &mut Lab<'_>, run: &Run, account: Address, contract: InstanceId, asset: Asset) -> Option<U256> {
+    let position = Position::of(lab, run, account, contract, asset);
+    let exits = Vec::from_iter(waits().into_iter().flat_map(|wait| position.exits(lab, wait)));
+    let own = exits.into_iter().filter(|exit| {
+        let copy = lab.after(run, &by_outsider(&lab.harness.calls, &exit.call));
+        copy.is_none_or(|it| received(lab.runner.ledger(it.last()), OUTSIDER).is_none())
+            || lab.after(run, &exit.call).is_some_and(|it| books::is_debited(account, &it))
+    });
+    own.map(|it| it.paid).max()
+}
