@@ -80,19 +80,14 @@ fn restricted(lab: &mut Lab<'_>, state: &Snapshot, calls: impl Iterator<Item = T
     reserved.collect()
 }
 
-/// A restricted function that shows the contract to have roles: one that takes an account and no number, as those do that appoint
-/// one, or any if there are several and they are at least half of the other functions.
-fn sign_of_roles(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
-    let (table, own) = (&lab.harness.calls, &run.last().transaction);
-    let mut calls = moves(lab, World::owner());
-    calls.retain(|it| it.call.target == InstanceId::MAIN && it.call != own.call);
-    let accounts = calls.iter_mut().filter_map(|it| it.arguments.iter_mut().find(|it| it.as_address().is_some()));
-    accounts.for_each(|it| *it = own.sender.into());
-    let reserved = restricted(lab, run.end(), calls.iter().cloned());
-    let are_most = reserved.len() > 1 && 2 * reserved.len() >= calls.len();
-    let appoints =
-        |it: &Transaction| it.arguments.iter().any(|it| it.as_address().is_some()) && numbers(table, it).is_empty();
-    reserved.iter().filter(|it| are_most || appoints(it)).map(|it| table.function(it.call).name.clone()).min()
+/// The name of a restricted function that takes only an account, a role and a flag, as those do that appoint one.
+fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
+    let (table, user) = (&lab.harness.calls, run.last().transaction.sender);
+    let calls = moves(lab, World::owner()).into_iter().filter_map(|mut call| {
+        *call.arguments.iter_mut().find(|it| it.as_address().is_some())? = user.into();
+        numbers(table, &call).is_empty().then_some(call)
+    });
+    restricted(lab, run.end(), calls).iter().map(|it| table.function(it.call).name.clone()).min()
 }
 
 /// Right after the setup, an outsider mints as much of the contract's token as it asks for, again and again.
@@ -118,7 +113,7 @@ fn mint(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
         "{} gets {} for nothing, and may ask for any amount. `{}` is restricted, so the contract has roles.",
         lab.name(to),
         asset.text(lab.harness, amount),
-        sign_of_roles(lab, run)?
+        appointment(lab, run)?
     );
     Some(Witness::new(lab.scenario_of(vec![at_once])?, Law::Reverts, "anyone can mint", loss, REMEDY))
 }
@@ -157,7 +152,7 @@ fn setting(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness>
     let loss = format!(
         "Any account can replace {} with a value of its choice. `{}` is restricted, so the contract has roles.",
         holder.map_or("it".to_owned(), |it| format!("{}'s entry", it.name)),
-        sign_of_roles(lab, run)?
+        appointment(lab, run)?
     );
     Some(Witness::new(scenario.clone(), law, "anyone can overwrite a setting", loss, REMEDY))
 }
@@ -209,10 +204,15 @@ fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> 
     let changes = last.before.changes(&last.after);
     let arguments = &last.transaction.arguments;
     let named = arguments.iter().map(|it| it.as_address()).collect::<Option<Vec<_>>>()?;
-    let is_of_named = |slot| named.iter().any(|it| is_keyed_by(*it, slot, &run.preimages));
-    let is_switch =
-        // An account's flag. A checkpoint of its rewards is open on purpose.
-        (named.is_empty() || matches!(changes[..], [(_, slot, old, new)] if is_of_named(slot) && (old ^ new).is_power_of_two())) && changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty() || is_of_named(it.1))
+    // Of an account, only a flag counts. A checkpoint of its rewards is open on purpose.
+    let is_flag = match changes[..] {
+        _ if named.is_empty() => changes.iter().all(|it| !is_entry(it.1) || run.preimages.is_empty()),
+        [(_, slot, old, new)] => {
+            (old ^ new).is_power_of_two() && named.iter().any(|it| is_keyed_by(*it, slot, &run.preimages))
+        }
+        _ => false,
+    };
+    let is_switch = is_flag
         && run.records.iter().all(|it| it.transaction.env == EnvStep::default() && !lab.moves_assets(it))
         && lab.after(run, &last.transaction).is_none_or(|it| !has_effect(it.last()));
     let &(contract, slot, old, _) = changes.first().filter(|_| is_switch)?;
