@@ -19,7 +19,7 @@ use crate::{
         Intervention::{Repeat, Replace},
         Law, OUTSIDER, Run, Scenario, Term, magnitude,
     },
-    input::{EnvStep, InstanceId, Transaction},
+    input::{EnvStep, InstanceId, Origin, Transaction},
     witness::Witness,
     world::{ACTORS, World},
 };
@@ -39,7 +39,14 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option
         false => None,
     }?;
     let attack = lab.scenario_of(exploit.sequence.clone()?)?;
-    let is_real = !asks_mock_authority(lab, run.last()) && !has_unseen_payment(lab, run.last());
+    // A stand-in that is delegated to writes its own records over the contract's storage.
+    let runs_stand_in = run
+        .calls
+        .iter()
+        .filter(|it| it.kind == CallKind::Delegate)
+        .filter_map(|it| table.at(it.code))
+        .any(|it| table.instance(it).origin == Origin::StandIn);
+    let is_real = !runs_stand_in && !asks_mock_authority(lab, run.last()) && !has_unseen_payment(lab, run.last());
     (is_real && lab.as_planned(&attack, |lab, it| lab.success(it, &[]).is_some())).then_some(exploit)
 }
 
