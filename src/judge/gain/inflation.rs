@@ -1,6 +1,6 @@
 //! Gain by a first depositor that inflates the share price.
 
-use super::Cause;
+use super::control::Cause;
 use crate::{
     attack::{
         Lab,

@@ -2,12 +2,14 @@
 //! must show where it comes from. `profit`, `ether-theft` and `reentrancy` differ in their controls.
 
 pub(crate) mod claims;
+mod control;
 mod depositors;
 pub(crate) mod inflation;
 pub(crate) mod reentry;
 pub(crate) mod rounding;
 pub(crate) mod theft;
 
+use self::control::{Cause, is_riskless};
 use super::caveats::has_unseen_payment;
 use crate::{
     attack::{
@@ -17,7 +19,6 @@ use crate::{
         exits::ids,
         gain::{Gain, gain},
         numbers,
-        operators::in_later_blocks,
     },
     experiment::{
         Intervention::{Drop, Replace},
@@ -28,9 +29,6 @@ use crate::{
     world::is_actor,
 };
 use alloy_primitives::{Address, U256};
-
-/// A title, the position of the faulty call, and a remedy.
-type Cause = (&'static str, usize, &'static str);
 
 /// The last sender gains within one block. If other calls are in the way, it is judged without them.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Witness> {
@@ -199,15 +197,4 @@ fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
         scenario.last(),
         "The depositor can no longer withdraw in full. Check what these calls credit and debit.",
     ))
-}
-
-/// Whether the attacker gains alone from the position `from` on, at once, in each of the next blocks. This excludes bets and interest.
-fn is_riskless(
-    lab: &mut Lab<'_>,
-    scenario: &Scenario,
-    from: usize,
-    gain: impl Fn(&mut Lab<'_>, &Scenario) -> Option<Gain>,
-) -> bool {
-    scenario.calls[from..].iter().all(|it| it.sender == scenario.calls[from].sender)
-        && in_later_blocks(lab, scenario, from).iter().all(|it| gain(lab, it).is_some())
 }

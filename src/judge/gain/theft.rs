@@ -1,7 +1,7 @@
 //! A gain in one payout. Gifts, prizes and trades are gains too, so it must be open-ended, which an intervention shows by increasing
 //! it, or leave a depositor short.
 
-use super::{depositors::shortfalls, is_riskless};
+use super::{control::is_riskless, depositors::shortfalls};
 use crate::{
     attack::{
         Lab, books,

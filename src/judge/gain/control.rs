@@ -1,0 +1,20 @@
+//! What the control experiments on a gain share.
+
+use crate::{
+    attack::{Lab, gain::Gain, operators::in_later_blocks},
+    experiment::Scenario,
+};
+
+/// A title, the position of the faulty call, and a remedy.
+pub(super) type Cause = (&'static str, usize, &'static str);
+
+/// Whether the attacker gains alone from the position `from` on, at once, in each of the next blocks. This excludes bets and interest.
+pub(super) fn is_riskless(
+    lab: &mut Lab<'_>,
+    scenario: &Scenario,
+    from: usize,
+    gain: impl Fn(&mut Lab<'_>, &Scenario) -> Option<Gain>,
+) -> bool {
+    scenario.calls[from..].iter().all(|it| it.sender == scenario.calls[from].sender)
+        && in_later_blocks(lab, scenario, from).iter().all(|it| gain(lab, it).is_some())
+}
