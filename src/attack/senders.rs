@@ -1,5 +1,6 @@
 //! Gives the calls of a sequence to an attacker.
 
+use super::calls::sent_by;
 use crate::{
     experiment::{Scenario, map_accounts},
     input::{CallTable, Transaction},
@@ -13,7 +14,7 @@ pub(crate) enum Role {
     Everyone,
     LastSender,
     LastCall,
-    /// All calls without value. The deployer makes the others.
+    /// All calls without value. The deployer makes the others, for itself.
     Callers,
     /// Those of the last sender, who makes the attacker's calls in return, so that a victim remains.
     Swapped,
@@ -44,11 +45,10 @@ pub(crate) fn recast(table: &CallTable, scenario: &Scenario, role: Role, user: A
             Role::Callers => call.value.is_zero() || !is_deployer(call.sender),
             Role::Swapped => [last, user].contains(&call.sender) || !call.names(last, table),
         };
-        if is_recast {
+        if is_recast && role == Role::Callers && !call.value.is_zero() {
+            *call = sent_by(table, call, World::owner());
+        } else if is_recast {
             map_accounts(table, call, &map);
-            if role == Role::Callers && !call.value.is_zero() {
-                call.sender = World::owner();
-            }
         }
     }
     recast

@@ -75,6 +75,11 @@ pub(crate) enum Amounts {
 }
 
 impl Scenario {
+    /// The calls that meet a condition on their position and content.
+    pub(crate) fn select(&self, mut wanted: impl FnMut(usize, &Transaction) -> bool) -> Select {
+        Select::At((0..self.calls.len()).filter(|at| wanted(*at, &self.calls[*at])).collect())
+    }
+
     pub(crate) fn new(start: Rc<Snapshot>, calls: Vec<Transaction>) -> Self {
         Self { start, calls, overrides: Vec::new() }
     }

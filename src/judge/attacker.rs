@@ -89,6 +89,9 @@ fn in_role(lab: &mut Lab<'_>, scenario: &Scenario, role: Role, violation: &Viola
         let attack = recast(table, scenario, role, user);
         attacks.push((user, operation(lab, &attack, violation)?, attack));
     }
+    if attacks.iter().all(|(user, _, attack)| needs_grant(lab, attack, *user, violation)) {
+        return None;
+    }
     // An attacker that passes its own address does not choose it if another account allowed that address.
     let is_attacker = attacks.iter().all(|(user, operation, attack)| {
         let passes_itself = attack.calls.iter().any(|call| call.sender == *user && call.names(*user, table));
@@ -105,6 +108,15 @@ fn in_role(lab: &mut Lab<'_>, scenario: &Scenario, role: Role, violation: &Viola
         redirected.map_or(("with another sender", *other), |it| ("with another argument", it[0]));
     let proof = Counterfactual::of(counterfactual, Divergence::Operation([*own, other]));
     Some((Strangers { power, attack: attack.calls.clone() }, proof))
+}
+
+/// Whether the attack needs a call in which another account names the attacker and moves no assets, as a grant of a role does.
+fn needs_grant(lab: &mut Lab<'_>, attack: &Scenario, user: Address, violation: &Violation) -> bool {
+    let Some(run) = is_named(&lab.harness.calls, attack, user).then(|| lab.runner.run(attack)).flatten() else {
+        return false;
+    };
+    let grants = attack.select(|at, call| call.sender != user && !lab.moves_assets(&run.records[at]));
+    !lab.shows(attack, &[Intervention::Impersonate(grants, user, NOBODY)], violation)
 }
 
 /// The operation after the attacker's arguments moved its target to an address that no other sender listed.

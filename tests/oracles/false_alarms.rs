@@ -137,3 +137,24 @@ fn a_loan_that_is_repaid_by_minting_a_test_token_is_no_gain() {
     });
     assert_eq!(told::text(&found), "");
 }
+
+#[test]
+fn an_account_that_was_granted_a_role_is_no_attacker() {
+    let wallet = |guard: &str| {
+        format!(
+            "pragma solidity ^0.8.0; contract A {{ address admin = msg.sender; mapping(address => bool) may; address logic;
+            constructor() {{ may[admin] = true; }}
+            function grant(address it) external {{ require(msg.sender == admin); may[it] = true; }}
+            function point(address it) external payable {{ {guard} logic = it; }}
+            function run() external {{ (bool ok,) = logic.delegatecall(''); require(ok); }} }}"
+        )
+    };
+    for calls in [
+        "grant(alice); grant(bob); grant(carol); alice: point(owner); alice: run()",
+        // The deployer must not make this payment in the attacker's favour.
+        "grant(alice); alice: point{value: 1}(alice); alice: run()",
+    ] {
+        assert_eq!(reported(&wallet("require(may[msg.sender]);"), calls), "", "{calls}");
+        assert!(reported(&wallet(""), calls).contains("error[delegatecall]"), "{calls}");
+    }
+}
