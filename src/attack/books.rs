@@ -43,6 +43,11 @@ pub(crate) fn keys(account: Address, preimages: &[Preimage]) -> impl Iterator<It
     preimages.iter().filter(move |it| has_part(&it.bytes, account.as_slice())).map(|it| it.hash.into())
 }
 
+/// Whether a word contains an account, alone or packed with other values.
+pub(crate) fn holds(word: U256, account: Address) -> bool {
+    has_part(&word.to_be_bytes::<32>(), &account[..])
+}
+
 pub(crate) fn has_part(bytes: &[u8], part: &[u8]) -> bool {
     bytes.windows(part.len()).any(|window| window == part)
 }

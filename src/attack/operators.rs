@@ -37,9 +37,9 @@ impl Ordinary {
     /// The attacker makes the last call without its ether: in its place, and after only the calls that move no assets.
     pub(crate) fn copies(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let copy = Transaction { sender: self.attacker, value: U256::ZERO, ..self.last().clone() };
-        let paying = (0..self.scenario.last()).filter(|at| lab.moves_assets(&self.run.records[*at])).collect();
+        let paying = self.scenario.select(|at, _| at < self.scenario.last() && lab.moves_assets(&self.run.records[at]));
         let whole = self.instead(lab, &[copy]);
-        let mut both = vec![lab.vary(&whole, &[Drop(Select::At(paying))]), whole];
+        let mut both = vec![lab.vary(&whole, &[Drop(paying)]), whole];
         both.dedup_by_key(|it| it.calls.len());
         both
     }

@@ -4,6 +4,7 @@ use super::{
     Lab, books,
     calls::{is_named, sent_by},
     gain::{Gain, Payout},
+    numbers,
     senders::bystanders,
 };
 use crate::{
@@ -12,7 +13,7 @@ use crate::{
         Intervention::{self, Drop, Insert, Postpone, Repeat, Replace, Scale},
         Override, Scenario, Select, map_amounts,
     },
-    input::{EnvStep, FunctionKind, Transaction, Type},
+    input::{EnvStep, FunctionKind},
     names,
     witness::Violation,
     world::is_deployer,
@@ -49,26 +50,23 @@ impl Attack {
         }
         // A claim that reverted for lack of funds would succeed with more, as if the payout grew with them.
         let run = payout.gain(lab, &scenario, &[])?.run;
-        let reverted = positions(&scenario, |at, call| {
+        let reverted = scenario.select(|at, call| {
             call.sender == attacker && call.env == EnvStep::default() && !run.records[at].succeeded()
         });
         scenario = lab.vary(&scenario, &[Drop(reverted)]);
         let Gain { run, has_stake, .. } = payout.gain(lab, &scenario, &[])?;
         if has_stake || payout.asset == Asset::Ether {
-            let settings = positions(&scenario, |at, call| {
+            let settings = scenario.select(|at, call| {
                 let is_approval = names::APPROVALS.is_in(&table.function(call.call).name);
-                is_deployer(call.sender)
-                    && !is_approval
-                    && lab.runner.ledger(&run.records[at]).entries().next().is_none()
+                is_deployer(call.sender) && !is_approval && !lab.moves_assets(&run.records[at])
             });
             scenario = lab.vary(&scenario, &[Drop(settings)]);
         }
         // No account can make a mock change its answer in the middle of an attack.
-        let calls = positions(&scenario, |_, call| table.function(call.call).kind != FunctionKind::Answer);
+        let calls = scenario.select(|_, call| table.function(call.call).kind != FunctionKind::Answer);
         let answers_first = lab.vary(&scenario, &[Postpone(calls)]);
-        let own = positions(&answers_first, |_, it| {
-            it.sender == attacker && table.function(it.call).kind != FunctionKind::Answer
-        });
+        let own =
+            answers_first.select(|_, it| it.sender == attacker && table.function(it.call).kind != FunctionKind::Answer);
         let victims_first = lab.vary(&answers_first, &[Postpone(own)]);
         // If deposits are numbered, the attacker's id grows by the number of calls that now come before it.
         let overtaking =
@@ -122,8 +120,7 @@ impl Attack {
             record.before.changes(&record.after).into_iter().any(|(contract, slot, old, new)| {
                 Some(contract) != self.payout.asset.token()
                     && run.records[self.first.max(at + 1)].before.slot(contract, slot) != old
-                    && (books::is_keyed_by(sender, slot, &alone.preimages)
-                        || books::has_part(&new.to_be_bytes::<32>(), &sender[..]))
+                    && (books::is_keyed_by(sender, slot, &alone.preimages) || books::holds(new, sender))
             })
         });
         deposits
@@ -132,14 +129,11 @@ impl Attack {
     /// Larger and smaller amounts in the attacker's calls, each with its direction.
     pub(crate) fn other_amounts(&self, lab: &Lab<'_>, scenario: &Scenario) -> Vec<(Intervention, Ordering)> {
         let (table, own) = (&lab.harness.calls, Select::SentBy(self.payout.attacker));
-        let (mut variations, mut numbers) = (Vec::new(), BTreeSet::new());
+        let (mut variations, mut amounts) = (Vec::new(), BTreeSet::new());
         for (at, call) in scenario.calls.iter().enumerate().rev().filter(|(_, it)| it.sender == self.payout.attacker) {
             let function = table.function(call.call);
-            let words = call.words(table).into_iter();
-            for (field, word) in
-                words.filter(|it| matches!(it.0.leaf(function), Some(Type::Uint(_)))).take(MAX_ARGUMENTS)
-            {
-                numbers.insert(word);
+            for (field, word) in numbers(table, call).into_iter().take(MAX_ARGUMENTS) {
+                amounts.insert(word);
                 for other in [word.saturating_add(word), word >> 1] {
                     let mut changed = call.clone();
                     changed.set_word(function, &field, other);
@@ -149,12 +143,8 @@ impl Attack {
         }
         let together = [Amounts::Value, Amounts::All]
             .into_iter()
-            .chain(numbers.into_iter().take(MAX_ARGUMENTS).map(Amounts::Equal));
+            .chain(amounts.into_iter().take(MAX_ARGUMENTS).map(Amounts::Equal));
         variations.extend(together.map(|amounts| (Scale(own.clone(), amounts, 2), Ordering::Greater)));
         variations
     }
-}
-
-fn positions(scenario: &Scenario, mut selects: impl FnMut(usize, &Transaction) -> bool) -> Select {
-    Select::At((0..scenario.calls.len()).filter(|at| selects(*at, &scenario.calls[*at])).collect())
 }

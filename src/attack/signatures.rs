@@ -51,7 +51,7 @@ pub(crate) fn invalid(table: &CallTable, call: &Transaction) -> Transaction {
     invalid
 }
 
-/// The last call of a run with two other values for each `r`. They recover accounts whose keys nobody has.
+/// The last call of a run with two other values for each `r`. They recover accounts that the world does not know.
 pub(crate) fn forgeries(table: &CallTable, run: &Run) -> [Transaction; 2] {
     let is_r = |word: [u8; 32]| {
         let mut recoveries = run.calls.iter().filter(|it| it.code == ECRECOVER && !it.output.is_empty());

@@ -102,7 +102,7 @@ pub(crate) fn is_empty_pool(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let reads = lab.runner.executor.observation().reads.iter().copied();
     let unset: BTreeSet<_> =
         reads.filter(|it| run.records.iter().all(|record| record.before.slot(it.address, it.slot).is_zero())).collect();
-    run.records.iter().all(|record| lab.runner.ledger(record).entries().next().is_none())
+    run.records.iter().all(|record| !lab.moves_assets(record))
         && unset.into_iter().any(|read| {
             let set = Intervention::Override(0, Override::Store(read.address, read.slot, UNIT));
             lab.runner.run(&lab.vary(&run.last().scenario(), &[set])).is_some_and(|run| run.succeeded())

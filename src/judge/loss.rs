@@ -196,7 +196,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
     let (token, spender) = (approval.target, Address::from_slice(approval.input.get(16..36)?));
     // A plain forwarder holds no funds, and knows no token.
     let is_managed = has_part(&scenario.start.code(contract), &token[..])
-        || scenario.start.words(contract).any(|word| has_part(&word.to_be_bytes::<32>(), &token[..]));
+        || scenario.start.words(contract).any(|word| books::holds(word, token));
     if !is_managed
         || !has_part(call.calldata(table).get(4..)?, &APPROVE)
         || !is_actor(spender)

@@ -3,7 +3,8 @@
 use super::caveats::is_mock;
 use crate::{
     attack::{
-        Lab, books,
+        Lab,
+        books::{self, holds},
         calls::sent_by,
         effects::{has_effect, is_user, received},
     },
@@ -110,10 +111,6 @@ fn replaces(run: &Run, account: Address) -> bool {
     changes.into_iter().any(|(.., old, new)| holds(old, account) && !holds(new, account))
 }
 
-fn holds(word: U256, account: Address) -> bool {
-    books::has_part(&word.to_be_bytes::<32>(), &account[..])
-}
-
 type Goal<'a> = &'a dyn Fn(&mut Lab<'_>, &Run) -> bool;
 
 fn reaches(lab: &mut Lab<'_>, scenario: &Scenario, goal: Goal<'_>) -> bool {
@@ -214,15 +211,18 @@ fn destroys(lab: &Lab<'_>, run: &Run) -> bool {
     !run.end().has_code(lab.harness.calls.main().address)
 }
 
-/// Whether a call asks a stand-in anything, or one of the project's mocks about its sender. Either may allow everything.
+/// Whether a call asks a stand-in anything or delegates to one, or asks one of the project's mocks about its sender. Either may allow everything.
 pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
     let (harness, sender) = (lab.harness, record.transaction.sender);
     let Some(run) = lab.runner.run(&record.scenario()) else { return false };
     run.calls.iter().filter(|node| node.depth > 0).any(|node| {
+        let is_stand_in = |id| harness.calls.instance(id).origin == Origin::StandIn;
+        if node.code != node.target && harness.calls.at(node.code).is_some_and(is_stand_in) {
+            return true;
+        }
         let Some(id) = harness.calls.at(node.target).filter(|id| *id != InstanceId::MAIN) else { return false };
-        let instance = harness.calls.instance(id);
-        !instance.interface.is_token()
-            && (instance.origin == Origin::StandIn || is_mock(lab, id) && books::has_part(&node.input, &sender[..]))
+        !harness.calls.instance(id).interface.is_token()
+            && (is_stand_in(id) || is_mock(lab, id) && books::has_part(&node.input, &sender[..]))
     })
 }
 

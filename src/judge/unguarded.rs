@@ -8,7 +8,7 @@ use super::{
 use crate::{
     attack::{
         Lab, UNIT,
-        books::{entry_of, has_part, is_keyed_by},
+        books::{entry_of, has_part, holds, is_keyed_by},
         calls::{by_outsider, moves, sent_by, variants, with_word},
         effects::{has_effect, is_entry, is_plain},
         numbers,
@@ -19,7 +19,7 @@ use crate::{
         Intervention::{Repeat, Replace},
         Law, OUTSIDER, Run, Scenario, Term, magnitude,
     },
-    input::{EnvStep, InstanceId, Origin, Transaction},
+    input::{EnvStep, InstanceId, Transaction},
     witness::Witness,
     world::{ACTORS, World},
 };
@@ -39,14 +39,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option
         false => None,
     }?;
     let attack = lab.scenario_of(exploit.sequence.clone()?)?;
-    // A stand-in that is delegated to writes its own records over the contract's storage.
-    let runs_stand_in = run
-        .calls
-        .iter()
-        .filter(|it| it.kind == CallKind::Delegate)
-        .filter_map(|it| table.at(it.code))
-        .any(|it| table.instance(it).origin == Origin::StandIn);
-    let is_real = !runs_stand_in && !asks_mock_authority(lab, run.last()) && !has_unseen_payment(lab, run.last());
+    let is_real = !asks_mock_authority(lab, run.last()) && !has_unseen_payment(lab, run.last());
     (is_real && lab.as_planned(&attack, |lab, it| lab.success(it, &[]).is_some())).then_some(exploit)
 }
 
@@ -170,14 +163,13 @@ fn author(run: &Run, contract: Address, slot: U256) -> Option<Address> {
     let start = entry_of(slot, &run.preimages)?.hash;
     let made = earlier.iter().rfind(|record| {
         let Transaction { sender, call, .. } = record.transaction;
-        let names = |word: U256| has_part(&word.to_be_bytes::<32>(), &sender[..]);
         sender != last.transaction.sender
             && call != last.transaction.call
             && record.before.changes(&record.after).into_iter().any(|(of, member, old, new)| {
                 (of, old) == (contract, U256::ZERO)
                     && entry_of(member, &run.preimages).is_some_and(|it| it.hash == start)
-                    && names(new)
-                    && names(last.before.slot(of, member))
+                    && holds(new, sender)
+                    && holds(last.before.slot(of, member), sender)
             })
     })?;
     Some(made.transaction.sender)
@@ -194,7 +186,7 @@ fn revocation(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Witness> {
     let calls = moves(lab, World::owner()).into_iter().map(|it| sent_by(&lab.harness.calls, &it, OUTSIDER));
     let lost = restricted(lab, &scenario.start, calls).into_iter().filter(|call| {
         let holder = call.sender;
-        (has_part(&old.to_be_bytes::<32>(), &holder[..]) || is_keyed_by(holder, slot, &run.preimages))
+        (holds(old, holder) || is_keyed_by(holder, slot, &run.preimages))
             && lab.success(&scenario, &[Replace(0, vec![call.clone()])]).is_some()
             && lab.after(&run, call).is_none()
     });

@@ -8,7 +8,7 @@ use crate::{
         exits::{Position, waits},
         gain::Gain,
     },
-    experiment::{Asset, Intervention::Drop, OUTSIDER, Run, Scenario, Select},
+    experiment::{Asset, Intervention::Drop, OUTSIDER, Run, Scenario},
     input::InstanceId,
 };
 use alloy_primitives::{Address, U256};
@@ -26,8 +26,8 @@ pub(super) struct Shortfall {
 /// The attack is the last sender's calls from the position `from` on.
 pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, gain: &Gain) -> Vec<Shortfall> {
     let (asset, attacker) = (gain.asset, gain.run.last().transaction.sender);
-    let attack = (from..scenario.calls.len()).filter(|at| scenario.calls[*at].sender == attacker);
-    let honest = lab.vary(scenario, &[Drop(Select::At(attack.collect()))]);
+    let attack = scenario.select(|at, call| at >= from && call.sender == attacker);
+    let honest = lab.vary(scenario, &[Drop(attack)]);
     let Some(run) = lab.runner.run(&honest) else { return Vec::new() };
     let shortfall = |depositor| {
         let ledger = lab.ledger_of(&run, depositor);

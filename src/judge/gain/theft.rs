@@ -80,7 +80,7 @@ impl Attack {
             return None;
         }
         let share = self.share(lab)?;
-        let at_once = Delay(Select::At((0..self.scenario.calls.len()).collect()), EnvStep::default());
+        let at_once = Delay(self.scenario.select(|_, _| true), EnvStep::default());
         let is_repeatable = matches!(share, Share::EachTime | Share::EachRound);
         if !is_repeatable && self.payout.gain(lab, &self.scenario, &[at_once]).is_none() {
             lab.lower(Level::Warning, "it works only after a wait, so it may be the end of an auction or a forfeit");
