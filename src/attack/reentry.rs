@@ -61,8 +61,13 @@ pub(crate) fn callbacks(
     [Deed::Repeat].into_iter().chain(calls).map(reacting).collect()
 }
 
-/// Callbacks that draw on ether. A victim may deposit first, and an accomplice may repeat the last call.
-pub(crate) fn on_deposits(lab: &mut Lab<'_>, scenario: Scenario, violation: &Violation) -> Option<Vec<Scenario>> {
+/// Tries callbacks that draw on ether until the judge accepts one. A victim may deposit first, and an accomplice may repeat the last call.
+pub(crate) fn on_deposits<T>(
+    lab: &mut Lab<'_>,
+    scenario: Scenario,
+    violation: &Violation,
+    mut judge: impl FnMut(&mut Lab<'_>, Scenario) -> Option<T>,
+) -> Option<T> {
     let table = &lab.harness.calls;
     let by_user = recast(table, &scenario, Role::LastSender, users().next()?);
     let (callee, scenario) = [scenario, by_user].into_iter().find_map(|it| Some((called(lab, &it, violation)?, it)))?;
@@ -76,21 +81,28 @@ pub(crate) fn on_deposits(lab: &mut Lab<'_>, scenario: Scenario, violation: &Vio
     let mut bases: Vec<_> = plain.into_iter().flat_map(|it| [withdrawing(lab, &it, person, 1), it]).collect();
     let prepared: Vec<_> = bases.iter().filter_map(|base| funded_and_approved(lab, base, person)).collect();
     bases.extend(prepared);
-    let mut attacks = Vec::new();
-    for base in viable(lab, bases) {
+    viable(lab, bases).into_iter().find_map(|base| {
         let mut again = Transaction { sender: accomplice, ..base.calls[base.last()].clone() };
         again.put_in_place(person, accomplice, table);
-        for attack in callbacks(lab, &base, &callee, accomplice) {
-            attacks.extend([attack.clone(), then(&attack, std::slice::from_ref(&again))]);
-        }
-    }
-    Some(attacks)
+        callbacks(lab, &base, &callee, accomplice).into_iter().find_map(|attack| {
+            judge(lab, attack.clone()).or_else(|| judge(lab, then(&attack, std::slice::from_ref(&again))))
+        })
+    })
 }
 
-/// Callbacks that draw on the attacker's internal balances. The scenario's own comes first.
-pub(crate) fn on_balances(lab: &mut Lab<'_>, scenario: Scenario, violation: &Violation) -> Option<Vec<Scenario>> {
+/// The same for callbacks that draw on the attacker's internal balances. The scenario's own comes first.
+pub(crate) fn on_balances<T>(
+    lab: &mut Lab<'_>,
+    scenario: Scenario,
+    violation: &Violation,
+    mut judge: impl FnMut(&mut Lab<'_>, Scenario) -> Option<T>,
+) -> Option<T> {
     let (callee, open) = (called(lab, &scenario, violation)?, scenario.last());
-    let own = scenario.calls[open].calls_back().then(|| scenario.clone());
+    if scenario.calls[open].calls_back()
+        && let Some(verdict) = judge(lab, scenario.clone())
+    {
+        return Some(verdict);
+    }
     // After the first half of a call, the attacker already has a balance in the second.
     let mut half = Transaction { value: scenario.calls[open].value >> 1, ..scenario.calls[open].clone() };
     map_amounts(&lab.harness.calls, &mut half, |amount| amount >> 1);
@@ -99,7 +111,7 @@ pub(crate) fn on_balances(lab: &mut Lab<'_>, scenario: Scenario, violation: &Vio
     let bases = [Some(withdrawing(lab, &scenario, callee.account, 1)), in_two, Some(scenario)];
     let accomplice = users().rfind(|user| *user != callee.account)?;
     let bases = viable(lab, bases.into_iter().flatten().collect());
-    Some(own.into_iter().chain(bases.iter().flat_map(|it| callbacks(lab, it, &callee, accomplice))).collect())
+    bases.iter().find_map(|base| callbacks(lab, base, &callee, accomplice).into_iter().find_map(|it| judge(lab, it)))
 }
 
 /// The distinct scenarios whose last call gets as far as calling another account.

@@ -51,7 +51,8 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
         && !numbers(table, call).iter().any(|it| it.1 == U256::ONE && due == U256::ONE)
         && paid(for_outsider, OUTSIDER).is_none()
         && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
-    let is_open = is_claim && paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
+    is_claim.then_some(())?;
+    let is_open = paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
     // A role that the setup or the deployer gave may include any number of payouts.
     let stakes = Vec::from_iter((0..at).filter(|at| {
         scenario.calls[*at].sender == recipient && lab.runner.ledger(&run.records[*at]).has_loss(&[recipient])
@@ -69,7 +70,7 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
         lab.name(recipient),
         asset.text(lab.harness, due)
     );
-    (is_claim && (is_open || recipient == call.sender && (has_stake || is_allotted))).then(|| {
+    (is_open || recipient == call.sender && (has_stake || is_allotted)).then(|| {
         Witness::new(scenario.clone(), law, "a claim can be repeated", loss, "Deduct the claim before paying it.")
     })
 }

@@ -38,14 +38,14 @@ pub struct Reentry {
 /// An attack that gains ether.
 pub(crate) fn ether_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Reentry> {
     let scenario = lab.scenario()?;
-    let attacks = if lab.has_reaction() { vec![scenario] } else { on_deposits(lab, scenario, violation)? };
-    attacks.into_iter().find_map(|attack| gains_ether(lab, attack, violation))
+    let judge = |lab: &mut Lab<'_>, attack| gains_ether(lab, attack, violation);
+    if lab.has_reaction() { judge(lab, scenario) } else { on_deposits(lab, scenario, violation, judge) }
 }
 
 /// An attack after which the attacker has more assets or internal balances than after any order or subset of its calls.
 pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<Transaction>> {
     let mut uncashed = None;
-    let cashed = on_balances(lab, lab.scenario()?, violation)?.into_iter().find_map(|attack| {
+    let cashed = on_balances(lab, lab.scenario()?, violation, |lab, attack| {
         let (proof, is_cashed) = is_ahead(lab, &attack, violation)?;
         uncashed.get_or_insert_with(|| (proof.clone(), attack.calls.clone()));
         is_cashed.then_some((proof, attack.calls))
