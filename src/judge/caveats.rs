@@ -5,7 +5,7 @@ use crate::{
         Lab, Sighting, UNIT,
         books::{has_part, is_keyed_by},
         calls::{call_of, sent_by},
-        effects::is_user,
+        effects::{is_user, received},
         senders::bystanders,
     },
     code::Stage,
@@ -121,10 +121,29 @@ pub(crate) fn names_own_contract(lab: &Lab<'_>) -> bool {
     call.words(table).iter().any(is_own)
 }
 
-/// Whether the violation needs a call that reads a balance or pulls tokens from an attacker's contract, which may report any amount.
-pub(crate) fn needs_lying_token(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    let scenario = lab.has_reaction().then(|| lab.minimal(violation)).flatten();
-    let Some(run) = scenario.and_then(|it| lab.runner.run(&it)) else { return false };
+/// Why the violation needs the answers of an attacker's contract: as a token, which may report any amount, or as a dependency.
+pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) -> Option<&'static str> {
+    let scenario = lab.has_reaction().then(|| lab.minimal(violation))??;
+    let run = lab.runner.run(&scenario)?;
+    if has_lying_token(lab, &run) {
+        return Some("it needs a token of the attacker that misreports its balances");
+    }
+    // A payment to an account does not make it a dependency.
+    let mut is_chosen = |account| {
+        run.records.iter().any(|it| {
+            !is_user(it.transaction.sender)
+                && it.transaction.names(account, &lab.harness.calls)
+                && received(lab.runner.ledger(it), account).is_none()
+        })
+    };
+    let mut answering = scenario.calls.iter().filter_map(|it| it.reaction.as_ref()).filter(|it| it.answer.is_some());
+    answering
+        .any(|it| is_chosen(it.account))
+        .then_some("it needs a privileged account to make the attacker's contract a dependency")
+}
+
+/// Whether a call reads a balance or pulls tokens from an attacker's contract.
+fn has_lying_token(lab: &mut Lab<'_>, run: &Run) -> bool {
     run.records.iter().any(|record| {
         // In a test's world, the test contract and its accounts answer too.
         let answering = record.transaction.reaction.as_ref().map(|it| it.account);
@@ -134,15 +153,6 @@ pub(crate) fn needs_lying_token(lab: &mut Lab<'_>, violation: &Violation) -> boo
                 && matches!(it.selector(), Some(BALANCE_OF | TRANSFER_FROM))
         })
     })
-}
-
-/// Whether the violation needs the answers of an attacker's contract that a privileged account passed to the contract.
-pub(crate) fn needs_trusted_attacker(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    let Some(Scenario { calls, .. }) = lab.has_reaction().then(|| lab.minimal(violation)).flatten() else {
-        return false;
-    };
-    let mut answering = calls.iter().filter_map(|it| it.reaction.as_ref()).filter(|it| it.answer.is_some());
-    answering.any(|it| calls.iter().any(|call| !is_user(call.sender) && call.names(it.account, &lab.harness.calls)))
 }
 
 /// Whether an operand is a number that a privileged account set, and the last caller passes neither.

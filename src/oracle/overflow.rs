@@ -92,13 +92,8 @@ impl Oracle for Overflow {
             return None;
         } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
-        } else if caveats::needs_lying_token(trial, violation) {
-            trial.lower(Level::Information, "it needs a token of the attacker that misreports its balances");
-        } else if caveats::needs_trusted_attacker(trial, violation) {
-            trial.lower(
-                Level::Information,
-                "it needs a privileged account to make the attacker's contract a dependency",
-            );
+        } else if let Some(reason) = caveats::needs_attackers_answers(trial, violation) {
+            trial.lower(Level::Information, reason);
         } else if !caveats::arbitrary_numbers(trial, violation)
             && caveats::is_set_by_owner(trial, &difference.wrap.operands)
         {

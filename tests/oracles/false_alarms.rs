@@ -60,11 +60,17 @@ fn any_account_that_makes_up_its_balances_is_a_lying_token() {
             (, bytes memory said) = it.staticcall(abi.encodeWithSelector(0x70a08231, this)); uint held = abi.decode(said, (uint));
             unchecked { fresh[it] = held - seen[it]; } seen[it] = held; } }";
     let calls = format!("alice: sync({0:#042x}, 2); alice: sync({0:#042x}, 1)", 0x12345);
-    let found = told::text(&given::findings_after(&Sandbox::single(source).build(), "A", &calls, |call| {
-        let (account, answer) = (call.arguments[0].as_address().unwrap(), call.arguments[1].as_uint().map(|it| it.0));
-        Transaction { reaction: Some(Box::new(Reaction { account, deed: Deed::Answer, answer })), ..call }
-    }));
-    assert!(found.starts_with("information[overflow]") && found.contains("misreports its balances"), "{found}");
+    let (balance_of, transfer_from) = ("0x70a08231", "0x23b872dd");
+    for (selector, is_token) in [(balance_of, true), (transfer_from, true), ("0x12345678", false)] {
+        let build = Sandbox::single(&source.replace(balance_of, selector)).build();
+        let found = told::text(&given::findings_after(&build, "A", &calls, |call| {
+            let (account, answer) =
+                (call.arguments[0].as_address().unwrap(), call.arguments[1].as_uint().map(|it| it.0));
+            Transaction { reaction: Some(Box::new(Reaction { account, deed: Deed::Answer, answer })), ..call }
+        }));
+        assert!(found.starts_with(if is_token { "information[overflow]" } else { "error[overflow]" }), "{found}");
+        assert_eq!(found.contains("misreports its balances"), is_token, "{found}");
+    }
 }
 
 #[test]
@@ -129,13 +135,18 @@ fn a_loan_that_is_repaid_by_minting_a_test_token_is_no_gain() {
         contract A { Coin coin; constructor(Coin it) { coin = it; }
             function lend(uint n) external { uint had = coin.balanceOf(address(this));
                 coin.transfer(msg.sender, n); IBorrower(msg.sender).use(); require(coin.balanceOf(address(this)) >= had); } }";
-    let (mint, calls) = (OnceCell::new(), "alice: coin.mint(this, 5); alice: lend(5)");
-    let found = given::findings_after(&Sandbox::single(source).build(), "A", calls, |call| {
-        let mint = mint.get_or_init(|| call.clone());
-        let reaction = Reaction { account: call.sender, deed: Deed::Call(Box::new(mint.clone())), answer: None };
-        Transaction { reaction: (*mint != call).then(|| Box::new(reaction)), ..call }
-    });
-    assert_eq!(told::text(&found), "");
+    let repaid_by = |source: &str, calls: &str| {
+        let first = OnceCell::new();
+        told::text(&given::findings_after(&Sandbox::single(source).build(), "A", calls, |call| {
+            let first = first.get_or_init(|| call.clone());
+            let reaction = Reaction { account: call.sender, deed: Deed::Call(Box::new(first.clone())), answer: None };
+            Transaction { reaction: (*first != call).then(|| Box::new(reaction)), ..call }
+        }))
+    };
+    assert_eq!(repaid_by(source, "alice: coin.mint(this, 5); alice: lend(5)"), "");
+    let with_faucet =
+        source.replace("function lend", "function refill() external { coin.mint(address(this), 5); } function lend");
+    assert!(repaid_by(&with_faucet, "alice: refill(); alice: lend(5)").contains("[reentrancy]"));
 }
 
 #[test]
