@@ -22,6 +22,7 @@ mod ground;
 mod implementations;
 mod inference;
 mod inherited;
+mod initializer;
 mod mocks;
 mod plain;
 mod plan;

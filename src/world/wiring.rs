@@ -1,12 +1,10 @@
 //! Wiring: the calls that make the instances of a world known to each other, and that initialize them. They are found by trying.
 //! A call wires if it stores the address of an instance where there was nothing; a call of an initializer, if it succeeds once.
 
-use super::{action::Action, codeless::replace_codeless, draft::Draft};
+use super::{action::Action, codeless::replace_codeless, draft::Draft, initializer::is_initializer};
 use crate::{
-    compile::{ContractId, NodeKind},
     evm::{Snapshot, Status},
     input::{CallId, Field, Function, FunctionKind, InstanceId, Transaction},
-    names::is_called_initializer,
 };
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
@@ -100,24 +98,10 @@ impl Draft<'_> {
         stores(before, after, &given)
     }
 
-    /// Whether a function is an initializer, as its modifiers or its name tell.
     pub(super) fn is_initializer(&self, call: CallId) -> bool {
         let function = self.generator.calls.function(call);
         let blueprint = &self.companions.blueprints[usize::from(call.target.0)];
-        let has_modifier =
-            blueprint.contract().is_some_and(|contract| self.has_initializer_modifier(contract, function));
-        function.kind == FunctionKind::Function && (has_modifier || is_called_initializer(&function.name))
-    }
-
-    fn has_initializer_modifier(&self, contract: ContractId, function: &Function) -> bool {
-        let source = self.build.source(self.build.contract(contract).source);
-        let nodes = &source.ast.nodes;
-        let named = nodes.iter().filter(|node| node.kind == NodeKind::Function && node.name == function.name);
-        let is_modifier = |name: &str| matches!(name, "initializer" | "reinitializer");
-        named.into_iter().any(|node| {
-            let inside = nodes.iter().filter(|it| it.kind == NodeKind::Invocation && node.span.contains(it.span));
-            inside.into_iter().any(|invocation| is_modifier(&invocation.name))
-        })
+        is_initializer(self.build, blueprint.contract(), function)
     }
 }
 

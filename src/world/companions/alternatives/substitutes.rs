@@ -4,10 +4,10 @@
 use super::{Alternatives, Swap};
 use crate::{
     input::{InstanceId, Setup, SetupStep},
-    names::is_called_initializer,
     world::{
         blueprint::Blueprint,
         companions::{Choice, Companions, MAX_INSTANCES, blueprint_of, candidates, counted, fits, interface},
+        initializer::is_initializer,
     },
 };
 use std::collections::BTreeSet;
@@ -66,7 +66,7 @@ impl Companions {
     fn add_proxy(&mut self, id: InstanceId, setup: &Setup, choice: Choice<'_>) -> Option<InstanceId> {
         let Blueprint::Contract(contract) = *self.blueprint(id) else { return None };
         let interface = &self.interfaces[usize::from(id.0)];
-        let initializes = |function| is_called_initializer(&interface.function(function).name);
+        let initializes = |function| is_initializer(choice.build, Some(contract), interface.function(function));
         let is_initialized = setup
             .steps()
             .iter()

@@ -1,0 +1,20 @@
+//! Recognizes initializers.
+
+use crate::{
+    compile::{Build, ContractId, NodeKind},
+    input::{Function, FunctionKind},
+    names::is_called_initializer,
+};
+
+/// Whether a function is an initializer, as its modifiers or its name tell.
+pub(super) fn is_initializer(build: &Build, contract: Option<ContractId>, function: &Function) -> bool {
+    let has_modifier = |contract| {
+        let nodes = &build.source(build.contract(contract).source).ast.nodes;
+        nodes.iter().filter(|node| node.kind == NodeKind::Function && node.name == function.name).any(|node| {
+            let mut inside = nodes.iter().filter(|it| it.kind == NodeKind::Invocation && node.span.contains(it.span));
+            inside.any(|it| matches!(&*it.name, "initializer" | "reinitializer"))
+        })
+    };
+    function.kind == FunctionKind::Function
+        && (is_called_initializer(&function.name) || contract.is_some_and(has_modifier))
+}
