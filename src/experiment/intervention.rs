@@ -75,11 +75,6 @@ pub(crate) enum Amounts {
 }
 
 impl Scenario {
-    /// The calls that meet a condition on their position and content.
-    pub(crate) fn select(&self, mut wanted: impl FnMut(usize, &Transaction) -> bool) -> Select {
-        Select::At((0..self.calls.len()).filter(|at| wanted(*at, &self.calls[*at])).collect())
-    }
-
     pub(crate) fn new(start: Rc<Snapshot>, calls: Vec<Transaction>) -> Self {
         Self { start, calls, overrides: Vec::new() }
     }
@@ -87,6 +82,11 @@ impl Scenario {
     /// The position of the last call.
     pub(crate) fn last(&self) -> usize {
         self.calls.len().saturating_sub(1)
+    }
+
+    /// The calls that meet a condition on their position and content.
+    pub(crate) fn select(&self, mut wanted: impl FnMut(usize, &Transaction) -> bool) -> Select {
+        Select::At((0..self.calls.len()).filter(|at| wanted(*at, &self.calls[*at])).collect())
     }
 
     /// The scenario after these interventions, in order.

@@ -207,7 +207,8 @@ fn check_with_pair(pair: &str) {
 #[test]
 fn a_locked_dependency_gets_a_proxy() {
     check_with_pair(
-        "bool ready = true; uint size; function initialize() external { require(!ready); (ready, size) = (true, 1); }
+        "bool ready = true; uint size; modifier initializer() { require(!ready); ready = true; _; }
+        function prepare() external initializer { size = 1; }
         function bump() external { require(size > 0); count += size; }",
     );
 }
