@@ -33,6 +33,17 @@ fn no_name_earns_a_check_mark() {
 }
 
 #[test]
+fn code_that_never_ran_gets_no_check_mark() {
+    // That code returns 1 for every call.
+    let report = fuzz(&project(
+        "contract Plain { uint count; function poke() external { count++; } } contract Twin is Plain {}
+        contract Replaced { uint count; function poke() external { count += 2; }
+            constructor() { if (msg.sender != address(0)) assembly { mstore(0, 0x60015f5260205ff3) return(24, 8) } } }",
+    ));
+    assert_eq!((report.matches("its address has other code").count(), report.matches('✓').count()), (1, 2), "{report}");
+}
+
+#[test]
 fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
     let source = "contract A {
         struct Ticket { address guest; uint96 price; uint16 row; uint16 seat; uint8 kind; uint serial; }

@@ -67,6 +67,8 @@ pub struct ContractSurvey {
     pub never_succeeded: Vec<NeverSucceeded>,
     /// The names of its state-changing functions that have not succeeded yet, after few calls.
     pub(crate) untried: Vec<String>,
+    /// Whether its runtime code ran at all.
+    pub(crate) is_entered: bool,
     /// The definitions of the functions that ran in a successful call of the fuzzer.
     pub(crate) passed: BTreeSet<SourceRange>,
     /// The definitions of those that ran in a test's `setUp()`.
@@ -346,6 +348,7 @@ impl Worlds<'_> {
             branches: edges(runtime, harness.programs.get(runtime).source_jumps(&harness.build)),
             never_succeeded,
             untried,
+            is_entered: programs[&runtime].blocks.contains(&BlockState::Reached),
             passed,
             set_up,
             fork_gaps: self.sessions().iter().flat_map(|it| it.fork_gaps()).collect(),

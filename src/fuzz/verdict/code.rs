@@ -95,6 +95,11 @@ impl ContractSurvey {
             _ if self.succeeded == 0 && self.executions >= MANY_CALLS => {
                 Verdict::inconclusive(PARTLY_FUZZED, "every call reverted", NeverSucceeded::REMEDY)
             }
+            None if !self.is_entered && self.executions >= MANY_CALLS => Verdict::inconclusive(
+                "not fuzzed",
+                "its address has other code, so no call ran its own",
+                "deploy it in a test's `setUp()`",
+            ),
             Some(why) => Verdict::inconclusive(PARTLY_FUZZED, why, ""),
             None => return None,
         })
