@@ -250,10 +250,14 @@ fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Option<Witness>
         .unwrap_or(0);
 
     let first = &scenario.calls[0];
-    let rival = Transaction { sender: World::owner(), ..first.clone() };
-    let twice = lab.runner.run(&lab.vary(scenario, &[Replace(0, vec![rival, first.clone()])]))?;
+    // A transparent proxy does not forward the calls of its admin.
+    let rivals = [World::owner()].into_iter().chain(users().find(|it| *it != attacker));
     let name = &harness.calls.function(first.call).name;
-    let is_initializer = is_called_initializer(name) && !twice.records[1].succeeded();
+    let mut is_initializer = false;
+    for sender in rivals.filter(|_| is_called_initializer(name)) {
+        let twice = vec![Transaction { sender, ..first.clone() }, first.clone()];
+        is_initializer = is_initializer || !lab.runner.run(&Scenario::new(scenario.start.clone(), twice))?.succeeded();
+    }
     let works_as_planned = lab.as_planned(scenario, |lab, it| reaches(lab, it, goal));
     if !is_initializer && !works_as_planned {
         return None;
