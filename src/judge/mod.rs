@@ -15,6 +15,7 @@ pub(crate) mod isolation;
 pub(crate) mod jump;
 pub(crate) mod liveness;
 pub(crate) mod loss;
+pub(crate) mod operands;
 pub(crate) mod privilege;
 pub(crate) mod restrictions;
 pub(crate) mod reverts;

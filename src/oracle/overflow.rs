@@ -21,7 +21,7 @@ use crate::{
     judge::{
         arithmetic,
         attacker::{self, StrangerPower, Strangers},
-        caveats,
+        caveats, operands,
     },
     project::Level,
     witness::{Arrival, Cause, Evidence, Grounds, Place, Replay, Violation},
@@ -92,10 +92,10 @@ impl Oracle for Overflow {
             return None;
         } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
             trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
-        } else if let Some(reason) = caveats::needs_attackers_answers(trial, violation) {
+        } else if let Some(reason) = operands::needs_attackers_answers(trial, violation) {
             trial.lower(Level::Information, reason);
         } else if !caveats::arbitrary_numbers(trial, violation)
-            && caveats::is_set_by_owner(trial, &difference.wrap.operands)
+            && operands::is_set_by_owner(trial, &difference.wrap.operands)
         {
             trial.lower(
                 Level::Warning,

@@ -113,10 +113,13 @@ fn an_overflow_of_the_owners_making_is_no_error() {
     let source = "pragma solidity ^0.8.0;
         contract A { address admin = msg.sender; address feed; uint discount; uint price;
             function set(address it, uint n) external { require(msg.sender == admin); (feed, discount) = (it, n); }
+            function pass(address it) external { require(msg.sender == admin); admin = it; }
             function quote() external { unchecked { price = 10000 - discount; } }
             function sync(address) external { (, bytes memory said) = feed.staticcall('rate');
                 unchecked { price = 10000 - abi.decode(said, (uint)); } } }";
-    assert!(reported(source, "set(owner, 10001); alice: quote()").starts_with("warning[overflow]"));
+    for calls in ["set(owner, 10001); alice: quote()", "pass(bob); bob: set(owner, 10001); alice: quote()"] {
+        assert!(reported(source, calls).starts_with("warning[overflow]"), "{calls}");
+    }
     let build = Sandbox::new(&format!("//- src/A.sol\n{source}")).build();
     let found = told::text(&given::findings_after(&build, "A", "set(bob, 0); alice: sync(bob)", |call| {
         let (account, answer) = (call.arguments[0].as_address().unwrap(), Some(U256::from(10001)));
@@ -167,5 +170,20 @@ fn an_account_that_was_granted_a_role_is_no_attacker() {
     ] {
         assert_eq!(reported(&wallet("require(may[msg.sender]);"), calls), "", "{calls}");
         assert!(reported(&wallet(""), calls).contains("error[delegatecall]"), "{calls}");
+    }
+}
+
+#[test]
+fn an_initializer_that_the_deployer_cannot_call_still_works_only_once() {
+    let found = |once: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ address immutable proxyAdmin = msg.sender; address public owner = address(1); bool ready;
+            function initialize(address it) external {{ require(msg.sender != proxyAdmin); {once} (ready, owner) = (true, it); }} }}"
+        );
+        reported(&source, "alice: initialize(alice)")
+    };
+    for (once, level) in [("require(!ready);", "information"), ("", "error")] {
+        let found = found(once);
+        assert!(found.starts_with(&format!("{level}[access-control]")), "{once}: {found}");
     }
 }

@@ -1,0 +1,73 @@
+//! Who supplies the operands of an overflow: an attacker's contract, or an account with a role.
+
+use crate::{
+    attack::{
+        Lab,
+        calls::by_outsider,
+        effects::{is_user, received},
+    },
+    evm::selectors::{BALANCE_OF, TRANSFER_FROM},
+    experiment::{Intervention::Replace, Record, Run},
+    input::Deed,
+    witness::Violation,
+    world::is_actor,
+};
+use alloy_primitives::U256;
+
+/// Why the violation needs the answers of an attacker's contract: as a token, which may report any amount, or as a dependency.
+pub(crate) fn needs_attackers_answers(lab: &mut Lab<'_>, violation: &Violation) -> Option<&'static str> {
+    let scenario = lab.has_reaction().then(|| lab.minimal(violation))??;
+    let run = lab.runner.run(&scenario)?;
+    if has_lying_token(lab, &run) {
+        return Some("it needs a token of the attacker that misreports its balances");
+    }
+    // A payment to an account does not make it a dependency.
+    let mut is_chosen = |account| {
+        run.records.iter().any(|it| {
+            it.transaction.names(account, &lab.harness.calls)
+                && (!is_user(it.transaction.sender) || is_by_appointee(lab, &run, it))
+                && received(lab.runner.ledger(it), account).is_none()
+        })
+    };
+    let mut answering = scenario
+        .calls
+        .iter()
+        .filter_map(|it| it.reaction.as_ref())
+        .filter(|it| it.answer.is_some() || it.deed == Deed::Answer);
+    answering
+        .any(|it| is_chosen(it.account))
+        .then_some("it needs a privileged account to make the attacker's contract a dependency")
+}
+
+/// Whether a call reads a balance or pulls tokens from an attacker's contract.
+fn has_lying_token(lab: &mut Lab<'_>, run: &Run) -> bool {
+    run.records.iter().any(|record| {
+        // In a test's world, the test contract and its accounts answer too.
+        let answering = record.transaction.reaction.as_ref().map(|it| it.account);
+        let mut calls = lab.runner.run(&record.scenario()).into_iter().flat_map(|it| it.calls);
+        calls.any(|it| {
+            (is_actor(it.target) || Some(it.target) == answering)
+                && matches!(it.selector(), Some(BALANCE_OF | TRANSFER_FROM))
+        })
+    })
+}
+
+/// Whether an operand is a number that a privileged account set, and the last caller passes neither.
+pub(crate) fn is_set_by_owner(lab: &mut Lab<'_>, operands: &[U256]) -> bool {
+    let table = &lab.harness.calls;
+    let Some(run) = lab.scenario().and_then(|it| lab.runner.run(&it)) else { return false };
+    let passes =
+        |it: &Record| it.transaction.words(table).iter().any(|it| it.1 > U256::ONE && operands.contains(&it.1));
+    !passes(run.last())
+        && run.records.iter().any(|it| passes(it) && (lab.is_setting(it) || is_by_appointee(lab, &run, it)))
+}
+
+/// Whether a user makes this call of the run with a role that another account gave it.
+fn is_by_appointee(lab: &mut Lab<'_>, run: &Run, record: &Record) -> bool {
+    let (user, mut calls) = (record.transaction.sender, run.records.iter().map(|it| &it.transaction));
+    calls.any(|it| it.sender != user && it.names(user, &lab.harness.calls))
+        && !lab.moves_assets(record)
+        && lab
+            .success(&record.scenario(), &[Replace(0, vec![by_outsider(&lab.harness.calls, &record.transaction)])])
+            .is_none()
+}
