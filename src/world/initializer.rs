@@ -18,3 +18,23 @@ pub(super) fn is_initializer(build: &Build, contract: Option<ContractId>, functi
     function.kind == FunctionKind::Function
         && (is_called_initializer(&function.name) || contract.is_some_and(has_modifier))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn initializers_have_names() {
+        for (name, expected) in [
+            ("initialize", true),
+            ("init", true),
+            ("initializeV2", true),
+            ("setup", true),
+            ("__Token_init", true),
+            ("setUpdater", false),
+            ("final", false),
+        ] {
+            assert_eq!(is_called_initializer(name), expected, "{name}");
+        }
+    }
+}

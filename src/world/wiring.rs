@@ -138,19 +138,4 @@ mod tests {
         assert!(!holds(packed, address, packed), "it was there before");
         assert!(!holds(address, U256::from(7), U256::ZERO));
     }
-
-    #[test]
-    fn initializers_have_names() {
-        for (name, expected) in [
-            ("initialize", true),
-            ("init", true),
-            ("initializeV2", true),
-            ("setup", true),
-            ("__Token_init", true),
-            ("setUpdater", false),
-            ("final", false),
-        ] {
-            assert_eq!(is_called_initializer(name), expected, "{name}");
-        }
-    }
 }
