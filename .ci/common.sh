@@ -4,6 +4,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/bellwether"
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$cache/target}"
+# A new clone cannot reuse incremental state, and a panic names its line without debug information. Both lengthen the build.
+export CARGO_INCREMENTAL="${CARGO_INCREMENTAL:-0}" CARGO_PROFILE_DEV_DEBUG="${CARGO_PROFILE_DEV_DEBUG:-false}"
 
 # `tool NAME VERSION ARGUMENT...` runs a pinned tool. The first run installs it from conda-forge, or else builds it.
 tool() {
