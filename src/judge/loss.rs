@@ -116,6 +116,11 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
         return None;
     }
     let is_own_token = asset.token() == Some(table.main().address);
+    // What a callback asks of another token is not this contract's doing.
+    let mut direct = run.calls.iter().filter(|it| is_actor(it.caller) && Some(it.target) == asset.token());
+    if !is_own_token && direct.any(|it| it.success && has_part(&it.input, &victim[..])) {
+        return None;
+    }
     let gives =
         |it: &Record| is_own_token && Transfer::all(&it.outcome.logs).any(|it| (it.to, it.asset) == (victim, asset));
     let lost = |lab: &mut Lab<'_>, run: &Run| {

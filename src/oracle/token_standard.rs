@@ -72,6 +72,10 @@ impl Oracle for TokenStandard {
         let rules = Vec::from_iter(rules_of(trial.harness.interface(), table.function(last.calls[0].call)));
         let exploit = variants(trial, &rules, &last.calls[0])?.into_iter().find_map(|calls| {
             let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
+            // A proxy that was upgraded to one of the fuzzer's accounts is no token.
+            if run.calls.iter().any(|it| it.code != it.target && is_actor(it.code)) {
+                return None;
+            }
             let digest = trial.runner.last_digest();
             let broken = |it: &Rules| Conformance::new(&mut trial.runner, *it, run.last(), digest).broken();
             let (rule, law, breach) = rules.iter().find_map(broken)?;

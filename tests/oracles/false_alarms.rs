@@ -187,3 +187,41 @@ fn an_initializer_that_the_deployer_cannot_call_still_works_only_once() {
         assert!(found.starts_with(&format!("{level}[access-control]")), "{once}: {found}");
     }
 }
+
+#[test]
+fn a_contract_is_not_blamed_for_what_a_callback_does_to_another_token() {
+    let found = |takes: &str, callback: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract MockCoin {{ mapping(address => uint) public balanceOf;
+                event Transfer(address indexed from, address indexed to, uint n);
+                function approve(address, uint) external returns (bool) {{ return true; }}
+                function transfer(address to, uint n) external returns (bool) {{
+                    balanceOf[msg.sender] -= n; balanceOf[to] += n; emit Transfer(msg.sender, to, n); return true; }}
+                function mint(address to, uint n) external {{ balanceOf[to] += n; emit Transfer(address(0), to, n); }}
+                function burn(address from, uint n) external {{ balanceOf[from] -= n; emit Transfer(from, address(0), n); }} }}
+            contract A {{ MockCoin coin; constructor(MockCoin it) {{ coin = it; it.mint(msg.sender, 9); }}
+                function notify(address about, address hook) external {{ (bool ok,) = hook.call(''); require(ok); {takes} }} }}"
+        );
+        let (first, calls) = (OnceCell::new(), format!("alice: {callback}; bob: notify(owner, alice)"));
+        told::text(&given::findings_after(&Sandbox::single(&source).build(), "A", &calls, |call| {
+            let first = first.get_or_init(|| call.clone());
+            let reaction = Reaction::new(first.sender, Deed::Call(Box::new(first.clone())));
+            Transaction { reaction: (*first != call).then(|| Box::new(reaction)), ..call }
+        }))
+    };
+    assert!(found("coin.burn(about, 1);", "mockCoin.approve(bob, 1)").contains("another account's tokens"));
+    assert_eq!(found("", "mockCoin.burn(owner, 1)"), "");
+}
+
+#[test]
+fn a_token_is_not_blamed_after_an_upgrade_to_an_account_of_the_fuzzer() {
+    let source = "pragma solidity ^0.8.0; contract Logic { fallback() external {} }
+        contract A { mapping(address => uint) public balanceOf; mapping(address => mapping(address => uint)) public allowance;
+            address admin = msg.sender; address logic = address(new Logic());
+            event Transfer(address indexed from, address indexed to, uint n);
+            constructor() { balanceOf[admin] = 1e24; }
+            function upgrade(address it) external { require(msg.sender == admin); logic = it; }
+            function transfer(address, uint) external returns (bool ok) { (ok,) = logic.delegatecall(msg.data); require(ok); } }";
+    assert!(reported(source, "transfer(bob, 5000000)").contains("warning[token-standard]"));
+    assert_eq!(reported(source, "upgrade(alice); transfer(bob, 5000000)"), "");
+}
