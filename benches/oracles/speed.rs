@@ -7,7 +7,11 @@ use bellwether::{
     oracle::OracleMeta,
     project::{Config, Level, Project},
 };
-use std::{path::Path, sync::Arc, time::Instant};
+use std::{
+    path::Path,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 /// Fixture and contract: those of the bench on throughput, and such as pay, compute without checks, and write where the caller says.
 const CONTRACTS: [(&str, &str); 8] = [
@@ -21,7 +25,10 @@ const CONTRACTS: [(&str, &str); 8] = [
     ("calls", "RelayFixed"),
 ];
 
-/// Fuzzes each contract in alternating rounds, for as many transactions.
+/// Transactions in a turn. The two fuzzers take short turns, so that a change in the machine's speed affects both.
+const TURN: u64 = 2_000;
+
+/// Fuzzes each contract with both settings, for as many transactions.
 pub fn measure(project: Option<&Path>, seeds: u64, transactions: u64, wanted: impl Fn(&str) -> bool) {
     let fixtures =
         || CONTRACTS.iter().filter(|it| wanted(it.1)).map(|(fixture, name)| harness(fixture, name)).collect();
@@ -39,7 +46,7 @@ pub fn measure(project: Option<&Path>, seeds: u64, transactions: u64, wanted: im
         let [mut of_alone, mut of_all, mut of_both] = [vec![], vec![], vec![]];
         let mut trial_runs = Vec::new();
         for seed in 1..=seeds {
-            let [(one, _), (both, runs)] = [&alone, &all].map(|config| rate(&harness, config, seed, transactions));
+            let [(one, _), (both, runs)] = rates(&harness, [&alone, &all], seed, transactions);
             trial_runs.push((runs * 1_000 / transactions) as f64);
             of_alone.push(one);
             of_all.push(both);
@@ -72,12 +79,16 @@ fn products(root: &Path, wanted: impl Fn(&str) -> bool) -> Vec<Arc<Harness>> {
     ids.filter_map(|id| Harness::new(build.clone(), programs.clone(), id).ok()).map(Arc::new).collect()
 }
 
-/// Thousands of transactions in a second, and the number of transactions that weighed violations meanwhile.
-fn rate(harness: &Arc<Harness>, config: &Config, seed: u64, transactions: u64) -> (f64, u64) {
-    let mut executor = harness.executor();
-    let mut fuzzer = fuzzer_judged(harness, Mode::Stateful, seed, config.clone());
-    let started = Instant::now();
-    fuzzer.run(&mut executor, transactions, transactions, &|| false);
-    let rate = transactions as f64 / started.elapsed().as_secs_f64() / 1000.0;
-    (rate, fuzzer.session().trial_runs())
+/// For each setting, thousands of transactions in a second, and the number of transactions that triage ran meanwhile.
+fn rates(harness: &Arc<Harness>, configs: [&Config; 2], seed: u64, transactions: u64) -> [(f64, u64); 2] {
+    let mut runs = configs
+        .map(|it| (fuzzer_judged(harness, Mode::Stateful, seed, it.clone()), harness.executor(), 0, Duration::ZERO));
+    for turn in 1..=transactions.div_ceil(TURN) {
+        for (fuzzer, executor, spent, time) in &mut runs {
+            let (due, started) = ((turn * TURN).min(transactions).saturating_sub(*spent), Instant::now());
+            *spent += fuzzer.run(executor, due, transactions - *spent, &|| false);
+            *time += started.elapsed();
+        }
+    }
+    runs.map(|(fuzzer, _, spent, time)| (spent as f64 / time.as_secs_f64() / 1000.0, fuzzer.session().trial_runs()))
 }
