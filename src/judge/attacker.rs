@@ -3,6 +3,7 @@
 use crate::{
     attack::{
         Lab, Sighting,
+        books::has_part,
         calls::is_named,
         senders::{ROLES, Role, recast},
     },
@@ -112,11 +113,14 @@ fn in_role(lab: &mut Lab<'_>, scenario: &Scenario, role: Role, violation: &Viola
 
 /// Whether the attack needs a call in which another account names the attacker and moves no assets, as a grant of a role does.
 fn needs_grant(lab: &mut Lab<'_>, attack: &Scenario, user: Address, violation: &Violation) -> bool {
-    let Some(run) = is_named(&lab.harness.calls, attack, user).then(|| lab.runner.run(attack)).flatten() else {
-        return false;
-    };
+    let table = &lab.harness.calls;
+    let mentions = |call: &Transaction| call.sender != user && has_part(&call.calldata(table), &user[..]);
+    let Some(run) = attack.calls.iter().any(mentions).then(|| lab.runner.run(attack)).flatten() else { return false };
     let grants = attack.select(|at, call| call.sender != user && !lab.moves_assets(&run.records[at]));
-    !lab.shows(attack, &[Intervention::Impersonate(grants, user, NOBODY)], violation)
+    let ungranted = lab.vary(attack, &[Intervention::Impersonate(grants, user, NOBODY)]);
+    // An address inside `bytes` is not replaced.
+    let encoded = ungranted.select(|at, call| mentions(call) && !lab.moves_assets(&run.records[at]));
+    !lab.shows(&ungranted, &[Intervention::Drop(encoded)], violation)
 }
 
 /// The operation after the attacker's arguments moved its target to an address that no other sender listed.

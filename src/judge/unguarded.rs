@@ -21,7 +21,7 @@ use crate::{
     },
     input::{EnvStep, InstanceId, Transaction},
     witness::Witness,
-    world::{ACTORS, World},
+    world::{ACTORS, World, is_actor},
 };
 use alloy_primitives::{Address, U256};
 use std::rc::Rc;
@@ -30,7 +30,10 @@ use std::rc::Rc;
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, call) = (&lab.harness.calls, &run.last().transaction);
     let is_free = call.call.target == InstanceId::MAIN && is_plain(table, call) && call.value.is_zero();
-    (is_free && has_effect(run.last()) && ignores_value(lab, run)).then_some(())?;
+    // A wallet that is asked, as by ERC-1271, may have agreed.
+    let asks_wallet =
+        run.calls.iter().any(|it| it.kind == CallKind::Static && is_actor(it.target) && run.end().has_code(it.target));
+    (is_free && !asks_wallet && has_effect(run.last()) && ignores_value(lab, run)).then_some(())?;
     let exploit = match lab.moves_assets(run.last()) {
         true => mint(lab, run),
         false if ignores_sender(lab, run) => {

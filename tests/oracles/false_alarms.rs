@@ -159,12 +159,14 @@ fn an_account_that_was_granted_a_role_is_no_attacker() {
             "pragma solidity ^0.8.0; contract A {{ address admin = msg.sender; mapping(address => bool) may; address logic;
             constructor() {{ may[admin] = true; }}
             function grant(address it) external {{ require(msg.sender == admin); may[it] = true; }}
+            function relay(bytes calldata it) external {{ require(msg.sender == admin); may[address(bytes20(it))] = true; }}
             function point(address it) external payable {{ {guard} logic = it; }}
             function run() external {{ (bool ok,) = logic.delegatecall(''); require(ok); }} }}"
         )
     };
     for calls in [
         "grant(alice); grant(bob); grant(carol); alice: point(owner); alice: run()",
+        "relay(0x00000000000000000000000000000000000a11ce00); grant(bob); grant(carol); alice: point(owner); alice: run()",
         // The deployer must not make this payment in the attacker's favour.
         "grant(alice); alice: point{value: 1}(alice); alice: run()",
     ] {
@@ -224,4 +226,27 @@ fn a_token_is_not_blamed_after_an_upgrade_to_an_account_of_the_fuzzer() {
             function transfer(address, uint) external returns (bool ok) { (ok,) = logic.delegatecall(msg.data); require(ok); } }";
     assert!(reported(source, "transfer(bob, 5000000)").contains("warning[token-standard]"));
     assert_eq!(reported(source, "upgrade(alice); transfer(bob, 5000000)"), "");
+}
+
+#[test]
+fn a_setting_that_its_holders_wallet_approves_is_not_open() {
+    let found = |check: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ address admin = msg.sender; mapping(address => bool) may; mapping(address => uint) public limit;
+            function grant(address it) external {{ require(msg.sender == admin); may[it] = true; }}
+            function set(address holder, uint n) external {{ {check} limit[holder] = n; }} }}"
+        );
+        // Her answer to the first call leaves alice with code.
+        told::text(&given::findings_after(
+            &Sandbox::single(&source).build(),
+            "A",
+            "alice: set(alice, 0); bob: set(alice, 5)",
+            |call| {
+                let is_own = call.arguments[0] == call.sender.into();
+                Transaction { reaction: is_own.then(|| Box::new(Reaction::new(call.sender, Deed::Answer))), ..call }
+            },
+        ))
+    };
+    assert!(found("").contains("anyone can overwrite a setting"));
+    assert_eq!(found("(bool ok,) = holder.staticcall(abi.encode(n)); require(ok);"), "");
 }
