@@ -248,5 +248,5 @@ fn a_setting_that_its_holders_wallet_approves_is_not_open() {
         ))
     };
     assert!(found("").contains("anyone can overwrite a setting"));
-    assert_eq!(found("(bool ok,) = holder.staticcall(abi.encode(n)); require(ok);"), "");
+    assert_eq!(found("(, bytes memory it) = holder.staticcall(abi.encode(n)); require(it.length == 32);"), "");
 }
