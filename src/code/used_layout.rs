@@ -2,7 +2,7 @@
 //! is really computed. So is each word that assembly stores under a constant, if it has moved.
 
 use super::{
-    claims::{PlacedStruct, RawSlot, placed_structs, placed_words},
+    claims::{PlacedStruct, RawSlot, placed_storage},
     layout::Layout,
     program::Stage,
     programs::Programs,
@@ -18,10 +18,8 @@ pub(crate) type Compiled<'a> = (&'a Build, &'a Programs, ContractId);
 pub(crate) fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]> {
     let [old, new] = versions.map(|(build, _, contract)| Layout::of(build, contract));
     let mut layouts = [old?, new?];
-    let [old, new] = versions.map(|(build, programs, contract)| {
-        let runtime = programs.get(programs.id(contract, Stage::Runtime));
-        placed_structs(build, std::iter::once(&**runtime)).concat()
-    });
+    let [(old, old_words), (new, new_words)] =
+        versions.map(|(build, programs, id)| placed_storage(build, programs.get(programs.id(id, Stage::Runtime))));
     let mut keys = BTreeSet::new();
     for placed in &old {
         let Some(successor) = successor(placed, [&old, &new]) else { continue };
@@ -36,9 +34,7 @@ pub(crate) fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]
             }
         }
     }
-    let [old, new] =
-        versions.map(|(build, programs, id)| placed_words(build, programs.get(programs.id(id, Stage::Runtime))));
-    for (name, words) in moved_words(&old, &new) {
+    for (name, words) in moved_words(&old_words, &new_words) {
         for (layout, word) in layouts.iter_mut().zip(words) {
             layout.add_word(name, word.stated.slot, word.stated.constant);
         }

@@ -11,6 +11,6 @@ mod watch;
 
 pub use contest::Contests;
 pub use owner::{Namespace, OwnerKind, ProgramClaims, RawSlot, SlotOwner};
-pub(super) use placed::{PlacedStruct, placed_structs, placed_words};
+pub(super) use placed::{PlacedStruct, placed_storage, placed_structs};
 pub use scope::StatedSlot;
 pub use watch::{HashedSlot, SlotWatch, derivation_of};

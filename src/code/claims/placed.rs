@@ -1,6 +1,9 @@
 //! The structs that a program puts at constant slots with `.slot :=`, annotated or not, and the words that it keeps there.
 
-use super::{owner::RawSlot, reader::ClaimReader};
+use super::{
+    owner::RawSlot,
+    reader::{ClaimReader, Pointer, Statements},
+};
 use crate::{
     code::program::Program,
     compile::{Build, SourceId},
@@ -23,17 +26,23 @@ pub(in crate::code) fn placed_structs<'a>(
     programs: impl Iterator<Item = &'a Program>,
 ) -> Vec<Vec<PlacedStruct>> {
     let reader = ClaimReader::of(build);
-    let of_program = |program| {
-        let pointers = reader.as_ref().and_then(|reader| reader.read(program)).unwrap_or_default().pointers;
-        let placed = pointers.into_iter();
-        placed.map(|it| PlacedStruct { name: it.structure, source: it.source, slot: it.stated.slot }).collect()
-    };
-    programs.map(of_program).collect()
+    programs.map(|program| structs(read(reader.as_ref(), program).pointers)).collect()
 }
 
-/// The slots of storage that a program's assembly names.
-pub(in crate::code) fn placed_words(build: &Build, program: &Program) -> Vec<RawSlot> {
+/// The placed structs of a program, and the constant storage slots that its assembly accesses.
+pub(in crate::code) fn placed_storage(build: &Build, program: &Program) -> (Vec<PlacedStruct>, Vec<RawSlot>) {
     let reader = ClaimReader::of(build);
-    let words = reader.as_ref().and_then(|reader| reader.read(program)).unwrap_or_default().raw;
-    words.into_iter().filter(|word| !word.is_transient).collect()
+    let Statements { pointers, raw, .. } = read(reader.as_ref(), program);
+    (structs(pointers), raw.into_iter().filter(|word| !word.is_transient).collect())
+}
+
+fn read<'a>(reader: Option<&'a ClaimReader<'a>>, program: &Program) -> Statements {
+    reader.and_then(|reader| reader.read(program)).unwrap_or_default()
+}
+
+fn structs(pointers: Vec<Pointer>) -> Vec<PlacedStruct> {
+    pointers
+        .into_iter()
+        .map(|it| PlacedStruct { name: it.structure, source: it.source, slot: it.stated.slot })
+        .collect()
 }
