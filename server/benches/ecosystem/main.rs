@@ -21,7 +21,7 @@ mod forge_results;
 
 mod fuzz;
 mod lcov;
-#[path = "../latency/process.rs"]
+#[path = "../edit_loop/process.rs"]
 mod process;
 mod progress;
 mod reach;

@@ -10,15 +10,12 @@ mod editor;
 #[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
 #[path = "../../../tests/support/forge.rs"]
 mod forge;
-#[allow(dead_code, reason = "shared with another benchmark")]
-#[path = "../latency/log.rs"]
 mod log;
 mod lookahead;
 mod mutants;
 mod oracles;
 mod plants;
 #[allow(dead_code, reason = "shared with another benchmark")]
-#[path = "../latency/process.rs"]
 mod process;
 mod sites;
 mod slips;

@@ -1,17 +1,16 @@
-//! What the system says of a running server and of the compilers that it started: [`Memory`] and time on the processor. Only
-//! Linux says it in files; elsewhere everything is zero.
+//! The [`Memory`] and CPU time of a server and its compilers, from `/proc`. All values are zero outside Linux.
 
 use std::{path::PathBuf, time::Duration};
 
-/// The kernel counts the processor's time for programs in hundredths of a second on every architecture.
+/// The kernel reports CPU time in hundredths of a second on every architecture.
 const TICK: Duration = Duration::from_millis(10);
 
-/// Memory that is really there, in megabytes.
+/// Resident memory, in MiB.
 #[derive(Default)]
 pub(crate) struct Memory {
     /// The server's, now.
     pub(crate) now: f64,
-    /// The server's, when it was most.
+    /// The server's peak.
     pub(crate) most: f64,
     /// Of its compilers, now.
     pub(crate) compilers: f64,
@@ -33,7 +32,7 @@ impl Memory {
     }
 }
 
-/// Time that the server and its compilers have had, in user and in kernel mode.
+/// CPU time of the server and its compilers, in user and in kernel mode.
 pub(crate) fn processor_time(process: u32) -> Duration {
     let ticks = |process: u32| -> u32 {
         let fields = fields(process);

@@ -1,24 +1,17 @@
-//! [`Times`] are how long parts of the work took, as the server's own log says.
+//! Reads the [`Times`] of builds from the server's log.
 
 use std::time::Duration;
 
-/// One number for each build.
+/// Durations, in the order of the log.
 #[derive(Default)]
 pub(crate) struct Times {
-    /// Until the compiler had answered.
+    /// Each run of solc.
     pub(crate) solc: Vec<Duration>,
-    /// From the order to the build: reading, compiling, and making a build of what came out.
+    /// Each whole build: reading the sources, compiling, and processing solc's output.
     pub(crate) build: Vec<Duration>,
-    /// Turning the campaign to it: reading the code, replaying findings.
-    pub(crate) rebase: Vec<Duration>,
 }
 
 impl Times {
-    /// Those of a log, but for the first build, which has to load the compiler.
-    pub(crate) fn after_the_first_build(log: &str) -> Self {
-        Self::of(log.lines().skip_while(|line| !line.contains(" compiled ")).skip(1))
-    }
-
     pub(crate) fn of<'a>(lines: impl Iterator<Item = &'a str>) -> Self {
         let mut times = Self::default();
         for line in lines {
@@ -27,21 +20,13 @@ impl Times {
                 times.solc.push(took);
             } else if line.contains(" compiled ") {
                 times.build.push(took);
-            } else if line.contains(" turned ") && !times.build.is_empty() {
-                times.rebase.push(took);
             }
         }
         times
     }
-
-    pub(crate) fn append(&mut self, mut other: Self) {
-        self.solc.append(&mut other.solc);
-        self.build.append(&mut other.build);
-        self.rebase.append(&mut other.rebase);
-    }
 }
 
-/// As `Debug` writes it.
+/// Parses the `Debug` format of a duration.
 fn duration(text: &str) -> Option<Duration> {
     let text = text.trim();
     let unit = text.find(|character: char| character.is_alphabetic() || character == 'µ')?;
