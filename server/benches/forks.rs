@@ -6,6 +6,9 @@
 #[allow(dead_code, reason = "shared with the tests")]
 #[path = "../tests/cli/forks/node.rs"]
 mod node;
+#[allow(dead_code, unreachable_pub, reason = "shared with other benchmarks")]
+#[path = "../../benches/support/statistics.rs"]
+mod statistics;
 #[path = "../tests/support/mod.rs"]
 mod support;
 #[allow(dead_code, reason = "shared with the tests")]
@@ -61,6 +64,5 @@ fn main() -> io::Result<()> {
         ratios.push(forked / local);
         writeln!(out, "| {seed} | {forked} | {local} | {:.2} | {} |", forked / local, node.take_requests().len())?;
     }
-    ratios.sort_by(f64::total_cmp);
-    writeln!(out, "\nThe median is {:.2}.", ratios[ratios.len() / 2])
+    writeln!(out, "\nThe median is {:.2}.", statistics::median(ratios))
 }

@@ -24,6 +24,7 @@ impl Checkout {
         switch(&self.original, &self.root, commit).unwrap_or_else(|error| panic!("{commit}: {error}"));
         let [original, copy] = [&self.original, &self.root].map(|root| root.join("node_modules"));
         if original.is_dir() && !copy.exists() {
+            // `cp -R` keeps symbolic links, which may dangle or form cycles in `node_modules`.
             assert!(Command::new("cp").arg("-R").args([original, copy]).status().unwrap().success());
         }
     }

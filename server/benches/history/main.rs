@@ -5,11 +5,15 @@
 
 mod checkout;
 mod commits;
+#[allow(dead_code, reason = "shared with another benchmark")]
+#[path = "../verdicts/compare.rs"]
+mod compare;
 mod slips;
 mod upgrades;
 
 use checkout::Checkout;
 use clap::Parser;
+use compare::{items, text};
 use serde_json::Value;
 use std::{fs, path::PathBuf, process::Command};
 
@@ -54,14 +58,6 @@ impl Arguments {
         let error = |_| String::from_utf8_lossy(&output.stderr).lines().last().unwrap_or("no report").to_owned();
         serde_json::from_slice(&output.stdout).map_err(error)
     }
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
 }
 
 fn main() {

@@ -19,8 +19,9 @@ const MAX_BROKEN: usize = 6;
 pub(crate) fn released(arguments: &Arguments, checkout: &Checkout, old: &str, new: &str) {
     switch_without_tests(checkout, new);
     match layout_findings(arguments, checkout, old) {
-        Ok((findings, _)) => {
+        Ok((findings, broken)) => {
             println!("upgrade {old} {new}: {} errors", findings.iter().filter(|it| it.starts_with("error")).count());
+            println!("  {broken} files or contracts left out by errors");
             findings.iter().for_each(|finding| println!("  {finding}"));
         }
         Err(why) => println!("upgrade {old} {new}: not run: {why}"),
@@ -31,6 +32,7 @@ pub(crate) fn released(arguments: &Arguments, checkout: &Checkout, old: &str, ne
 pub(crate) fn planted(arguments: &Arguments, checkout: &Checkout, release: &str, places: &[Place<'_>]) {
     switch_without_tests(checkout, release);
     let (known, broken) = layout_findings(arguments, checkout, "HEAD").unwrap();
+    println!("plant {release}: {broken} files or contracts left out by errors");
     let read = |file| fs::read_to_string(checkout.root.join(file)).unwrap();
     let mut slips = Vec::from_iter(places.iter().flat_map(|place| slips::at(place, &read(place.file))));
     slips.shuffle(&mut ChaCha8Rng::seed_from_u64(arguments.seed));
