@@ -1,13 +1,13 @@
 //! Tells the examples that a user would write from those that only a fuzzer would.
 
-use crate::input::{Sequence, Value};
+use crate::input::{Transaction, Value};
 
 /// A larger number is no realistic amount, price or time. Heuristic.
 const MAX_BITS: usize = 112;
 
-/// Whether a sequence has no callback and no huge number.
-pub(super) fn is_ordinary(sequence: &Sequence) -> bool {
-    sequence.transactions.iter().all(|call| call.reaction.is_none() && !call.arguments.iter().any(is_huge))
+/// Whether the transactions have no callback and no huge number.
+pub(super) fn is_ordinary(transactions: &[Transaction]) -> bool {
+    transactions.iter().all(|call| call.reaction.is_none() && !call.arguments.iter().any(is_huge))
 }
 
 fn is_huge(value: &Value) -> bool {

@@ -12,7 +12,7 @@ use crate::{
     code::Programs,
     compile::Build,
     harness::{Harness, HarnessKind},
-    input::{Sequence, print::counted},
+    input::{Transaction, print::counted},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -103,20 +103,21 @@ impl Diff {
     }
 
     /// Whether a group needs an example, or has a less ordinary one than this.
-    pub(super) fn wants(&self, group: &Group, sequence: &Sequence) -> bool {
+    pub(super) fn wants(&self, group: &Group, transactions: &[Transaction]) -> bool {
         let changes = &self.found().changes;
         let mut of_edit = changes.keys().filter(|known| known.edit == group.edit);
         match (&group.function, changes.get(group)) {
             (None, _) => of_edit.next().is_none(),
-            (Some(_), Some(known)) => !is_ordinary(&known.sequence) && is_ordinary(sequence),
+            (Some(_), Some(known)) => !is_ordinary(&known.sequence.transactions) && is_ordinary(transactions),
             (Some(_), None) => of_edit.filter(|it| it.kind == group.kind).count() < MAX_GROUPS,
         }
     }
 
     pub(super) fn publish(&self, group: Group, change: Change) {
         let mut found = self.found();
-        if found.changes.get(&group).is_some_and(|known| is_ordinary(&known.sequence) && !is_ordinary(&change.sequence))
-        {
+        if found.changes.get(&group).is_some_and(|known| {
+            is_ordinary(&known.sequence.transactions) && !is_ordinary(&change.sequence.transactions)
+        }) {
             return;
         }
         found.changes.insert(group, Arc::new(change));
@@ -146,7 +147,7 @@ impl Diff {
         let mut changes: Vec<_> = changes.iter().filter(|(it, _)| !is_implied(it)).map(|(_, it)| it.clone()).collect();
         changes.sort_by_key(|change| {
             let is_direct = change.function.trim_start_matches("exposed_") == change.edit.function;
-            (change.kind > ChangeKind::AssetGain, !is_ordinary(&change.sequence), change.kind, !is_direct)
+            (change.kind > ChangeKind::AssetGain, !is_ordinary(&change.sequence.transactions), change.kind, !is_direct)
         });
         let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
         let BuildPair { baseline, build, .. } = &self.builds;

@@ -225,14 +225,13 @@ impl DiffSearch {
             let may_open = group.kind == ChangeKind::NowSucceeds && group.function.is_some();
             let access = may_open.then(|| Group { kind: ChangeKind::AccessOpened, ..group.clone() });
             for group in access.into_iter().chain([group]) {
-                let example = prefix();
-                if self.diff.wants(&group, &example) {
-                    self.report(lockstep, group, example, &steps[..=at]);
+                if self.diff.wants(&group, transactions) {
+                    self.report(lockstep, group, prefix(), &steps[..=at]);
                 }
             }
         }
         if let Some((group, _)) =
-            Group::of_gain(&self.harness, sequence, &steps).filter(|it| self.diff.wants(&it.0, sequence))
+            Group::of_gain(&self.harness, sequence, &steps).filter(|it| self.diff.wants(&it.0, &sequence.transactions))
         {
             let steps = lockstep.run(sequence, &mut self.separate);
             self.report(lockstep, group, sequence.clone(), &steps);
