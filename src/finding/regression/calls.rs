@@ -6,7 +6,7 @@ use super::{
     layout::Data,
     replay::{CreatedContract, ReplayedStep},
     reserved::RESERVED,
-    source_types::SourceTypes,
+    source_types::{SourceTypes, abi_entry},
     write::{Call, CallBack, Code, Does, Expect, Form, Reacting, Suite},
 };
 use crate::{
@@ -191,9 +191,8 @@ impl<'a> Writer<'a> {
     fn returns_one_address(&self, call: &Transaction) -> bool {
         let function = self.harness.calls.function(call.call);
         let contract = self.harness.contract_of(call.call.target).map(|id| self.harness.build.contract(id));
-        let declared = contract.into_iter().flat_map(|it| it.abi.functions());
-        let mut declared = declared.filter(|it| Some(it.selector().0) == function.selector);
-        declared.any(|it| matches!(&it.outputs[..], [only] if only.ty == "address"))
+        let declared = contract.and_then(|it| abi_entry(&it.abi, function));
+        declared.is_some_and(|it| matches!(&it.outputs[..], [only] if only.ty == "address"))
     }
 
     /// The expression for the address that a transaction calls.
@@ -211,8 +210,7 @@ impl<'a> Writer<'a> {
             Expect::Any | Expect::Finding(_) => false,
         };
         let arguments = || {
-            let mut declared = inheriting::parent(self.harness)?.abi.function(&function.name)?.iter();
-            let declared = declared.find(|declared| Some(declared.selector().0) == function.selector)?;
+            let declared = abi_entry(&inheriting::parent(self.harness)?.abi, function)?;
             source_arguments(&declared.inputs, &self.literals(&transaction.arguments, &function.inputs)?)
         };
         let parent = inheriting::parent_id(self.harness);

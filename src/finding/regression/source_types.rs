@@ -329,10 +329,15 @@ impl<'a> SourceTypes<'a> {
     }
 }
 
+/// The entry of a function in an ABI.
+pub(super) fn abi_entry<'a>(abi: &'a JsonAbi, function: &Function) -> Option<&'a alloy_json_abi::Function> {
+    abi.function(&function.name)?.iter().find(|it| Some(it.selector().0) == function.selector)
+}
+
 /// The parameters of a function as its source declares them, and all functions of its name.
 fn declaration<'a>(abi: &'a JsonAbi, function: &Function) -> Option<(&'a [Param], &'a [alloy_json_abi::Function])> {
     let overloads = abi.function(&function.name).filter(|_| function.kind == FunctionKind::Function)?;
-    let declared = overloads.iter().find(|it| Some(it.selector().0) == function.selector)?;
+    let declared = abi_entry(abi, function)?;
     is_identifier(&function.name).then_some((&declared.inputs, overloads))
 }
 
