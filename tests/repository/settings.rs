@@ -1,19 +1,17 @@
-//! One table, `SETTINGS`, and every place that repeats it: the manifest of the VS Code extension, its README, and the page of
-//! all settings. What the table says is compared here; with `BELLWETHER_UPDATE=1` the files are written anew instead. What only
-//! an editor's settings page needs (scopes, a sentence for each choice) is the manifest's own and stays as it is.
+//! Checks that the VS Code extension's manifest and `docs/settings.md` match `SETTINGS`. `BELLWETHER_UPDATE=1` regenerates them.
+//! Scopes and enum descriptions exist only in the manifest, and are preserved.
 
 use bellwether::{
-    oracle::{OracleMeta, SETTINGS},
+    oracle::SETTINGS,
     project::{Level, Scope, Setting, SettingKind},
 };
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 
 const MANIFEST: &str = "vscode-extension/package.json";
+const PAGE: &str = "docs/settings.md";
 const BEGIN: &str = "<!-- settings: written by `BELLWETHER_UPDATE=1 cargo test --test repository settings` -->";
 const END: &str = "<!-- settings end -->";
-const ORACLES_BEGIN: &str = "<!-- oracles: written by `BELLWETHER_UPDATE=1 cargo test --test repository settings` -->";
-const ORACLES_END: &str = "<!-- oracles end -->";
 
 #[test]
 fn the_extensions_manifest_declares_the_table() {
@@ -34,11 +32,11 @@ fn the_extensions_manifest_declares_the_table() {
 }
 
 #[test]
-fn the_documents_hold_the_table() {
-    for file in ["docs/settings.md", "vscode-extension/README.md"] {
-        holds(file, BEGIN, END, &table(file));
-    }
-    holds("docs/settings.md", ORACLES_BEGIN, ORACLES_END, &oracles());
+fn the_settings_page_is_up_to_date() {
+    let text = std::fs::read_to_string(path(PAGE)).unwrap();
+    let (before, rest) = text.split_once(BEGIN).unwrap_or_else(|| panic!("{PAGE} has no line {BEGIN}"));
+    let (_, after) = rest.split_once(END).unwrap_or_else(|| panic!("{PAGE} has no line {END}"));
+    same(PAGE, &text, &format!("{before}{BEGIN}\n\n{}\n{END}{after}", table()));
 }
 
 #[test]
@@ -70,7 +68,7 @@ fn snake_case(key: &str) -> String {
     name
 }
 
-/// All code but that which only carries settings from their sources to their fields.
+/// All source code except the parsing of settings and unit tests.
 fn code() -> String {
     let mut folders: Vec<PathBuf> = ["src", "server/src", "vscode-extension/src"].iter().map(|it| path(it)).collect();
     let mut code = String::new();
@@ -87,25 +85,7 @@ fn code() -> String {
     code
 }
 
-/// Compares what stands between two lines of a file, or writes it.
-fn holds(file: &str, begin: &str, end: &str, should: &str) {
-    let text = std::fs::read_to_string(path(file)).unwrap();
-    let (before, rest) = text.split_once(begin).unwrap_or_else(|| panic!("{file} has no line {begin}"));
-    let (_, after) = rest.split_once(end).unwrap_or_else(|| panic!("{file} has no line {end}"));
-    same(file, &text, &format!("{before}{begin}\n\n{should}\n{end}{after}"));
-}
-
-/// The rows on oracles: what each is about, beside the settings of their levels.
-fn oracles() -> String {
-    let mut table = "| oracle | | registry | default |\n|---|---|---|---|\n".to_owned();
-    for oracle in OracleMeta::all() {
-        let OracleMeta { id, title, swc, level, .. } = oracle;
-        table += &format!("| [`{id}`](oracles/{id}.md) | {title} | SWC-{swc} | `{level}` |\n");
-    }
-    table
-}
-
-/// The manifest's entry: what the table says, and what else was there.
+/// A setting's manifest entry, keeping the scope and enum descriptions of `declared`.
 fn property(order: usize, setting: &Setting, declared: &Value) -> Value {
     let unset = setting.default == "null";
     let mut property = Map::new();
@@ -174,7 +154,7 @@ fn property(order: usize, setting: &Setting, declared: &Value) -> Value {
     Value::Object(property)
 }
 
-/// The schema of an entry of a list: a place, further texts, and what else it has.
+/// The schema of a list entry: the location keys, the string keys `texts`, and `properties`.
 fn entry(texts: &[&str], required: &[&str], mut properties: Map<String, Value>) -> Value {
     for text in ["file", "contract", "function", "expression"].iter().chain(texts) {
         properties.insert((*text).to_owned(), json!({ "type": "string" }));
@@ -182,19 +162,18 @@ fn entry(texts: &[&str], required: &[&str], mut properties: Map<String, Value>) 
     json!({ "type": "object", "properties": properties, "required": required, "additionalProperties": false })
 }
 
-/// The rows for a document. The extension's readers see the keys as the settings page has them.
-fn table(file: &str) -> String {
-    let prefix = if file.starts_with("vscode-extension") { "bellwether." } else { "" };
+/// The Markdown table of settings, without the oracle levels, which the oracle index lists.
+fn table() -> String {
     let mut table = "| setting | value | default | |\n|---|---|---|---|\n".to_owned();
-    for setting in SETTINGS.iter() {
+    for setting in SETTINGS.iter().filter(|setting| !setting.key.starts_with("oracles.")) {
         let default = if setting.default == "null" { String::new() } else { format!("`{}`", setting.default) };
         let editor = match setting.scope {
-            Scope::Editor if prefix.is_empty() => " Only in VS Code's settings.",
-            Scope::User if prefix.is_empty() => " Only in the editor's settings.",
-            Scope::Editor | Scope::User | Scope::Everywhere => "",
+            Scope::Editor => " Only in VS Code's settings.",
+            Scope::User => " Only in the editor's settings.",
+            Scope::Everywhere => "",
         };
         let description = setting.description.replace('|', "\\|");
-        table += &format!("| `{prefix}{}` | {} | {default} | {description}{editor} |\n", setting.key, setting.kind);
+        table += &format!("| `{}` | {} | {default} | {description}{editor} |\n", setting.key, setting.kind);
     }
     table
 }
@@ -216,5 +195,5 @@ fn same(file: &str, is: &str, should: &str) {
         || "at its end".to_owned(),
         |(line, (is, should))| format!("in line {}:\n  {is}\nshould be\n  {should}", line + 1),
     );
-    panic!("{file} differs from the table of settings {place}\nBELLWETHER_UPDATE=1 writes it anew");
+    panic!("{file} differs from the table of settings {place}\nBELLWETHER_UPDATE=1 regenerates it");
 }
