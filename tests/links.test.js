@@ -1,4 +1,4 @@
-// The links of all pages: each leads to a file that is there, and to a heading that it has; and the book lists each page once.
+// Checks that every Markdown link resolves to a file and heading, and that the book lists each page once.
 
 "use strict";
 const assert = require("node:assert/strict");
@@ -20,7 +20,7 @@ function pagesIn(folder) {
   });
 }
 
-/** Without what stands in code, where brackets are no links and `#` is no heading. */
+/** A page without its code blocks. */
 function prose(page) {
   return read(page).replace(/^( *)```[^]*?^\1```/gm, "");
 }
@@ -36,7 +36,7 @@ function anchors(page) {
 }
 
 const top = fs.readdirSync(ROOT).filter((name) => name.endsWith(".md"));
-const pages = [...top, ...["docs", "editors", "vscode-extension", "fixtures"].flatMap(pagesIn)];
+const pages = [...top, ...["benches", "docs", "editors", "vscode-extension", "fixtures"].flatMap(pagesIn)];
 
 for (const page of pages) {
   test(`links of ${page}`, () => {
