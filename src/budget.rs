@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long work may go on after it was told to stop. Most of it ends by itself at the next transaction, and loses nothing.
+/// The grace period after a stop request. Most work stops cleanly at the next transaction.
 const GRACE: Duration = Duration::from_millis(200);
 /// Blocks after which work first yields to other tasks: more than an ordinary slice takes. Heuristic.
 const FIRST_YIELD: u64 = 1 << 20;
@@ -140,7 +140,8 @@ pub(crate) fn is_exhausted() -> bool {
     CURRENT.with_borrow(Budget::is_exhausted)
 }
 
-/// Whether the work under a [`Budget::until`] has taken long, and should end where it can. Other work has nothing to make way for.
+/// Whether the work under a [`Budget::until`] has run long and should stop when it can. False under other budgets,
+/// which delay no other task.
 pub(crate) fn has_taken_long() -> bool {
     CURRENT.with_borrow(|budget| budget.stop.is_some() && budget.used > QUICK_BLOCKS)
 }
@@ -212,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_is_no_interruption() {
+    fn a_panic_propagates_and_lifts_the_limit() {
         let panicked = catch_unwind(|| within(0, || resume_unwind(Box::new("bug"))));
         assert!(panicked.is_err_and(|payload| payload.is::<&str>()));
         assert!(!spend(1), "the limit is lifted");

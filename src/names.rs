@@ -1,4 +1,4 @@
-//! The words from which Bellwether guesses what an author means. `docs/names.md` is generated from this table.
+//! The word lists behind all name-based heuristics. `docs/names.md` is generated from this table.
 
 use heck::ToSnakeCase;
 

@@ -1,11 +1,11 @@
-//! [`Tuning`] are the numbers that steer the search: each with its unit and where it comes from. They were chosen by hand on seeds 1 to 24
-//! of the bench `ablation`, where no other origin is given; `cargo bench --bench ablation -- sweep NAME VALUES` measures others, and reports
-//! are made on seeds 101 to 124. Bounds of memory are not among them: those stand where they bound something.
+//! [`Tuning`] holds the search parameters. Unless another source is given, the defaults are heuristics, tuned on seeds
+//! 1 to 24 of the `ablation` benchmark; reported results use seeds 101 to 124. `cargo bench --bench ablation -- sweep
+//! NAME VALUES` measures other values. Memory limits are defined beside the code that they bound.
 
-/// Declares the numbers, their defaults, and access by name.
+/// Declares the parameters, their defaults, and access by name.
 macro_rules! tuning {
     ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*) => {
-        /// The numbers that steer the search.
+        /// The search parameters.
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub struct Tuning {
             $( $(#[$doc])* pub $name: $type, )*
@@ -18,10 +18,10 @@ macro_rules! tuning {
         }
 
         impl Tuning {
-            /// The names of all numbers.
+            /// The names of all parameters.
             pub const NAMES: &[&str] = &[$( stringify!($name), )*];
 
-            /// Sets a number by its name; `false` if there is none of this name, or it cannot be this large.
+            /// Sets a parameter by name. Returns `false` if the name is unknown or the value is out of range.
             pub fn set(&mut self, name: &str, value: u64) -> bool {
                 match name {
                     $( stringify!($name) => <$type>::try_from(value).map(|value| self.$name = value).is_ok(), )*
@@ -35,155 +35,156 @@ macro_rules! tuning {
 tuning! {
     // The stages of the loop.
 
-    /// Steps of 100 in which the last transaction of an entry is mutated.
+    /// The weight of the stage that mutates the last transaction of a corpus entry.
     mutate_last_weight: u32 = 35;
-    /// Steps of 100 in which an earlier transaction of an entry is changed.
+    /// The weight of the stage that mutates an earlier transaction of a corpus entry.
     mutate_sequence_weight: u32 = 15;
-    /// Steps of 100 in which one call is made from a kept state.
+    /// The weight of the stage that makes one call from a saved state.
     call_from_state_weight: u32 = 20;
-    /// Steps of 100 in which several calls are made, each from where the last one led.
+    /// The weight of the stage that runs a random walk of several calls.
     walk_weight: u32 = 30;
     /// Mutations of the last transaction of an entry when it is picked.
     mutations_per_entry: u32 = 16;
-    /// Steps, on average, between two in which a user withdraws what they stored, once users were paid.
+    /// The mean number of steps between withdrawal attempts, once users have been paid.
     withdraw_interval: u32 = 16;
-    /// Most calls of one walk that change state.
+    /// The maximum number of state-changing calls in a walk.
     max_walk: u32 = 6;
-    /// Most calls that lead to a state from which another is made.
+    /// The sequence length at which a state is no longer extended.
     max_depth: usize = 24;
-    /// Calls back from which arguments are reused.
+    /// The number of preceding calls whose arguments are reused.
     related_calls: usize = 4;
-    /// Latest states that are preferred to start from.
+    /// The number of most recent states that are preferred as starting points.
     latest_states: usize = 24;
-    /// Steps, on average, between two tries of another deployment.
+    /// The mean number of steps between attempts at another deployment.
     redeploy_interval: u32 = 512;
-    /// Deployments with other arguments that are fuzzed side by side.
+    /// The maximum number of deployments, with different arguments, that are fuzzed side by side.
     roots: usize = 8;
-    /// Sides behind another choice that are noted of one run, where no run took them.
+    /// The maximum number of uncovered context-sensitive edges that one run adds as objectives.
     max_contexts_per_run: usize = 32;
-    /// Words that a contract stores below this are not added to the dictionary: they are everywhere anyway.
+    /// Stored values below this are too common to add to the dictionary.
     least_learned_word: u64 = 256;
 
-    /// Transactions that show no new code, after which a contract waits one round more for its next turn among others.
+    /// A contract waits one more scheduling round for every this many transactions without new coverage.
     idle_after: u64 = 256;
-    /// Rounds after which it is a contract's turn at the latest.
+    /// The cap on those rounds.
     most_rounds: u64 = 64;
-    /// A contract that falls to another machine waits this many times the rounds for its next turn. Chosen by hand.
+    /// Multiplies the wait of a contract that is assigned to another machine. A heuristic.
     elsewhere_rounds: u64 = 8;
 
-    // The share of the search.
+    // The directed search's share of all transactions.
 
-    /// Most transactions of a thousand that the search may have.
+    /// The search's maximum share of transactions, per mille.
     most_search_share: u64 = 700;
-    /// Transactions of a thousand that the search may have at first.
+    /// The search's initial share, per mille.
     first_search_share: u64 = 400;
-    /// Transactions of a thousand that the search may always have.
+    /// The search's minimum share, per mille.
     least_search_share: u64 = 150;
-    /// Thousandths by which the share grows after an objective was reached.
+    /// The increase of the share when an objective is reached, per mille.
     search_share_gain: u64 = 40;
-    /// The share shrinks by one in this many of itself after an attempt in vain.
+    /// A failed attempt reduces the share by `share / search_share_loss`.
     search_share_loss: u64 = 40;
-    /// Transactions over which the share is counted: those before count half.
+    /// The window over which the share is measured, in transactions. Both counts are halved when it is full.
     search_share_window: u64 = 20_000;
-    /// While new code is reached at least once in this many transactions, nothing is searched for.
+    /// Transactions without new coverage before the search starts.
     stale_after: u64 = 12;
 
     // Attempts of the search.
 
     /// Rounds of one attempt, each from an input that came closer.
     attempt_rounds: usize = 3;
-    /// Transactions that a later attempt may cost, with all that it asks for and computes.
+    /// The maximum budget of an attempt, in transactions, including its nested searches and computation.
     attempt_budget: u64 = 640;
-    /// Transactions that a first attempt may cost.
+    /// The budget of a first attempt, in transactions. It doubles with each retry.
     first_attempt_budget: u64 = 160;
-    /// Attempts of an objective that fit polynomials, which are the same from every input.
+    /// The number of initial attempts per objective that fit polynomials. The fit is the same from every input.
     fitting_attempts: u32 = 4;
-    /// Attempts of an objective that predict; later ones do every second time.
+    /// The number of initial attempts per objective that use input prediction. Later ones use it half the time.
     predicting_attempts: u32 = 4;
-    /// Words that are put in place of others in one attempt.
+    /// How often per attempt an argument is replaced by another argument of the same type.
     repeated_words: usize = 6;
-    /// How many states deep states may be asked for.
+    /// The maximum nesting of searches for a required storage value.
     storage_depth: u32 = 3;
-    /// Kept states that are tried before an attempt goes on from one.
+    /// The number of saved states that an attempt tries as other starting points.
     elsewhere_states: usize = 4;
-    /// Slots of one run that are looked at.
+    /// The maximum number of storage slots examined per run.
     looked_slots: usize = 16;
-    /// An objective behind more branches than this is not searched for: each would have to be kept.
+    /// The longest branch prefix that the search accepts, since it must preserve every branch in it.
     max_prefix: usize = 1_024;
-    /// Sides before a branch by which the times that a run came to it are told apart.
+    /// The number of preceding edges that distinguish a run's visits to one branch.
     edge_context: usize = 3;
-    /// Words of a transaction that are probed in one round.
+    /// The maximum number of a transaction's input words probed per round.
     probed_words: usize = 24;
-    /// Attempts that move a word by one; later ones move it farther.
+    /// The number of initial attempts that probe with a step of 1. Later ones take larger steps.
     unit_probes: u32 = 2;
-    /// Words of earlier transactions that are probed in one round.
+    /// The maximum number of input words of earlier transactions probed per round.
     probed_earlier_words: usize = 12;
-    /// Words of a setup that are probed in one attempt.
+    /// The maximum number of setup arguments probed per attempt.
     probed_setup_words: usize = 16;
-    /// Later attempts of an objective that probe words of the setup: each of them runs the setup again.
+    /// The number of retries per objective that probe setup arguments, which reruns the setup.
     setup_attempts: u32 = 2;
-    /// Other worlds that are compared before words of the setup are probed.
+    /// The number of other deployments compared before setup arguments are probed.
     compared_roots: usize = 4;
-    /// Transactions back whose words are probed.
+    /// The number of preceding transactions whose inputs are probed.
     probed_earlier_calls: usize = 4;
-    /// Solutions of one model that are run.
+    /// The number of solutions of one model that are executed.
     solutions: usize = 3;
     /// Steps of the secant method on one word.
     secant_steps: usize = 6;
-    /// Words on whose curve an equality is looked for.
+    /// The number of input words for which a curve is fitted to solve an equality.
     fitted_words: usize = 3;
-    /// Transactions, each of another function, that are kept for one slot.
+    /// The number of transactions kept as writers of a slot, one per function.
     writers_per_slot: usize = 4;
-    /// Calls of a writer that brings a slot closer each time.
+    /// The maximum repeats of a writer that keeps moving a slot towards its target value.
     writer_repeats: usize = 16;
 
     // The queue of objectives.
 
     /// Closest entries kept for one objective (sFuzz §3.2 keeps one).
     closest_entries: usize = 2;
-    /// Latest entries kept for one objective, for other ways there.
+    /// The most recent entries kept per objective, for alternative paths.
     latest_entries: usize = 2;
-    /// Transactions that an objective waits after its first attempt in vain; each time a quarter more.
+    /// An objective's back-off after its first failed attempt, in transactions. Each failure adds a quarter.
     objective_wait: u64 = 64;
-    /// Most transactions that an objective waits.
+    /// The maximum back-off, in transactions.
     max_objective_wait: u64 = 1 << 30;
     /// A failed attempt raises the rank by one per this many transactions.
     costly_attempt: u64 = 128;
-    /// Rank of a branch that the compiler made, as if it had been tried so often.
+    /// The rank penalty of a compiler-generated branch, in failed attempts.
     generated_code_rank: u32 = 3;
-    /// Rank of a side behind another choice: sides that no run took come first.
+    /// The rank penalty of a context-sensitive edge, so that uncovered edges come first.
     context_rank: u32 = 2;
-    /// Rank of an objective that falls to another machine, as if it had been tried so often.
+    /// The rank penalty of an objective that is assigned to another machine, in failed attempts.
     elsewhere_rank: u32 = 2;
     /// Objectives within this many CFG blocks of a target count as near it.
     near_target: u32 = 8;
 
     // The corpus of a fuzzer.
 
-    /// Paths kept of one set of edges, the shortest: loops must not fill the corpus.
+    /// The number of shortest paths kept per edge set, so that loops cannot fill the corpus.
     paths_per_edges: usize = 4;
-    /// Entries beyond which only those that reach new code are kept.
+    /// The corpus size beyond which only entries with new coverage are kept.
     max_entries: usize = 4_096;
-    /// States that are kept to start from.
+    /// The maximum number of saved states.
     max_states: usize = 512;
-    /// New extremes of one slot that make a state worth keeping: a counter would go on for ever.
+    /// How often a new minimum or maximum of a slot saves a state. Without a limit, a counter would do so forever.
     max_extremes: u8 = 8;
 
     // Targets.
 
     /// After this many entries without energy in a row, the last one is mutated once.
     skipped_entries: usize = 64;
-    /// Entries that are looked ahead of as soon as they are picked.
+    /// The initial budget of lookahead analyses, each run when an entry is picked.
     first_looks: u64 = 128;
-    /// Transactions for each further look: one at a path through a large contract takes as long as ten runs of it.
+    /// Transactions per additional lookahead analysis. On a large contract, one costs as much as ten executions.
     look_interval: u64 = 512;
-    /// Transactions after which the targets of a first build are proved unreachable: most are reached by then.
+    /// Transactions before a first build tries to prove its targets unreachable. Most are reached by then.
     late_proofs: u64 = 20_000;
 }
 
 impl Tuning {
-    /// The same for test contracts, whose handlers are written to be called many times in a row with any numbers: longer walks and
-    /// sequences, and fewer mutations of one call. The longest sequence was chosen on seeds 1 to 16 of the bench `invariants`.
+    /// The tuning for test contracts, whose handlers are written for long sequences with arbitrary arguments: longer
+    /// walks and sequences, and fewer mutations per call. `max_depth` was tuned on seeds 1 to 16 of the `invariants`
+    /// benchmark.
     #[must_use]
     pub fn of_tests(&self) -> Self {
         Self { mutations_per_entry: 4, walk_weight: 60, max_walk: 32, max_depth: 48, ..self.clone() }
@@ -195,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_number_is_set_by_its_name() {
+    fn each_parameter_can_be_set_by_name() {
         for name in Tuning::NAMES {
             let mut tuning = Tuning::default();
             assert!(tuning.set(name, 5) && tuning != Tuning::default(), "{name}");

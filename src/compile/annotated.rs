@@ -149,7 +149,7 @@ fn describe(error: &Error) -> String {
 
 /// Moves source maps from rewritten files to the originals.
 struct SourceMaps<'a> {
-    /// By the compiler's number of a file.
+    /// By solc's source id.
     rewritten: BTreeMap<u32, &'a Rewritten>,
     annotations: BTreeMap<AnnotationId, (u32, Span)>,
     numbers: BTreeMap<u32, SourceId>,

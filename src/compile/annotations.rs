@@ -1,4 +1,5 @@
-//! The [`Annotations`] of a build: where each stands, whether it compiled, and how the EVM enters those of whole contracts.
+//! The [`Annotations`] of a build: their locations, their compile results, and the entry points of contract-level
+//! annotations.
 
 use super::{
     annotated::ENTRIES,

@@ -1,5 +1,5 @@
-//! Makes a [`Build`] of compiled files: sources and contracts get their numbers here. The output of a file is read once, and
-//! again only if it, or the number of a source that its code comes from, changed.
+//! Assembles compiled files into a [`Build`], and assigns source and contract ids. A file's output is parsed again only
+//! if it changed, or the id of a source in its source maps did.
 
 use super::{
     annotations::Annotations,
@@ -40,7 +40,7 @@ pub(super) struct Assembler {
     pinned: Pinned,
 }
 
-/// The contracts of a file, read with certain numbers of sources.
+/// The parsed contracts of a file, with the source ids that they were parsed for.
 #[derive(Debug)]
 struct ReadFile {
     source: SourceId,

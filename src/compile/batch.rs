@@ -1,6 +1,5 @@
-//! A [`Batch`] compiles the files that share a compiler and its settings. If there are errors, it finds the files that cause
-//! them by compiling files apart from each other, and compiles all others. The result for a file is remembered by its content,
-//! so that the search is not repeated while nothing changes.
+//! A [`Batch`] compiles the files that share a compiler and its settings. On errors it bisects the files to isolate the
+//! cause, and compiles the rest. Failures are cached by content, so the bisection is not repeated for unchanged files.
 
 use super::{
     annotated,
@@ -29,15 +28,14 @@ use std::{
     time::Instant,
 };
 
-/// Files whose output is requested at once, at most; chosen by hand. One answer for thousands of files takes gigabytes in the
-/// compiler and here.
+/// The most files per solc request. A heuristic: the output for thousands of files takes gigabytes, in solc and here.
 const FILES_AT_ONCE: usize = 256;
-/// The same through the IR, by which each contract takes seconds, and is compiled again for each other one that creates it. What was
-/// answered is kept if the next answer does not come. Chosen by hand.
+/// The same with via-IR, where each contract takes seconds and is compiled again for each contract that creates it. If
+/// a request fails, the output of earlier ones is kept. A heuristic.
 const FILES_AT_ONCE_THROUGH_IR: usize = 8;
 /// The same for tests: each creates most of a project's contracts.
 const TESTS_AT_ONCE_THROUGH_IR: usize = 1;
-/// Compilations of parts of a batch to find the files that cause an error, at most; chosen by hand.
+/// The most compilations spent on isolating errors. A heuristic.
 const MAX_ATTEMPTS: usize = 512;
 
 /// Errors by the key of the file that they keep from compiling.
@@ -76,7 +74,7 @@ pub(super) struct Output {
     pub(super) key: String,
     pub(super) file: Arc<CompiledFile>,
     pub(super) evm_version: EvmVersion,
-    /// Whether its contracts were compiled because the file was asked for, and not only because another file needs it.
+    /// Whether the file was requested, rather than only needed by another.
     pub(super) asked_for: bool,
 }
 
@@ -85,16 +83,16 @@ pub(super) struct Output {
 pub(super) struct BatchOutcome {
     /// The compiled files, imports included.
     pub(super) compiled: BTreeMap<FileId, Output>,
-    /// The files that were asked for and do not compile.
+    /// The requested files that do not compile.
     pub(super) failed: BTreeMap<FileId, Arc<[Message]>>,
-    /// The files that were only looked up and not found, with their keys.
+    /// The cache misses of a lookup, with their keys.
     pub(super) uncached: BTreeMap<FileId, String>,
-    /// Why the compiler gave no answer for the rest.
+    /// The solc failure that left the remaining files uncompiled.
     pub(super) unanswered: Option<SolcError>,
 }
 
 impl BatchOutcome {
-    /// Whether a file was asked for, and compiled.
+    /// Whether a file was requested and compiled.
     pub(super) fn has_code(&self, id: FileId) -> bool {
         self.compiled.get(&id).is_some_and(|output| output.asked_for)
     }
@@ -116,7 +114,7 @@ pub(super) struct Batch<'a> {
     stem: [String; 2],
     /// Libraries that are linked. They need code, even if they belong to a dependency.
     libraries: BTreeSet<FileId>,
-    /// Files that are known to compile when nothing imports them.
+    /// Files that are known to compile on their own.
     sound: BTreeSet<FileId>,
     compiled: Vec<FileId>,
     failed: BTreeMap<FileId, Arc<[Message]>>,
@@ -171,7 +169,7 @@ impl<'a> Batch<'a> {
         Self { inlining: Some(inlining), is_cancelled, ..self }
     }
 
-    /// What is known of these files without running solc. The project's own imports are left to their own batches.
+    /// Looks these files up in the cache without running solc. The project's own imports are left to their own batches.
     pub(super) fn look_up(mut self, files: Vec<FileId>) -> BatchOutcome {
         let mut uncached = BTreeMap::new();
         for id in files {
@@ -186,7 +184,7 @@ impl<'a> Batch<'a> {
         BatchOutcome { uncached, ..self.finish() }
     }
 
-    /// Whether the cache has the code of a file, and what it needs of dependencies.
+    /// Whether the cache has a file's bytecode and the output that it needs from dependencies.
     fn is_cached(&mut self, id: FileId) -> bool {
         let graph = self.graph;
         let Some((_, file)) = self.find(id, true) else { return false };
@@ -197,7 +195,7 @@ impl<'a> Batch<'a> {
         }) && graph.closures.of_id(id).ones().filter(is_dependency).all(|id| self.find(id, false).is_some())
     }
 
-    /// Compiles these files. If the compiler gives no answer, those are compiled that it had answered for before.
+    /// Compiles these files. If solc crashes or times out, the files compiled so far are kept.
     pub(super) fn run(mut self, files: Vec<FileId>) -> BatchOutcome {
         let unanswered = self.solve(files.clone()).err();
         if unanswered.is_some() {
@@ -228,7 +226,7 @@ impl<'a> Batch<'a> {
             let errors: Arc<[Message]> = [Message::without_place(self.project, message.to_owned())].into();
             for id in open {
                 if self.inlining.is_some() {
-                    // The background would be given the same files again and again.
+                    // Cache the failure, or the background thread would retry these files forever.
                     self.remember(id, errors.clone());
                 } else {
                     self.failed.insert(id, errors.clone());
@@ -249,7 +247,7 @@ impl<'a> Batch<'a> {
         let takes_in_any = |of: &BTreeSet<FileId>, id: &FileId| of.iter().any(|at| self.graph.takes_in(*id, *at));
         let (suspects, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|id| takes_in_any(&placed, id));
         if suspects.is_empty() {
-            // An error without a place.
+            // An error without a location.
             return self.halve(others);
         }
         let broken = self.broken_by_themselves(&placed, &suspects)?;
@@ -362,7 +360,7 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Files whose output is requested at once, in order. Through the IR tests come last: they take longest.
+    /// Splits files into solc requests. With via-IR, tests come last because they take longest.
     fn parts(&self, missing: Vec<(FileId, bool)>) -> Vec<Vec<(FileId, bool)>> {
         let split = |files: Vec<(FileId, bool)>, at_once: usize| -> Vec<_> {
             files.chunks(at_once).map(<[_]>::to_vec).collect()
@@ -390,7 +388,7 @@ impl<'a> Batch<'a> {
         let mut input = standard_json::input(graph, &self.settings, &request);
         let inputs: BTreeMap<_, _> =
             wanted.iter().filter_map(|(id, code)| Some((*id, self.inputs(*id, *code)?))).collect();
-        // solc compiles them anyway, and their code shows where the tests hold them.
+        // solc compiles linked contracts anyway, and their bytecode is needed to locate them in the tests.
         let linked = inputs.values().flat_map(|inputs| &inputs.linked).map(|(id, contract)| (name(*id), contract));
         let extra: BTreeSet<_> = linked.filter(|(file, _)| !request.with_code.contains(file)).collect();
         for (file, contract) in &extra {
@@ -521,7 +519,7 @@ impl<'a> Batch<'a> {
     }
 }
 
-/// The compiler's numbers of its sources, by name.
+/// solc's source ids, by name.
 fn source_ids(output: &Value) -> HashMap<String, u32> {
     let sources = output.get("sources").and_then(Value::as_object).into_iter().flatten();
     sources.filter_map(|(name, source)| Some((name.clone(), source.get("id")?.as_u64()? as u32))).collect()

@@ -45,7 +45,7 @@ pub struct Build {
     pub failed: BTreeSet<String>,
     /// The reasons for which files are not part of it, one line for each.
     pub left_out: Vec<LeftOut>,
-    /// Sentences on what was done otherwise than configured, such as the use of another compiler where the first one failed.
+    /// Notes on deviations from the configuration, such as a fallback to another compiler.
     pub notes: Vec<String>,
     /// Those of `failed` that only wait for a compiler, by the version that is being fetched for them.
     pub pending: BTreeMap<Version, BTreeSet<String>>,
@@ -95,7 +95,7 @@ impl Build {
 
     /// The id of the source at this absolute path.
     pub fn source_at(&self, path: &Path) -> Option<SourceId> {
-        // Sorted by name; where a name is another one than the path below the root, all are looked at.
+        // Sources are sorted by name. Fall back to a scan if the name is not the path relative to the root.
         let name = path.strip_prefix(&self.root).ok().and_then(Path::to_str);
         let found = name.and_then(|name| self.sources.binary_search_by(|source| source.name.as_str().cmp(name)).ok());
         let found = found.filter(|at| self.sources[*at].path == path);
@@ -109,7 +109,7 @@ impl Build {
         self.contracts[first..].iter().take_while(move |contract| contract.source == source)
     }
 
-    /// Of each source, whether it is this one, or imports it, directly or not.
+    /// For each source, whether it is `source` or imports it transitively.
     pub fn dependents_of(&self, source: SourceId) -> Vec<bool> {
         let mut importers = vec![Vec::new(); self.sources.len()];
         for (importer, at) in self.sources.iter().zip((0..).map(SourceId)) {
@@ -199,7 +199,7 @@ pub struct Contract {
     pub name: String,
     /// The source that defines it.
     pub source: SourceId,
-    /// Where its definition stands in that source.
+    /// The span of its definition.
     pub span: Span,
     /// Contract, abstract, interface or library.
     pub kind: ContractKind,
@@ -227,18 +227,18 @@ impl Contract {
         self.kind == ContractKind::Contract && !self.creation.code.is_empty()
     }
 
-    /// Whether its code was made through the compiler's intermediate representation.
+    /// Whether it was compiled via-IR.
     pub fn is_through_ir(&self) -> bool {
         self.settings.contains("\"viaIR\":true")
     }
 }
 
-/// Code with what is needed to link it and to find its way back to the source.
+/// Bytecode with its link references and source map.
 #[derive(Debug, Clone, Default)]
 pub struct Bytecode {
     /// The bytes; zeros where a library's address goes.
     pub code: Bytes,
-    /// Places of library addresses.
+    /// The link references.
     pub links: Vec<Link>,
     /// One element for each instruction, in order.
     pub map: Vec<SourceElement>,
@@ -262,7 +262,7 @@ impl Bytecode {
     }
 }
 
-/// Where a library's address goes.
+/// The position of a library's address in bytecode.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
     /// The source name of the library.
@@ -273,7 +273,7 @@ pub struct Link {
     pub offset: usize,
 }
 
-/// How an instruction takes part in calls between functions of one contract.
+/// The jump type of a source map element, which marks internal calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Jump {
     /// Enters a function.
@@ -291,43 +291,43 @@ pub struct SourceElement {
     pub source: Option<SourceId>,
     /// Byte range in it.
     pub span: Span,
-    /// Its part in calls.
+    /// Its jump type.
     pub jump: Jump,
 }
 
-/// How bad a diagnostic is.
+/// The severity of a diagnostic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub enum Severity {
-    /// No code comes out.
+    /// Compilation fails.
     Error,
-    /// Worth a look.
+    /// A warning, which does not stop compilation.
     Warning,
     /// For information.
     Info,
 }
 
-/// A message of a compiler, or of the search for one, about a file.
+/// A message about a file, from solc or from the compiler lookup.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Diagnostic {
     /// Absolute path of the file, or the root where no file can be named.
     pub file: PathBuf,
     /// Byte range, where known.
     pub span: Option<Span>,
-    /// How bad.
+    /// The severity.
     pub severity: Severity,
     /// The compiler's code, such as `2314`.
     pub code: Option<String>,
-    /// In words.
+    /// The message.
     pub message: String,
 }
 
-/// A reason for which files are not part of a build, told once however many files it concerns.
+/// A reason why files are missing from a build, reported once for all affected files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeftOut {
-    /// Absolute path of the file in which it shows first.
+    /// The absolute path of the first file with the problem.
     pub file: PathBuf,
-    /// Where in it, if that is known.
+    /// The location in that file, if known.
     pub span: Option<Span>,
-    /// The problem, the number of files that wait for it, and what to do, in one line.
+    /// One line with the problem, the number of blocked files, and the fix.
     pub message: String,
 }

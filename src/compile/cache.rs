@@ -16,15 +16,15 @@ use std::{
 
 /// The version of the format. Raised whenever the content of a [`CompiledFile`] or its syntax tree changes.
 const FORMAT_VERSION: &str = "32";
-/// Bytes of compiled files that are kept on disk for one project, at most; chosen by hand.
+/// The disk space for one project's compiled files. A heuristic.
 const MAX_BYTES: u64 = 256 << 20;
 
-/// Compiled files in memory and, where it can be written, on disk:
+/// Compiled files in memory and, if it is writable, on disk:
 ///
 /// ```text
 /// <project>/build/
-///   4/            the shape of what is kept: another version of ours may keep something else beside it
-///     <key>.json  a line with the hash of all that follows, then one CompiledFile
+///   4/            the format version; other Bellwether versions have their own folders
+///     <key>.json  a checksum line, then one CompiledFile
 /// ```
 #[derive(Debug, Clone)]
 pub(super) struct Cache {
@@ -71,7 +71,7 @@ impl Cache {
                 return None;
             }
         };
-        // A file that is used counts as young. If its time cannot be set, it is removed earlier and compiled again.
+        // Mark the entry as recently used. If that fails, it is only evicted sooner.
         let _ = std::fs::File::options().append(true).open(&path).and_then(|file| file.set_modified(SystemTime::now()));
         match unseal(&text) {
             Ok(file) => {
@@ -110,8 +110,8 @@ impl Cache {
         std::mem::take(&mut self.used)
     }
 
-    /// Drops files under other keys from memory. On disk they stay while they are not too old and there is room, for the case
-    /// that an edit is undone.
+    /// Drops all other entries from memory. They stay on disk within the age and size limits, in case an edit is
+    /// undone.
     pub(super) fn retain(&mut self, keys: &BTreeSet<String>) {
         self.files.retain(|key, _| keys.contains(key));
         if !std::mem::replace(&mut self.tidy, true) {
@@ -119,7 +119,7 @@ impl Cache {
             prune(&self.folder, keys, now, MAX_BYTES);
             for older in forgotten::older_formats(&self.project.join("build"), FORMAT_VERSION) {
                 prune(&older, &BTreeSet::new(), now, 0);
-                // Fails while something younger is left.
+                // Fails while recent files remain.
                 let _ = std::fs::remove_dir(older);
             }
             if let Some(projects) = self.project.parent() {
@@ -133,7 +133,7 @@ impl Cache {
     }
 }
 
-/// A text with its hash in front: a lost bit, or an edit of the file, must not change what is fuzzed.
+/// Prepends a checksum, so that a corrupted or edited entry is never fuzzed.
 fn seal(text: &str) -> String {
     format!("{}\n{text}", hash([text]))
 }
@@ -151,7 +151,7 @@ fn unseal(text: &str) -> Result<CompiledFile, String> {
 /// a file that another one still needs is only compiled again, and a file that cannot be removed stays.
 fn prune(folder: &Path, keys: &BTreeSet<String>, now: SystemTime, most: u64) {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    // Unfinished files of a process that was killed are among them: they are nobody's, and go with age like the rest.
+    // Temporary files of killed processes are included, and age out like the rest.
     let kept = entries.filter_map(|entry| {
         let facts = entry.metadata().ok().filter(std::fs::Metadata::is_file)?;
         Some(StoredFile { path: entry.path(), bytes: facts.len(), used: facts.modified().ok()? })
@@ -164,7 +164,7 @@ fn prune(folder: &Path, keys: &BTreeSet<String>, now: SystemTime, most: u64) {
     }
 }
 
-/// A hash over parts, in which no two lists of parts look alike.
+/// Hashes a list of strings. Each is length-prefixed, so the encoding is unambiguous.
 pub(crate) fn hash<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
     let mut bytes = Vec::new();
     for part in parts {
@@ -174,13 +174,13 @@ pub(crate) fn hash<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
     keccak256(bytes).to_string().trim_start_matches("0x").get(..32).unwrap_or_default().to_owned()
 }
 
-/// The folder of a project in the cache: its name, for people, and a hash of its path.
+/// The folder of a project in the cache: its name and a hash of its path.
 pub fn project_folder(cache: &Path, root: &Path) -> PathBuf {
     let name = root.file_name().map_or_else(|| "root".into(), |name| name.to_string_lossy().into_owned());
     cache.join("projects").join(tagged(&name, [root.to_string_lossy().as_ref()]))
 }
 
-/// The name of a folder of ours: one for people, and the beginning of a hash over parts, which tells apart what is called the same.
+/// A unique folder name: a readable `name` and a short hash of `parts`.
 pub(crate) fn tagged<'a>(name: &str, parts: impl IntoIterator<Item = &'a str>) -> String {
     format!("{name}-{}", hash(parts).get(..12).unwrap_or_default())
 }
@@ -192,12 +192,12 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn parts_cannot_run_into_each_other() {
+    fn the_hash_depends_on_part_boundaries() {
         assert_ne!(hash(["ab", "c"]), hash(["a", "bc"]));
     }
 
     #[test]
-    fn what_is_old_or_too_much_goes_and_what_is_needed_or_new_stays() {
+    fn pruning_evicts_by_age_and_size_but_keeps_needed_and_new_files() {
         let folder = tempfile::tempdir().unwrap();
         let now = SystemTime::now();
         let hours = |count: u32| Duration::from_secs(60 * 60) * count;
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_older_version_kept_goes_once_it_is_not_used_any_more() {
+    fn older_formats_are_evicted_once_unused() {
         let folder = tempfile::tempdir().unwrap();
         let project = folder.path().join("vault-001122334455");
         let old = project.join("build/2");

@@ -1,4 +1,4 @@
-//! Writes files of the cache atomically, and removes what killed processes left half-written.
+//! Writes cache files atomically, and removes the temporary files of killed processes.
 
 use std::{path::Path, time::Duration};
 
@@ -6,11 +6,10 @@ use std::{path::Path, time::Duration};
 pub(super) const STAGED: &str = "install-";
 /// The prefix of files that an interrupted write leaves behind.
 const HALF_WRITTEN: &str = ".tmp";
-/// The age from which a half-written file is abandoned; chosen by hand.
+/// The age at which a temporary file counts as abandoned. A heuristic.
 const ABANDONED: Duration = Duration::from_secs(60 * 60);
 
-/// Removes half-written files from a folder of ours, left by processes that were killed. Younger ones may still be in the
-/// making.
+/// Removes abandoned temporary files from a cache folder. Recent ones may still be in use.
 pub(crate) fn sweep(folder: &Path) {
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
         let name = entry.file_name();
@@ -43,7 +42,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn what_killed_processes_left_half_written_goes_and_what_is_being_written_stays() {
+    fn only_abandoned_temporary_files_are_removed() {
         let folder = tempfile::tempdir().unwrap();
         let long_ago = std::time::SystemTime::now() - std::time::Duration::from_secs(24 * 60 * 60);
         for (name, modified) in [

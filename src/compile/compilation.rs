@@ -1,5 +1,5 @@
-//! A [`Compilation`] is the state of one build in the making: which files are still pending, with which compilers to try,
-//! and what came of the others.
+//! A [`Compilation`] is the state of a build in progress: the pending files with their candidate compilers, and the
+//! results so far.
 
 use super::{
     batch::Output, closures::FileId, graph::Graph, inlining::Inlining, left_out::Reasons, message::Message,
@@ -13,7 +13,7 @@ use std::{
     sync::Arc,
 };
 
-/// A file of the project's own for which a compiler is still looked for.
+/// A project file that is not compiled yet.
 #[derive(Clone)]
 pub(super) struct PendingFile {
     pub(super) id: FileId,
@@ -57,7 +57,7 @@ pub(super) struct Compilation<'a> {
     /// The names of the files whose fast build failed with "stack too deep".
     pub(super) too_deep: BTreeSet<String>,
     pub(super) compiled: BTreeMap<FileId, Output>,
-    /// Files that were compiled otherwise than configured, by how.
+    /// Deviations from the configuration, each with the affected files.
     pub(super) notes: BTreeMap<String, BTreeSet<FileId>>,
     /// The files that wait for a compiler that is being fetched.
     pub(super) pending: BTreeMap<Version, BTreeSet<String>>,
@@ -96,7 +96,7 @@ impl Uncached {
 }
 
 impl PendingFile {
-    /// The next attempt after a compiler refused the file; or, if there is none, the errors of the first.
+    /// The next attempt after the file failed to compile, or the first attempt's errors if none is left.
     pub(super) fn after(
         mut self,
         project: &Project,

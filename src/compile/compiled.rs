@@ -1,5 +1,5 @@
-//! A [`CompiledFile`] is the compiler's output for one source, as it is kept from one build to the next. It refers to other
-//! sources by name, since the compiler's numbers for them change.
+//! A [`CompiledFile`] is solc's cached output for one source. It refers to other sources by name, since source ids
+//! change between compilations.
 
 use super::build::Diagnostic;
 use crate::{
@@ -24,7 +24,7 @@ pub(super) struct CompiledFile {
     pub(super) ast: Arc<Ast>,
     /// The compiler's output for each contract, if code was asked for.
     pub(super) contracts: BTreeMap<String, Value>,
-    /// Where its code holds contracts that it is linked to.
+    /// The linked contracts embedded in its bytecode.
     #[serde(default)]
     pub(super) embeddings: Vec<Embedding>,
     /// The annotations that it declares or applies.

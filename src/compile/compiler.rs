@@ -28,7 +28,7 @@ use std::{
     sync::Arc,
 };
 
-/// What tells a build from others: what its files were compiled from, and how its tests are run.
+/// Hashes a build's compiler inputs and test settings.
 fn build_id(project: &Project, trusted: bool, keys: &BTreeSet<String>) -> String {
     let configured =
         format!("{:?} {:?} {}", project.test_config, project.properties, project.tool_fingerprint(trusted));
@@ -110,17 +110,16 @@ impl Compiler {
         self.build_graph(project, &graph, BTreeSet::new())
     }
 
-    /// The same without the tests that a change concerns, unless nothing but tests changed since the last whole build: many of them may
-    /// take long, and whoever changed a contract waits for that. [`Build::later`] has their names; they keep their last good code until
-    /// [`build`](Self::build) compiles them.
+    /// Like [`build`](Self::build), but defers the affected tests, so that an edited contract does not wait for them.
+    /// Nothing is deferred if only tests changed since the last full build. [`Build::later`] lists the deferred tests,
+    /// which keep their last good code until the next full build.
     pub fn build_before_tests(&mut self, project: &Project) -> Build {
         let graph = self.graph(project);
         let later = self.last.outdated_tests(project, &graph);
         self.build_graph(project, &graph, later)
     }
 
-    /// Compiles these of the project's own files, by their paths, with these texts in place of what is on disk, such as those of a
-    /// commit. What they import and is not among them is read as it is.
+    /// Compiles these project files from `texts`, such as those of a commit. Other imports are read from disk.
     pub fn build_texts(&mut self, project: &Project, texts: &BTreeMap<PathBuf, Arc<str>>) -> Build {
         self.build_overlaid(project, texts.keys().cloned().collect(), texts)
     }
@@ -326,7 +325,7 @@ impl Compiler {
         again
     }
 
-    /// The next compiler to try for a file. If the release that it should have cannot be had, an installed one that fits is
+    /// The next compiler to try for a file. If the preferred release is unavailable, a compatible installed one is
     /// used.
     fn next_compiler(
         &self,

@@ -1,6 +1,5 @@
-//! [`Fetches`] downloads compilers, each on a thread of its own, and remembers those that could not be downloaded lately.
-//! Nobody has to wait: a caller learns that a download is under way, and a listener is called when it ends. Which compiler is
-//! needed is decided elsewhere.
+//! [`Fetches`] downloads compilers, one thread each, and remembers recent failures. Callers need not block: a listener
+//! is called when a download ends. The compiler is chosen elsewhere.
 
 use super::{
     cache_files::STAGED,
@@ -18,8 +17,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// npm's retries of a request, and its timeout for one in milliseconds; chosen by hand. With its defaults it would try for over
-/// five minutes.
+/// npm's retries and request timeout in milliseconds. Heuristic. With its defaults npm would try for over five minutes.
 const NPM_LIMITS: [&str; 2] = ["--fetch-retries=1", "--fetch-timeout=30000"];
 
 /// How long a build waits for each source of the list of releases. Heuristic.
@@ -36,7 +34,7 @@ type FetchKey = (PathBuf, Version);
 pub(super) enum Fetch {
     /// It is under way.
     Running,
-    /// It failed not long ago: each way that was tried, with why.
+    /// It failed recently, with the error of each attempt.
     Failed(Vec<String>),
 }
 
@@ -65,8 +63,8 @@ impl Fetches {
         Self { shared: Arc::new(Shared { state, changed, refetch, listener }) }
     }
 
-    /// Fetches a compiler by `fetch`, unless that is under way or failed lately. `fetch` returns each way that it tried if none
-    /// works.
+    /// Starts `fetch`, unless that download is running or failed recently. On failure, `fetch` returns the error of
+    /// each attempt.
     pub(super) fn order(
         &self,
         wanted: FetchKey,
@@ -88,7 +86,7 @@ impl Fetches {
         let work = move || running.end(fetch());
         match std::thread::Builder::new().name("fetch".to_owned()).spawn(work) {
             Ok(_) => Fetch::Running,
-            // The work was dropped, and has ended by that.
+            // Dropping the closure has released its guard.
             Err(error) => Fetch::Failed(vec![format!("cannot start the thread that fetches it: {error}")]),
         }
     }
@@ -117,7 +115,7 @@ impl Shared {
     }
 }
 
-/// A fetch that is under way, until this is dropped.
+/// Marks a download as running until it is dropped.
 struct FetchGuard {
     shared: Arc<Shared>,
     wanted: FetchKey,
@@ -160,7 +158,7 @@ pub(super) fn releases_by_svm() -> Option<Vec<Version>> {
     ask_svm(LIST_LIMIT, svm::blocking_all_versions).ok()
 }
 
-/// svm panics on odd answers and has a time limit of ten minutes: on a thread of its own neither hurts.
+/// Runs svm on its own thread, since it panics on unexpected responses and has a ten-minute timeout.
 fn ask_svm<T: Send + 'static>(
     limit: Duration,
     ask: impl FnOnce() -> Result<T, svm::SvmError> + Send + 'static,
@@ -265,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn all_run_at_once_and_who_waits_hears_of_failures() {
+    fn downloads_run_concurrently_and_failures_are_remembered() {
         let fetches = Fetches::new(Duration::from_secs(300), None);
         // Each waits for the other.
         let barrier = Arc::new(std::sync::Barrier::new(2));
@@ -283,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_twice_is_told_that_it_is_under_way_and_hears_when_it_ends_even_by_a_panic() {
+    fn a_download_starts_once_and_notifies_even_on_panic() {
         let (done, heard) = mpsc::channel();
         let done = Mutex::new(done);
         let listener = Box::new(move || done.lock().unwrap().send(()).unwrap());

@@ -1,21 +1,21 @@
-//! Cleans the cache folder: removes files that were not used for long or that there is no room for, compiled files in older
-//! formats, and everything of projects that were not opened for long. A user may have named a folder with files of their own,
-//! so only files of our names in folders of our names are removed, and empty folders.
+//! Cache eviction: stale and surplus files, older formats, and projects that have not been opened for long. The user
+//! may keep other files in the cache folder, so only files that match the cache's naming scheme, and empty folders, are
+//! removed.
 
 use std::{
     path::{Path, PathBuf},
     time::{Duration, SystemTime},
 };
 
-/// Levels of folders between a project's folder and a file of ours, at most, as in `archive/1/Vault-3f2a9c01d4e5/corpus/`.
+/// The maximum depth of a cache file below a project's folder, as in `archive/1/Vault-3f2a9c01d4e5/corpus/`.
 const MAX_FOLDER_DEPTH: usize = 4;
 
 /// The file in which the language server keeps the behaviour that the user accepted.
 const ACCEPTED: &str = "accepted-1.json";
 
-/// Files that were not used for this long are removed; chosen by hand.
+/// Files unused for this long are removed. A heuristic.
 const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
-/// Younger files are kept: another server may have just written them, and still use them. Chosen by hand.
+/// Newer files are kept, since another server may be using them. A heuristic.
 pub(super) const MIN_AGE: Duration = Duration::from_secs(60 * 60);
 
 /// A stored file.
@@ -46,7 +46,7 @@ pub(crate) fn surplus(
     files.into_iter().filter(|file| goes(file)).map(|file| file.path).collect()
 }
 
-/// Removes everything of projects of which nothing was used for long, except `own`.
+/// Removes the caches of projects whose files are all stale, except `own`.
 pub(super) fn remove_projects(projects: &Path, own: &Path, now: SystemTime) {
     let is_old = |path: &PathBuf| {
         let modified = path.metadata().and_then(|it| it.modified());
@@ -73,7 +73,7 @@ pub(super) fn older_formats(build: &Path, shape: &str) -> impl Iterator<Item = P
     folders(build).filter(move |folder| number(folder).is_some_and(|number| number < own))
 }
 
-/// Files of ours, and the folders around them, the innermost first.
+/// Cache files and their folders, innermost first.
 #[derive(Default)]
 struct Listing {
     files: Vec<PathBuf>,
@@ -97,7 +97,7 @@ impl Listing {
                 tracing::debug!(path = %file.display(), %error, "an old file stays");
             }
         }
-        // Fails where there is something else.
+        // Fails if the folder has other files.
         self.folders.iter().for_each(|folder| drop(std::fs::remove_dir(folder)));
     }
 }
@@ -121,7 +121,7 @@ fn is_project(folder: &Path) -> bool {
     name(folder).rsplit_once('-').is_some_and(|(_, tag)| tag.len() == 12 && is_hex(tag))
 }
 
-/// `<hash>.json`, or one that was never finished.
+/// `<hash>.json`, or a temporary file.
 fn is_ours(file: &Path) -> bool {
     let name = name(file);
     name.strip_suffix(".json").is_some_and(|key| key.len() == 32 && is_hex(key)) || name.starts_with(".tmp")
@@ -140,7 +140,7 @@ mod tests {
     const HASH: &str = "00112233445566778899aabbccddeeff";
 
     #[test]
-    fn projects_that_nobody_opens_go_and_files_of_others_stay() {
+    fn stale_projects_are_evicted_but_foreign_files_stay() {
         let folder = tempfile::tempdir().unwrap();
         let now = SystemTime::now();
         let entry = format!("archive/1/A-001122334455/corpus/{HASH}.json");
@@ -162,7 +162,7 @@ mod tests {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "").unwrap();
         }
-        // All was made today; one file is used once more in ten days.
+        // All files are from today, except one that is used again in ten days.
         let used =
             std::fs::File::options().append(true).open(folder.path().join("used-222222222222").join(&entry)).unwrap();
         used.set_modified(now + DAY * 10).unwrap();
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn only_older_shapes_are_older() {
+    fn older_formats_have_lower_numbers() {
         let folder = tempfile::tempdir().unwrap();
         for name in ["1", "2", "3", "4", "old", "2a"] {
             std::fs::create_dir(folder.path().join(name)).unwrap();

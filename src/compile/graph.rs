@@ -23,10 +23,10 @@ use std::{
     sync::Arc,
 };
 
-/// An import that leads to no file.
+/// An unresolved import.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct MissingImport {
-    /// The name of the file that has it.
+    /// The name of the importing file.
     pub(super) importer: String,
     /// Its range there.
     pub(super) span: Span,
@@ -34,16 +34,16 @@ pub(super) struct MissingImport {
     pub(super) target: String,
 }
 
-/// Sources by name, and what went wrong while reading them.
+/// Sources by name, with the errors from reading them.
 #[derive(Debug, Default)]
 pub(super) struct Graph {
     /// Every file that could be read, by its name in the compiler's input.
     pub(super) files: BTreeMap<String, File>,
     /// Files that cannot be read or whose imports cannot be found, by name.
     pub(super) broken: BTreeMap<String, Vec<Diagnostic>>,
-    /// Imports that lead nowhere; each is also told among the broken files.
+    /// Unresolved imports. Each also has a diagnostic in `broken`.
     pub(super) missing: Vec<MissingImport>,
-    /// Remappings for the compiler, relative to the root, those of libraries that imports needed included.
+    /// Remappings for solc, relative to the root, including those added for imports from libraries.
     pub(super) remappings: Vec<Remapping>,
     /// The closure of each file.
     pub(super) closures: Closures,

@@ -1,5 +1,5 @@
-//! The [`Header`] of a source: what has to be known before it is compiled. It is read from tokens without recursion, so it
-//! works for every Solidity version, for broken code and for any nesting.
+//! The [`Header`] of a source holds the facts needed before compiling it, such as imports and pragmas. It is read from
+//! tokens without recursion, so it works for every Solidity version, for broken code and for any nesting.
 
 use super::pragma::Pragma;
 use crate::syntax::Span;

@@ -59,7 +59,7 @@ pub(super) fn resolve(
     let beside = || folder.join(import);
     let in_root = || project.root.join(import);
     let by_rules = || paths.resolve_import(folder, import).ok().map(|found| project.root.join(found));
-    // A pipe or a device counts as well: reading it reports that it is none to be read.
+    // A pipe or device resolves too, so that reading it gives a precise error.
     let is_there =
         |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir()) || is_overlaid(&normalize(path));
     let in_library = || project.libraries.iter().map(|library| library.join(import)).find(is_there);

@@ -11,7 +11,7 @@ use std::{
 /// A contract, by its file and its name.
 pub(super) type Named = (FileId, String);
 
-/// What the code of one file is made from.
+/// The inputs of one file's bytecode.
 #[derive(Debug, Default)]
 pub(super) struct Inputs {
     /// The files whose whole text matters, itself included.
@@ -22,7 +22,7 @@ pub(super) struct Inputs {
     pub(super) reads_bytecode: bool,
 }
 
-/// What one file uses directly.
+/// The direct dependencies of one file.
 #[derive(Debug)]
 struct Uses {
     inlines: BTreeSet<FileId>,

@@ -1,4 +1,4 @@
-//! The [`KnownFiles`] of a build tell which files changed since, and so which tests a change concerns.
+//! [`KnownFiles`] are the file digests of the last build, used to find the tests that a change affects.
 
 use super::graph::Graph;
 use crate::project::{FileRole, Project};
@@ -14,8 +14,8 @@ impl KnownFiles {
         Self(graph.files.iter().map(|(name, file)| (name.clone(), file.digest.clone())).collect())
     }
 
-    /// The project's tests that take in a file which changed; none if no contract of the project's own does. None if this is the first build,
-    /// either, but for a project that is compiled through the IR: its tests can take minutes.
+    /// The tests that depend on a changed file. Empty if only tests are affected. Also empty on the first build, except
+    /// with via-IR, where tests can take minutes.
     pub(super) fn outdated_tests(&self, project: &Project, graph: &Graph) -> BTreeSet<String> {
         if self.0.is_empty() && !project.compiler.via_ir {
             return BTreeSet::new();

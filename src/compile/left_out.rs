@@ -1,5 +1,5 @@
-//! Gathers the reasons for which files are not part of a build, each a [`LeftOut`], once however many files it concerns: a
-//! package that is not installed, a compiler that cannot be had, an error in a file that others import.
+//! Groups the files that are missing from a build by cause, one [`LeftOut`] each: a missing package, an unavailable
+//! compiler, or an error in an imported file.
 
 use super::{
     build::{Diagnostic, LeftOut, Severity},
@@ -79,7 +79,7 @@ impl<'a> Reasons<'a> {
         self.graph.notes.iter().chain(&self.notes).filter(move |note| !has_errors(note)).cloned()
     }
 
-    /// The diagnostics, at their places.
+    /// The reasons as diagnostics.
     pub(super) fn diagnostics(&self) -> Vec<Diagnostic> {
         let of_graph = self.graph.broken.values().flatten().cloned();
         let compilers = self.compilers.iter().flat_map(|(why, files)| {
@@ -102,7 +102,7 @@ impl<'a> Reasons<'a> {
         of_graph.chain(compilers).chain(errors).chain(silent).collect()
     }
 
-    /// One line for each reason, in the order of the files in which they show.
+    /// One line for each reason, sorted by file.
     pub(super) fn lines(&self) -> Vec<LeftOut> {
         let mut lines = self.missing_packages();
         lines.extend(self.broken_files());
@@ -197,7 +197,7 @@ impl<'a> Reasons<'a> {
         let mut lines = Vec::new();
         for ((file, span, message), files) in &errors {
             let others = files.iter().filter(|id| self.graph.file(**id).path != *file).count();
-            // Once for each file is enough.
+            // Mention the importers only at a file's first error.
             let others = if told.insert(file) { others } else { 0 };
             lines.push(LeftOut { file: file.to_path_buf(), span: *span, message: with_importers(message, others) });
         }
@@ -239,7 +239,7 @@ fn submodule(root: &Path, package: &str, place: &str) -> Option<String> {
         .map(str::to_owned)
 }
 
-/// Libraries that Foundry installs from their repositories. On npm, packages of these names are by somebody else.
+/// Libraries that Foundry installs from their repositories. The npm packages with these names are unofficial.
 const OF_FOUNDRY: [(&str, &str); 2] = [("forge-std", "foundry-rs/forge-std"), ("ds-test", "dapphub/ds-test")];
 
 /// The advice for a package that is not installed.
@@ -270,14 +270,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_package_is_what_can_be_installed() {
+    fn the_package_name_includes_its_scope() {
         assert_eq!(package_of("@openzeppelin/contracts/token/ERC20.sol"), "@openzeppelin/contracts");
         assert_eq!(package_of("forge-std/Test.sol"), "forge-std");
         assert_eq!(package_of("Token.sol"), "Token.sol");
     }
 
     #[test]
-    fn a_library_of_foundry_is_not_taken_from_npm() {
+    fn foundry_libraries_are_installed_with_forge() {
         let folder = tempfile::tempdir().unwrap();
         let advice = |package| install(folder.path(), package);
         std::fs::write(folder.path().join("package.json"), "{ \"devDependencies\": { \"ds-test\": \"*\" } }").unwrap();
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_submodule_is_found_by_its_name_or_by_where_the_import_leads() {
+    fn an_empty_submodule_is_found_by_name_or_remapping() {
         let folder = tempfile::tempdir().unwrap();
         let root = folder.path();
         std::fs::write(

@@ -13,8 +13,8 @@ use alloy_primitives::{B256, Bytes, keccak256};
 use serde_json::Value;
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
-/// Where the contracts of `file` hold the `linked` ones, by file and name, in the compiler's output. `literals` are
-/// the long hex literals of the sources: a contract whose bytecode is pasted into one cannot be told from that copy.
+/// Locates the `linked` contracts (file and name) in the bytecode of the contracts of `file`. `literals` are the
+/// sources' long hex literals: an embedding is ambiguous if the same bytecode is pasted into one.
 pub(super) fn embeddings<'a>(
     output: &Value,
     file: &str,
@@ -60,8 +60,8 @@ pub(super) fn embeddings<'a>(
     found
 }
 
-/// Links the contracts of these files to the current code of what they hold. Returns the files for which that is not
-/// possible: they have to be compiled again.
+/// Links the contracts of these files to the current bytecode of the contracts that they embed. Returns the files that
+/// cannot be linked and must be recompiled.
 pub(super) fn link<'a>(build: &mut Build, files: impl Iterator<Item = (&'a str, &'a [Embedding])>) -> Vec<String> {
     let mut linker = Linker { build, open: BTreeMap::new(), hashes: BTreeMap::new(), failed: Vec::new() };
     for (file, embeddings) in files {

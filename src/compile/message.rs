@@ -1,5 +1,5 @@
-//! A [`Message`] is one error or warning of the compiler, with its place in the files of the graph. Which file causes it is
-//! decided elsewhere.
+//! A [`Message`] is a solc error or warning, located in the import graph. The file to blame for it is determined
+//! elsewhere.
 
 use super::{
     build::{Diagnostic, Severity},
@@ -16,9 +16,9 @@ use serde_json::Value;
 #[derive(Debug, Clone)]
 pub(super) struct Message {
     pub(super) diagnostic: Diagnostic,
-    /// The file that contains its place, if it has one.
+    /// The file of its primary location, if it has one.
     pub(super) at: Option<FileId>,
-    /// Further places that it refers to, such as the contract whose function is overridden.
+    /// Secondary locations, such as the contract whose function is overridden.
     pub(super) also_at: Vec<(FileId, Span)>,
 }
 
@@ -28,7 +28,7 @@ impl Message {
         standard_json::read_errors(output).into_iter().map(|error| Self::new(project, graph, error)).collect()
     }
 
-    /// An error that names no place.
+    /// An error without a location.
     pub(super) fn without_place(project: &Project, message: String) -> Self {
         let diagnostic =
             Diagnostic { file: project.root.clone(), span: None, severity: Severity::Error, code: None, message };
@@ -39,7 +39,7 @@ impl Message {
         self.diagnostic.severity == Severity::Error
     }
 
-    /// Whether a function has more variables than the stack can reach.
+    /// Whether it is a "stack too deep" error.
     pub(super) fn is_stack_too_deep(&self) -> bool {
         let message = self.diagnostic.message.to_lowercase();
         message.contains("stack too deep")

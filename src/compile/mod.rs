@@ -97,7 +97,7 @@ pub fn cache_folder(project: &Project) -> PathBuf {
     project.config.cache.as_ref().map_or_else(default_cache, |cache| project.root.join(cache))
 }
 
-/// The compilers that the project's own files want, and where they are. It is looked up only: nothing is started, fetched or compiled.
+/// The compilers that the project's files need, and where they are installed. Nothing is run, downloaded or compiled.
 pub fn needed_compilers(project: &Project, trusted: bool, cache: &Path) -> Vec<NeededCompiler> {
     let graph = Graph::read(project, trusted);
     let own = graph.files.iter().filter(|(_, file)| !file.foreign).map(|(name, _)| name.as_str());

@@ -1,4 +1,4 @@
-//! A [`NeededCompiler`] is a compiler that files of a project want, with where it is. It is looked up only: nothing is started, fetched
+//! A [`NeededCompiler`] is a compiler that a project needs, with its location if installed. Nothing is run, downloaded
 //! or compiled.
 
 use super::{fetch::package_folder, hardhat_cache};
@@ -8,14 +8,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A compiler that files of a project want.
+/// A compiler that files of a project need.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NeededCompiler {
-    /// Which.
+    /// The compiler.
     pub wanted: WantedCompiler,
-    /// The files that want it, by their names.
+    /// The names of the files that need it.
     pub files: Vec<String>,
-    /// Where it is kept; none if it is in neither of the folders in which compilers are kept.
+    /// Its path; `None` if it is not in a compiler cache or at the configured path.
     pub kept: Option<PathBuf>,
 }
 
@@ -26,11 +26,11 @@ pub enum WantedCompiler {
     Release(Version),
     /// An executable that the settings name.
     Executable(PathBuf),
-    /// One that does not exist: no release meets all of these pragmas and settings.
+    /// No release satisfies these pragmas and settings.
     Impossible(String),
 }
 
-/// Gathers the compilers that files want, each file by its name. Compilers that were fetched from npm are kept in `packages`.
+/// Groups file names by the compiler that they need. `packages` is the folder of compilers from npm.
 pub(super) fn gather(
     files: impl IntoIterator<Item = (WantedCompiler, String)>,
     packages: &Path,

@@ -1,6 +1,5 @@
-//! A [`Process`] is a program that we started, in a process group of its own (on Windows, a job), so that its children end with
-//! it. No call waits longer than its limit, also not for a process that is stopped, and no process outlives
-//! [`Processes::stop`].
+//! A [`Process`] is a child process in its own process group (on Windows, a job), so that killing it kills its
+//! descendants. Every wait has a timeout, even on a suspended process, and no process outlives [`Processes::stop`].
 
 use process_wrap::std::{ChildWrapper, CommandWrap};
 use std::{
@@ -25,14 +24,14 @@ struct Running {
     stopped: bool,
 }
 
-/// A started process, and its exit status once it was waited for: after that, another process may have its number.
+/// A child process, with its exit status once it is reaped. After that its PID may be reused.
 #[derive(Debug)]
 struct Child {
     wrapped: Box<dyn ChildWrapper>,
     ended: Option<ExitStatus>,
 }
 
-/// A process; when this is dropped, it ends with all that it started.
+/// A process that is killed, with its descendants, on drop.
 #[derive(Debug)]
 pub(super) struct Process {
     child: Arc<Mutex<Child>>,
@@ -97,11 +96,11 @@ impl Processes {
         Ok(Process { child })
     }
 
-    /// Gives a process its input, and reads what it says until it ends, for at most `limit`.
+    /// Runs a process with `input` and collects its output, for at most `limit`.
     ///
     /// # Errors
     ///
-    /// If it cannot be started or does not end in time. How it ended is in the output.
+    /// If it cannot be started or times out. The exit status is in the output.
     pub(super) fn run(&self, command: Command, input: Vec<u8>, limit: Duration) -> Result<Output, RunError> {
         self.run_within(command, input, Wait::of(limit))
     }
@@ -112,9 +111,9 @@ impl Processes {
         let process = self.start(command).map_err(RunError::Start)?;
         let (stdin, stdout) = process.pipes();
         let stderr = lock(&process.child).wrapped.stderr().take();
-        // A process that reads nothing, or fills one pipe while we read the other, must not hold us up.
+        // One thread per pipe, so that a full pipe cannot deadlock.
         spawn("stdin", move || {
-            // One that ended before it read everything has said why.
+            // If the process exits early, its output has the reason.
             let _ = stdin.map(|mut pipe| pipe.write_all(&input));
         })?;
         let (said, hear) = channel();
@@ -127,12 +126,12 @@ impl Processes {
                 return Err(RunError::Hung);
             }
         };
-        // Nobody but what it left running can still write to it.
+        // Kill any descendants, which could keep stderr open.
         let status = process.end().map_err(RunError::Start)?;
         Ok(Output { status, stdout, stderr: wait.receive(&hear_complaints).unwrap_or_default() })
     }
 
-    /// Ends all processes, and starts no more.
+    /// Kills all processes, and starts no more.
     pub(super) fn stop(&self) {
         let children = {
             let mut running = self.running();
@@ -152,13 +151,13 @@ impl Processes {
 }
 
 impl Process {
-    /// The pipes to its input and from its output; once.
+    /// Takes its stdin and stdout.
     pub(super) fn pipes(&self) -> (Option<ChildStdin>, Option<ChildStdout>) {
         let mut child = lock(&self.child);
         (child.wrapped.stdin().take(), child.wrapped.stdout().take())
     }
 
-    /// Ends it, if it has not ended, with all that it started; and tells how it ended.
+    /// Kills the process group and returns the exit status.
     pub(super) fn end(&self) -> std::io::Result<ExitStatus> {
         end(&self.child)
     }
@@ -177,7 +176,7 @@ fn end(child: &Mutex<Child>) -> std::io::Result<ExitStatus> {
     if let Some(status) = child.ended {
         return Ok(status);
     }
-    // One that has ended cannot be killed, which is as well; what it started can.
+    // The process may have exited already, while its descendants still run.
     let _ = child.wrapped.start_kill();
     let status = child.wrapped.wait()?;
     child.ended = Some(status);
@@ -200,7 +199,7 @@ fn read_all(pipe: Option<impl Read>) -> Vec<u8> {
     bytes
 }
 
-/// How a process ended, in words.
+/// Describes an exit status.
 pub(super) fn how_it_ended(status: ExitStatus) -> String {
     #[cfg(unix)]
     if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {

@@ -1,5 +1,4 @@
-//! A [`CompileStage`] tells people what a compilation is doing. It is only reported: a build is the same whether or not there
-//! is a listener.
+//! A [`CompileStage`] reports the progress of a compilation. A listener has no effect on the build.
 
 use semver::Version;
 use std::sync::Arc;
@@ -65,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stages_read_well() {
+    fn stages_display_as_progress_messages() {
         for (stage, text) in [
             (CompileStage::Fetching { version: "0.8.19+commit.7dd6d404".parse().unwrap() }, "fetching solc 0.8.19"),
             (CompileStage::Compiling { done: 0, files: 1 }, "compiling 1 file"),

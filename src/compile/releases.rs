@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_that_meets_all() {
+    fn the_newest_release_meets_all_requirements() {
         let newest = |text: &[&str]| {
             newest(&text.iter().map(|text| VersionReq::parse(text).unwrap()).collect::<Vec<_>>()).map(|v| v.to_string())
         };

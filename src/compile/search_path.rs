@@ -1,6 +1,5 @@
-//! The [`SearchPath`] lists the folders in which programs are looked for: PATH without folders of untrusted workspaces. Every
-//! process that we start gets it as its own PATH, because many programs (npm is one) are scripts that have `env` look for their
-//! interpreter. It starts nothing itself.
+//! The [`SearchPath`] is PATH without the folders of untrusted workspaces. Every child process gets it as its PATH,
+//! because scripts such as npm find their interpreter through `env`. Nothing is started here.
 
 use std::{
     collections::BTreeMap,
@@ -10,10 +9,10 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// The programs that are looked for on PATH to compile with.
+/// The programs that compilation looks up on PATH.
 const PROGRAMS: [&str; 3] = ["solc", "node", "npm"];
 
-/// The workspaces that are open, and how many projects of each are trusted and are not.
+/// The open workspaces, each with its counts of trusted and untrusted projects.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Workspaces {
     open: Arc<Mutex<BTreeMap<PathBuf, Count>>>,
@@ -25,7 +24,7 @@ struct Count {
     untrusted: usize,
 }
 
-/// A project's place among the workspaces, for as long as this lives.
+/// Registers a project with its workspaces until it is dropped.
 #[derive(Debug)]
 pub(super) struct Membership {
     workspaces: Workspaces,
@@ -41,7 +40,7 @@ pub(super) struct SearchPath {
 }
 
 impl Workspaces {
-    /// Notes that a project is in these folders, and whether they are trusted.
+    /// Registers a project in these folders.
     pub(super) fn join(&self, folders: impl IntoIterator<Item = PathBuf>, trusted: bool) -> Membership {
         let folders: Vec<PathBuf> = folders.into_iter().collect();
         for folder in &folders {
@@ -52,8 +51,8 @@ impl Workspaces {
         Membership { workspaces: self.clone(), folders, trusted }
     }
 
-    /// The search path for projects that are trusted, or for those that are not. For the latter every workspace is left out: also what
-    /// is in a trusted one was not brought here for them.
+    /// The search path for trusted or untrusted projects. For untrusted ones it excludes every workspace, since a
+    /// trusted workspace's programs are not intended for them.
     pub(super) fn search_path(&self, trusted: bool) -> SearchPath {
         let is_forbidden = |count: &Count| !trusted || count.untrusted > 0 && count.trusted == 0;
         let open = self.open();
@@ -89,11 +88,11 @@ impl Drop for Membership {
 }
 
 impl SearchPath {
-    /// The folders of `path` that are absolute (others mean whatever folder a process happens to run in) and outside of the
-    /// `forbidden` ones. Without trust, `node_modules/.bin` folders are left out too: npm and npx put those of every folder around a
-    /// project on PATH.
+    /// Keeps the folders of `path` that are absolute and not `forbidden`. Relative ones would depend on the working
+    /// directory. Without trust, `node_modules/.bin` is dropped too: npm and npx add it to PATH for every ancestor of a
+    /// project.
     fn new(path: OsString, forbidden: impl IntoIterator<Item = PathBuf>, trusted: bool) -> Self {
-        // A folder has two spellings where a link leads to it.
+        // Forbid both the given and the canonical path.
         let spelled = |folder: PathBuf| [folder.canonicalize().ok(), Some(folder)].into_iter().flatten();
         let mut search = Self { folders: Vec::new(), forbidden: forbidden.into_iter().flat_map(spelled).collect() };
         let is_of_packages = |folder: &Path| folder.ends_with(Path::new("node_modules").join(".bin"));
@@ -116,11 +115,11 @@ impl SearchPath {
         self.folders.iter().map(|folder| folder.join(&file)).find(|path| path.is_file() && !self.forbids(path))
     }
 
-    /// As the value of PATH. A script finds an interpreter in the folder of `first` before any other.
+    /// The value for PATH, starting with the folder of the program `first`.
     pub(super) fn variable(&self, first: Option<&Path>) -> OsString {
         let first = first.and_then(Path::parent).map(Path::to_path_buf);
         let folders = first.into_iter().chain(self.folders.iter().cloned());
-        // Folders from a PATH, or with a program in them, have names that are valid in a PATH.
+        // Joining cannot fail: these folders came from a PATH.
         std::env::join_paths(folders).unwrap_or_default()
     }
 
@@ -132,25 +131,24 @@ impl SearchPath {
     }
 }
 
-/// A program is looked for with the ending that it has on this system.
+/// A program's file name, with this platform's extension.
 fn file_name(name: &str) -> String {
     match name {
-        // npm is a script, which Windows starts by another ending.
+        // On Windows, npm is a batch script.
         "npm" if cfg!(windows) => "npm.cmd".to_owned(),
         _ => format!("{name}{}", std::env::consts::EXE_SUFFIX),
     }
 }
 
-/// The command that starts the program `name` in `folder`, found on PATH and with a PATH of its own: both without folders of
-/// `untrusted`, and without any that is not absolute. None if there is no such program.
+/// A command that runs the program `name` in `folder`, or `None` if it is not on PATH. Both the lookup and the child's
+/// PATH exclude relative folders and those inside `untrusted`.
 pub fn command(name: &str, folder: &Path, untrusted: Option<&Path>) -> Option<Command> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let search = SearchPath::new(path, untrusted.map(Path::to_path_buf), untrusted.is_none());
     Some(search.command(&search.find(name)?, folder))
 }
 
-/// The programs for compiling (`solc`, `node`, `npm`) that would be taken from these folders because they are on PATH there, before
-/// any other.
+/// Those of `solc`, `node` and `npm` that PATH resolves to a file inside these folders.
 pub fn programs_in(folders: &[&Path]) -> Vec<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let all = SearchPath::new(path.clone(), [], true);
@@ -184,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn folders_of_an_untrusted_workspace_are_left_out_however_they_are_spelled() {
+    fn untrusted_folders_are_excluded_even_through_links() {
         let folder = folders();
         let all = ["./bin", "w/bin", "into", "links", "w", "bin", "elsewhere/node_modules/.bin"];
         let left = |trusted| {
@@ -196,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_is_a_link_into_the_workspace_is_not_found_and_scripts_find_the_one_outside_first() {
+    fn a_link_into_the_workspace_is_skipped_for_programs_and_interpreters() {
         let folder = folders();
         let search = search(folder.path(), &["w/bin", "links", "bin"], false);
         let node = search.find("node");
@@ -215,7 +213,7 @@ mod tests {
         let of_b = workspaces.join([b.clone()], false);
         assert_eq!(forbidden(true), std::slice::from_ref(&b));
         assert_eq!(forbidden(false), [a.clone(), b.clone()], "what is in a trusted workspace is not for others");
-        // Trusted meanwhile: its projects follow one after the other.
+        // When a workspace becomes trusted, its projects rejoin one at a time.
         let second = workspaces.join([b.clone()], true);
         assert_eq!(forbidden(true), [] as [PathBuf; 0]);
         drop((of_a, of_b, second));

@@ -1,6 +1,6 @@
-//! A [`Solc`] is one compiler, ready to use: a native executable, or the npm package kept loaded in a node process. It takes
-//! standard JSON and returns standard JSON, and does not look into it. If the compiler dies it is run once more; it is not
-//! waited for longer than the [`Timeouts`]; and the process of an unused package is ended.
+//! A [`Solc`] runs one compiler: a native executable, or the npm package kept loaded in a node process. It passes
+//! standard JSON through uninterpreted. A crash is retried once, [`Timeouts`] bound every wait, and idle node processes
+//! are stopped.
 
 use super::{
     deep_json,
@@ -21,33 +21,33 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long other programs may take.
+/// Timeouts for external programs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeouts {
-    /// For a compiler to start and tell its version.
+    /// For a compiler to start and print its version.
     pub start: Duration,
-    /// For a compiler's answer, without the time that a large input adds.
+    /// For one compilation. Large inputs get extra time.
     pub answer: Duration,
-    /// For the node process of a package before it is ended, while nobody asks it.
+    /// How long an idle node process is kept.
     pub rest: Duration,
-    /// For each way to fetch a compiler.
+    /// For each download attempt.
     pub fetch: Duration,
     /// Before a compiler that could not be fetched is tried again.
     pub refetch: Duration,
 }
 
 impl Default for Timeouts {
-    /// Chosen by hand, each many times what is usual: a package loads within a second, a save compiles within seconds, and a
-    /// compiler of 10 to 30 MB is fetched within half a minute. A process that rests costs some hundred MB and starts again within
-    /// a second.
+    /// Heuristics with wide margins: a package usually loads within a second, a save compiles within seconds, and a
+    /// compiler of 10 to 30 MB downloads within half a minute. An idle process takes a few hundred MB and restarts
+    /// within a second.
     fn default() -> Self {
         let seconds = Duration::from_secs;
         Self { start: seconds(30), answer: seconds(120), rest: seconds(60), fetch: seconds(90), refetch: seconds(300) }
     }
 }
 
-/// Bytes of input for each further second that an answer may take: 500 kB of sources, a large repository, add two minutes.
-/// Chosen by hand, for compiling through the IR in WebAssembly.
+/// Input bytes per extra second of timeout: 500 kB of sources, a large repository, add two minutes. A heuristic for
+/// via-IR in WebAssembly.
 const BYTES_PER_SECOND: usize = 4 << 10;
 
 /// How many times longer a compiler in the background may take. Heuristic: one via-IR test can take minutes.
@@ -66,10 +66,10 @@ pub enum SolcError {
     Start {
         /// The program.
         program: String,
-        /// Why not.
+        /// The cause.
         source: std::io::Error,
     },
-    /// Something in the input made it throw; its process still runs.
+    /// The input caused an internal compiler error. The process is still usable.
     #[error("solc {version} failed with an internal error: {message}")]
     Threw {
         /// Which compiler.
@@ -77,7 +77,7 @@ pub enum SolcError {
         /// Its message.
         message: String,
     },
-    /// Its output is not an answer.
+    /// Its output cannot be parsed.
     #[error("solc {version} gave no usable answer: {message}")]
     Silent {
         /// Which compiler.
@@ -85,7 +85,7 @@ pub enum SolcError {
         /// A description of the output.
         message: String,
     },
-    /// Its process ended, and a fresh one did so too.
+    /// It crashed, and again on the retry.
     #[error(
         "solc {version} {how} while it compiled {files}, and once more when it was started again. If memory is short, close other \
          programs; the next save tries again. Until then the last code that compiled is fuzzed"
@@ -98,7 +98,7 @@ pub enum SolcError {
         /// The files that it compiled.
         files: Files,
     },
-    /// It did not answer in time, and was ended.
+    /// It timed out and was killed.
     #[error(
         "solc {version} gave no answer within {} s while it compiled {files}, and was ended. The next save starts it again; until then \
          the last code that compiled is fuzzed",
@@ -107,7 +107,7 @@ pub enum SolcError {
     Hung {
         /// Which compiler.
         version: String,
-        /// How long it was waited for.
+        /// The timeout.
         limit: Duration,
         /// The files that it compiled.
         files: Files,
@@ -148,7 +148,8 @@ pub(super) struct SolcEnvironment {
     pub(super) workspaces: Workspaces,
     /// Whether trusted projects use it. Others have processes of their own.
     pub(super) trusted: bool,
-    /// The folder that it runs in. Not the user's: version managers take the version of `node`, and more, from files in the current folder.
+    /// The working directory. It is not the user's, because version managers choose `node`, among other things, from
+    /// files there.
     pub(super) folder: PathBuf,
     pub(super) limits: Timeouts,
     /// Notified when a process becomes idle, once nothing holds its lock.
@@ -188,12 +189,12 @@ pub(super) struct Package {
 
 /// The reason why one request got no answer.
 enum AnswerError {
-    /// The process ended, and how.
+    /// The process exited, with a description of its status.
     Died(String),
     Hung,
     /// The compiler reported an error instead of an answer.
     Refused(String),
-    /// The output is not an answer.
+    /// The output cannot be parsed.
     Nonsense(String),
     Start(std::io::Error),
 }
@@ -233,7 +234,7 @@ impl Solc {
         Ok(Self { version, kind: SolcKind::Package { package, worker: Mutex::new(Some(worker)) }, environment })
     }
 
-    /// The same compiler, which works at the same time as this one. It has more time: nobody waits for it.
+    /// A second instance that can run concurrently, with a longer timeout for background work.
     pub(super) fn in_another_process(&self) -> Self {
         let kind = match &self.kind {
             SolcKind::Native(path) => SolcKind::Native(path.clone()),
@@ -283,7 +284,7 @@ impl Solc {
             SolcKind::Native(path) => self.run(path, input, wait),
             SolcKind::Package { package, worker } => {
                 let mut kept = lock(worker);
-                // A worker that fails is not kept, and ends here.
+                // A failed worker is dropped here, which kills it.
                 let mut worker = match kept.take() {
                     Some(worker) => worker,
                     None => Worker::start(package, &self.environment)?.0,
@@ -292,7 +293,7 @@ impl Solc {
                 if matches!(answer, Ok(_) | Err(AnswerError::Refused(_))) {
                     *kept = Some(worker);
                     drop(kept);
-                    // Nobody sees to it any more when all is being dropped.
+                    // The receiver is gone during shutdown.
                     let _ = self.environment.rests.send(());
                 }
                 answer
@@ -326,7 +327,7 @@ impl Solc {
         let mut kept = match worker.try_lock() {
             Ok(kept) => kept,
             Err(TryLockError::Poisoned(kept)) => kept.into_inner(),
-            // It is at work, and tells when that is done.
+            // It is busy, and sends a notification when it becomes idle.
             Err(TryLockError::WouldBlock) => return None,
         };
         let rest = self.environment.limits.rest.saturating_mul(if is_warm { WARM_PATIENCE } else { 1 });
@@ -363,8 +364,8 @@ fn version_of(said: &str) -> Option<Version> {
     Version::parse(&line.trim().trim_start_matches("Version: ").replace(".g++", ".gcc")).ok()
 }
 
-/// A node process with a compiler loaded. Ends with this value, and with this process: the end of its input ends it, and if it was
-/// stopped, the system ends it, as it does with every stopped process group that nobody is left to continue.
+/// A node process with a compiler loaded, killed on drop. It cannot outlive its parent: it exits when stdin closes, and
+/// if it is suspended, the OS terminates its orphaned process group.
 #[derive(Debug)]
 struct Worker {
     process: Process,
@@ -383,7 +384,7 @@ impl Worker {
         let (Some(mut stdin), Some(stdout)) = (stdin, stdout) else {
             return Err(AnswerError::Nonsense("its pipes are missing".to_owned()));
         };
-        // One that reads nothing must not hold up who writes.
+        // Write on a thread, so that a worker that does not read cannot block the caller.
         let (requests, to_write) = channel::<Vec<u8>>();
         let mut write =
             move || to_write.iter().try_for_each(|request| stdin.write_all(&request).and_then(|()| stdin.flush()));
@@ -403,7 +404,7 @@ impl Worker {
     fn ask(&mut self, input: &str, wait: Wait<'_>) -> Result<Value, AnswerError> {
         self.asked += 1;
         let request = format!("{{\"id\":{},\"input\":{input}}}\n", self.asked);
-        // If it does not read, its answer shows why.
+        // A failed write surfaces when the response is read.
         let _ = self.requests.send(request.into_bytes());
         let answer = self.line(wait);
         self.asked_at = Instant::now();
@@ -429,7 +430,7 @@ impl Worker {
     }
 }
 
-/// Sends each line on until the process ends.
+/// Forwards each line until the process exits.
 fn read_lines(stdout: ChildStdout, lines: &Sender<std::io::Result<String>>) {
     for line in BufReader::new(stdout).lines() {
         let is_last = line.is_err();
@@ -449,7 +450,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn versions_as_executables_print_them() {
+    fn version_output_is_parsed() {
         for (said, version) in [
             (
                 "solc, the solidity compiler commandline interface\nVersion: 0.8.30+commit.73712a01.Linux.g++\n",
@@ -465,7 +466,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_those_that_give_code() {
+    fn errors_name_the_files_with_requested_bytecode() {
         let code = json!({ "": ["ast"], "*": ["abi"] });
         let tree = json!({ "": ["ast"], "*": [] });
         for (selection, words) in [

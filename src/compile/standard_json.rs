@@ -55,17 +55,16 @@ fn plain(version: &Version) -> Version {
     Version::new(version.major, version.minor, version.patch)
 }
 
-/// How code is generated. A function with more variables than the stack can reach does not compile as configured, but may with
-/// the optimizer, or through the IR.
+/// The code generation mode. After "stack too deep", a file is retried with the optimizer, and then via-IR.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum CodeGeneration {
-    /// Without via-IR although the project asks for it, for a first answer.
+    /// Without via-IR although the project sets it, for a quick first build.
     Fast,
     /// As the project asks for.
     Configured,
     /// With the optimizer.
     Optimized,
-    /// With the optimizer, through the IR.
+    /// With the optimizer and via-IR.
     ThroughIr,
 }
 
@@ -97,7 +96,7 @@ impl CodeGeneration {
     }
 }
 
-/// Everything in the settings but which files give code: part of the build's identity.
+/// All settings except `outputSelection`. They are part of the build's identity.
 pub(super) fn settings(options: &CodeOptions, graph: &Graph, solc: &Version, how: CodeGeneration) -> Value {
     let mut settings = Map::new();
     let remappings: Vec<String> = graph.remappings.iter().map(ToString::to_string).collect();
@@ -121,7 +120,7 @@ pub(super) fn settings(options: &CodeOptions, graph: &Graph, solc: &Version, how
     Value::Object(settings)
 }
 
-/// Those of the settings that decide how code is made, beside the EVM version.
+/// The code generation settings, except the EVM version.
 pub(super) fn code_settings(options: &CodeOptions, solc: &Version, how: CodeGeneration) -> Value {
     let mut settings = Map::new();
     let optimizer = options.optimizer.unwrap_or(false) || how >= CodeGeneration::Optimized;
@@ -175,7 +174,7 @@ pub(super) fn input(graph: &Graph, settings: &Value, request: &Request<'_>) -> V
         "evm.deployedBytecode.immutableReferences",
     ];
     let wanted = request.wanted.iter().map(|name| {
-        // Of dependencies, what can be called on their contracts is enough.
+        // Dependencies need only their ABI.
         let of_contracts = if request.with_code.contains(name) { &code[..] } else { &code[..1] };
         (name.clone(), json!({ "": ["ast"], "*": of_contracts }))
     });
@@ -218,7 +217,7 @@ pub(super) fn read_code(object: &str, pinned: &Pinned) -> Bytes {
     code.into()
 }
 
-/// Hex with placeholders (`__$…$__`, or `__Name____` of old) where library addresses go; those become zeros.
+/// Decodes hex. Library placeholders (`__$…$__`, or the older `__Name____`) become zeros.
 fn decode(object: &str) -> Vec<u8> {
     let text = object.strip_prefix("0x").unwrap_or(object).as_bytes();
     let nibble = |byte: u8| (byte as char).to_digit(16).unwrap_or(0) as u8;
@@ -236,8 +235,8 @@ fn decode(object: &str) -> Vec<u8> {
     code
 }
 
-/// Reads a source map (`s:l:f:j:m;…`, in which what is left out is as in the element before): one element for each instruction.
-/// `sources` translates the compilation's file ids. A map that is none is an empty one.
+/// Parses a source map (`s:l:f:j:m;…`, where an omitted field repeats the previous one) into one element per
+/// instruction. `sources` translates the compilation's file ids. A malformed map gives no elements.
 pub fn read_source_map(text: &str, sources: &BTreeMap<u32, SourceId>) -> Vec<SourceElement> {
     let elements = sourcemap::parse(text).unwrap_or_default();
     elements
@@ -323,7 +322,7 @@ mod tests {
         #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn what_is_left_out_is_as_before(elements in prop::collection::vec(any_element(), 1..20)) {
+        fn omitted_fields_repeat_the_previous_element(elements in prop::collection::vec(any_element(), 1..20)) {
             let mut written = Vec::new();
             for (at, element) in elements.iter().enumerate() {
                 let before = at.checked_sub(1).map(|at| fields(&elements[at]));

@@ -61,7 +61,7 @@ impl Stub {
         code.len() == self.code_length && keccak256(code).starts_with(self.hash.as_slice())
     }
 
-    /// `init_code` with the code that the stub names in its place. The constructor's arguments stay behind it.
+    /// Replaces the stub in `init_code` with the linked `code`, and keeps the constructor arguments.
     pub(crate) fn expand(&self, init_code: &[u8], code: &Bytes, links: &[Link]) -> Option<Bytes> {
         let addresses = init_code.get(HEADER..self.length)?.chunks_exact(ADDRESS).map(Address::from_slice);
         let target = Bytecode { code: code.clone(), links: links.to_vec(), map: Vec::new() };

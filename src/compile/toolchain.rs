@@ -1,5 +1,5 @@
-//! A [`Toolchain`] finds a compiler for a set of requirements, fetches one if need be, and shares those it found among
-//! projects. It remembers every way that it tried, so that a failure can say what to do.
+//! A [`Toolchain`] finds or downloads a compiler for a set of requirements, and shares compilers among projects. It
+//! records each failed attempt for the error message.
 
 use super::{
     cache_files::{sweep, write_atomically},
@@ -36,11 +36,11 @@ const WORKER_SCRIPT: &str = include_str!("solc_worker.js");
 pub struct NoCompiler {
     /// The requested compiler.
     pub wanted: String,
-    /// Each way that was tried, with why it failed.
+    /// The error of each attempt.
     pub attempts: Vec<String>,
 }
 
-/// The compilers that are shared by all projects with a clone of this.
+/// A set of compilers. Clones share it, across projects.
 #[derive(Debug, Clone)]
 pub struct Toolchain {
     shared: Arc<Shared>,
@@ -156,7 +156,7 @@ fn end_rests(toolchain: &Weak<Shared>, resting: &Receiver<()>) {
 }
 
 impl Shared {
-    /// When to look again.
+    /// Stops the compilers that have idled too long. Returns the time until the next check.
     fn end_rests(&self) -> Option<Duration> {
         let slots: Vec<_> = lock(&self.found).values().cloned().collect();
         let kept = slots.iter().filter_map(|slot| slot.try_lock().ok()?.clone());
@@ -164,11 +164,11 @@ impl Shared {
         kept.filter_map(|solc| solc.end_rest(warm.iter().any(|warm| warm.as_ptr() == Arc::as_ptr(&solc)))).min()
     }
 
-    /// Fetches a compiler, in a way that has not failed.
+    /// Downloads a compiler with svm, or else from npm.
     fn fetch(&self, version: &Version, has_native: bool, npm: &Npm) -> Result<(), Vec<String>> {
         let mut attempts = Vec::new();
         if has_native {
-            // It is there, and does not start.
+            // svm's binary is installed but does not start.
         } else if lock(&self.svm_failed).is_some_and(|at| at.elapsed() < self.limits.refetch) {
             attempts.push(format!("download of {version} by svm: its server could not be reached a moment ago"));
         } else {
@@ -220,7 +220,7 @@ impl ProjectToolchain {
     /// Keeps the compilers of this build loaded for the next save, until another project asks for the same.
     pub(super) fn keep_warm(&self) {
         *lock(&self.shared.warm) = lock(&self.searched).values().flatten().map(Arc::downgrade).collect();
-        // Those that were warm until now may be due.
+        // The previously warm compilers may now be past their idle timeout.
         let _ = self.shared.rests.send(());
     }
 
@@ -248,7 +248,7 @@ impl ProjectToolchain {
         let result = match &search {
             CompilerLookup::Found(solc) => Ok(solc.clone()),
             CompilerLookup::Missing(error) => Err(error.clone()),
-            // It may be there when the next file asks.
+            // Not cached: the download may finish before the next lookup.
             CompilerLookup::Pending(_) => return search,
         };
         lock(&self.searched).insert(key, result);
@@ -272,7 +272,7 @@ impl ProjectToolchain {
             return CompilerLookup::Missing(no_compiler(&requirements, attempts));
         };
         if package_folder(&self.folder, &version).is_dir() {
-            // It is there, and was tried.
+            // The package is installed, and has already failed.
             return CompilerLookup::Missing(no_compiler(&requirements, attempts));
         }
         if self.offline {
@@ -309,7 +309,7 @@ impl ProjectToolchain {
         }
     }
 
-    /// An installed compiler; else each way that was tried.
+    /// An installed compiler, or the error of each attempt.
     fn installed(&self, requirements: &[VersionReq]) -> Result<Arc<Solc>, Vec<String>> {
         let matches = |version: &Version| {
             let plain = Version::new(version.major, version.minor, version.patch);
@@ -409,7 +409,7 @@ impl ProjectToolchain {
             Ok(solc) => {
                 let solc = kept.insert(Arc::new(solc)).clone();
                 drop(kept);
-                // It may never be asked.
+                // Start the idle timer, in case it is never used.
                 let _ = self.shared.rests.send(());
                 Ok(solc)
             }
@@ -435,7 +435,7 @@ impl ProjectToolchain {
     pub(super) fn forget(&self, solc: &Arc<Solc>) {
         lock(&self.searched).clear();
         lock(&self.shared.found).retain(|_, slot| {
-            // One that is being started is another one.
+            // A locked slot is starting a different compiler.
             slot.try_lock().ok().and_then(|kept| kept.clone()).is_none_or(|kept| !Arc::ptr_eq(&kept, solc))
         });
     }

@@ -34,14 +34,14 @@ pub(crate) struct ForkAccess {
     /// The block for forks that name none.
     pub(crate) latest: Option<u64>,
     pub(crate) limits: Limits,
-    /// Where the paths of state files start.
+    /// The base folder for the paths of state files.
     pub(crate) root: PathBuf,
     pub(crate) cache: PathBuf,
     pub(crate) forge_cache: Option<PathBuf>,
 }
 
 impl ForkAccess {
-    /// The reason why a project has none.
+    /// The error for a project without fork access.
     pub(crate) fn untrusted() -> Missing {
         Missing::because("a fork needs a trusted workspace; trust it, or pass --trust")
     }

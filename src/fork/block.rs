@@ -35,7 +35,7 @@ pub(crate) struct RemoteBlock {
 /// Released types that hold a snapshot are unwind safe. The maps only gain whole entries, so a panic leaves them valid.
 impl RefUnwindSafe for RemoteBlock {}
 
-/// Where the state is that is not in memory.
+/// The source of state that is not in memory.
 pub(super) enum Backing {
     Node(Arc<Upstream>),
     /// An anvil state file. If it `is_complete`, an account or slot that it lacks is empty.
@@ -68,7 +68,8 @@ impl RemoteBlock {
         block
     }
 
-    /// Reads from an account, if it exists. Like the other reads, it [notes](reads::note) missing state and returns a placeholder.
+    /// Reads from an account, if it exists. Like the other reads, it [records](reads::note) missing state and returns a
+    /// placeholder.
     pub(crate) fn account<T>(self: &Arc<Self>, address: Address, read: impl Fn(&AccountInfo) -> T) -> Option<T> {
         self.read(Item::Account(address), || Some(self.accounts.get(&address)?.as_ref().map(&read)))
     }
@@ -141,7 +142,7 @@ impl RemoteBlock {
                 slot,
                 value: quantity(client, "eth_getStorageAt", &json!([address, slot, block]))?,
             },
-            // It arrived since the reader looked.
+            // Another fetch has stored it in the meantime.
             _ => return Ok(()),
         };
         upstream.cache.append(&entry);
@@ -170,7 +171,7 @@ pub(super) fn is_same_block(one: &Header, other: &Header) -> bool {
     }
 }
 
-/// Code that only looks like a delegation is ordinary code.
+/// Code with a malformed EIP-7702 delegation prefix is legacy code.
 fn bytecode(code: Bytes) -> Bytecode {
     Bytecode::new_raw_checked(code.clone()).unwrap_or_else(|_| Bytecode::new_legacy(code))
 }

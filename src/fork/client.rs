@@ -17,10 +17,10 @@ use std::{
 
 /// The pause after a node's first "too many requests". It doubles with each further one.
 const FIRST_BACK_OFF: Duration = Duration::from_millis(250);
-/// Words by which nodes say that they no longer have a block's state.
+/// Substrings of the errors that nodes return for pruned state.
 const PRUNED: [&str; 6] = ["trie", "prun", "archiv", "historical", "not available", "outofrange"];
 
-/// What one process may ask of one node.
+/// The request limits per process and node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Limits {
     pub(crate) per_second: u64,

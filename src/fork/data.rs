@@ -21,12 +21,12 @@ pub(crate) struct Header {
     #[serde(alias = "prevrandao")]
     pub(crate) mix_hash: Option<B256>,
     pub(crate) excess_blob_gas: Option<U64>,
-    /// What `block.number` is on Arbitrum.
+    /// The value of `block.number` on Arbitrum.
     pub(crate) l1_block_number: Option<U64>,
 }
 
 impl Header {
-    /// `block.prevrandao`. Chains without a beacon answer with the difficulty.
+    /// `block.prevrandao`, which is the difficulty on chains without a beacon.
     pub(crate) fn prevrandao(&self) -> U256 {
         self.mix_hash.filter(|hash| !hash.is_zero()).map_or(self.difficulty, Into::into)
     }

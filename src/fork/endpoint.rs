@@ -47,7 +47,8 @@ pub(crate) struct Endpoint {
     pub(crate) auth: Option<Secret>,
 }
 
-/// The URL that a test sees in place of one that may hold a key. What never enters the EVM cannot reach a trace or a corpus.
+/// The redacted form of a URL that may hold an API key. Tests see only this, so the key cannot reach a trace or a
+/// corpus.
 pub(crate) fn masked(text: &str) -> Option<String> {
     let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https" | "ws" | "wss"))?;
     let is_bare = url.path() == "/" && url.query().is_none() && url.username().is_empty() && url.password().is_none();
@@ -60,7 +61,7 @@ pub(super) fn host(url: &Url) -> String {
     url.port().map_or_else(|| name.to_owned(), |port| format!("{name}:{port}"))
 }
 
-/// Sixteen hex digits that stand for a text.
+/// A hash of sixteen hex digits.
 pub(super) fn digest(text: &str) -> String {
     hex::encode(&keccak256(text)[..8])
 }

@@ -74,7 +74,7 @@ impl ForgeBlock {
     }
 }
 
-/// Finds code in any of the shapes that revm has given it. All of them pad it with zeros at most.
+/// Extracts the code with this hash from any of revm's serialization formats, which may pad it with zeros.
 fn code_with_hash(stored: &Value, hash: B256) -> Option<Bytes> {
     match stored {
         _ if hash == KECCAK256_EMPTY => Some(Bytes::new()),
@@ -90,10 +90,10 @@ fn code_with_hash(stored: &Value, hash: B256) -> Option<Bytes> {
     }
 }
 
-/// What `anvil --dump-state` writes.
+/// The output of `anvil --dump-state`.
 pub(super) struct AnvilState {
     pub(super) header: Header,
-    /// That of its transactions.
+    /// The chain id of its transactions.
     pub(super) chain_id: Option<u64>,
     /// Whether the chain began in anvil. An anvil that forks dumps only what it changed.
     pub(super) is_complete: bool,
@@ -174,7 +174,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn code_counts_only_if_it_has_its_hash() {
+    fn stored_code_must_match_its_hash() {
         let code = Bytes::from([0x60, 0x00]);
         for stored in
             [json!({"LegacyRaw": "0x6000"}), json!({"LegacyAnalyzed": {"original_len": 2, "bytecode": "0x60000000"}})]

@@ -1,4 +1,4 @@
-//! A [`Node`] runs fetches on its own threads, one for each key however many readers need it. After a failure it fails at once for a while.
+//! A [`Node`] runs RPC fetches on its own threads, deduplicated by key. After a failure, fetches fail fast for a while.
 
 use super::{
     client::{Client, Failure, Limits, Throttle},
@@ -21,16 +21,16 @@ const IDLE: Duration = Duration::from_secs(10);
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 /// How often a waiting reader checks its budget and runs other tasks.
 const POLL: Duration = Duration::from_millis(2);
-/// The queue beyond which nothing is prefetched. Heuristic.
+/// The queue length at which prefetching stops. Heuristic.
 const MAX_PREFETCHES: usize = 32;
-/// The keys that are remembered as needed once.
+/// The capacity of the set that detects repeated keys.
 const MAX_WANTED: usize = 1 << 14;
 
 /// Asks the node and stores the answer.
 pub(super) type Job = Box<dyn FnOnce(&Client<'_>) -> Result<(), Failure> + Send>;
 type Ticket = Arc<OnceLock<Result<(), Failure>>>;
 
-/// What a fetch is for.
+/// Identifies a fetch.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Key {
     /// The keys that are likely to fail together, such as those of one block.
@@ -94,7 +94,7 @@ impl Node {
         self.url.host_str().unwrap_or_default()
     }
 
-    /// Stands for its URL on disk.
+    /// A hash of its URL, for file names.
     pub(super) fn id(&self) -> String {
         digest(self.url.as_str())
     }
@@ -113,7 +113,7 @@ impl Node {
         Missing::because(format!("the node {} {failure}", self.name()))
     }
 
-    /// Has `job` run, unless one for this key is under way. The thread's [`OnMiss`] decides whether to wait for it.
+    /// Queues `job`, unless one with this key is pending. The thread's [`OnMiss`] decides whether to wait for it.
     pub(super) fn fetch(self: &Arc<Self>, key: Key, job: Job) -> Result<(), Missing> {
         if reads::is_void() || reads::on_miss() == OnMiss::Drop {
             return Err(Missing::Deferred);

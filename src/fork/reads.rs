@@ -1,12 +1,13 @@
-//! What the current thread could not read of a fork. revm's database cannot fail, so a read of missing state returns a placeholder and is
-//! noted here. The executor then discards the whole transaction, and work that spans several asks [`all_ran`] or [`with_last_miss`].
+//! Tracks the current thread's failed reads of fork state. revm's database cannot fail, so such a read returns a
+//! placeholder and is recorded here. The executor then discards the transaction. Work that spans several transactions
+//! uses [`all_ran`] or [`with_last_miss`].
 
 use std::{
     cell::{Cell, RefCell},
     sync::Arc,
 };
 
-/// Why state is not at hand.
+/// Why fork state is unavailable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Missing {
     /// The reader did not wait for it.
@@ -23,8 +24,8 @@ impl Missing {
     }
 }
 
-/// What a read does about state that is not cached. Most random addresses never come up again, so a generated input gets no request
-/// for a key until a second one needs it.
+/// The policy for a cache miss. Most random addresses never recur, so a generated input causes a request only for a key
+/// that was missed before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum OnMiss {
     Wait,
@@ -115,7 +116,7 @@ pub(crate) fn isolated<T>(task: impl FnOnce() -> T) -> T {
     task()
 }
 
-/// Notes a failed read. Only the first of a transaction counts: later ones follow from its placeholder.
+/// Records a failed read. Only the first in a transaction counts, since later ones may result from its placeholder.
 pub(crate) fn note(missing: Missing) {
     if is_void() {
         return;
@@ -161,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_look_between_transactions_voids_none() {
+    fn a_miss_between_transactions_voids_none() {
         assert_eq!(all_ran(|| note(Missing::Deferred)), Ok(()));
         assert_eq!(with_last_miss(|| note(Missing::Deferred)).1, Some(Missing::Deferred));
     }

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn damage_at_any_byte_invents_nothing_and_spares_other_lines() {
+    fn corruption_loses_only_the_affected_records() {
         let folder = tempfile::tempdir().unwrap();
         let stem = folder.path().join("1/block");
         let (file, _) = RecordFile::open::<u32>(&stem);

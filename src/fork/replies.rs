@@ -1,5 +1,5 @@
-//! [`Replies`] are a node's answers other than state: its chain, its latest block, headers, transactions and logs. Each is asked for once in a
-//! process, which pins "latest". If the node fails, the answer of an earlier run stands in.
+//! [`Replies`] caches a node's responses other than state: chain id, latest block, headers, transactions and logs. Each
+//! is requested once per process, which pins "latest". If the node fails, the response from an earlier run is used.
 
 use super::{
     client::{Client, Failure, decode},

@@ -45,7 +45,7 @@ pub(crate) struct Source {
 /// For the same reason as a [`RemoteBlock`].
 impl RefUnwindSafe for Source {}
 
-/// What this process has asked of one node or state file.
+/// This process's usage of one node or state file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Usage {
@@ -214,7 +214,8 @@ impl Source {
     }
 }
 
-/// The one block among forge's files that is of this chain, or else from this host. The error is a damaged file that may have been it.
+/// The only block in forge's files that is of this chain, or else from this host. The error has the path of a corrupt
+/// candidate, if any.
 fn from_forge<'a>(
     files: &'a BTreeMap<u64, PathBuf>,
     chain: Option<u64>,

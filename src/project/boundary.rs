@@ -1,6 +1,6 @@
-//! A [`Boundary`] is the set of folders to which a project's own files may have regression tests written: the workspace, and
-//! folders that the user has named. It follows symbolic links, because one in a repository can lead anywhere. It restricts
-//! writing only.
+//! A [`Boundary`] is the set of folders to which a project's configuration may direct regression tests: the workspace,
+//! and folders that the user has named. Symbolic links are resolved, because one in a repository can point anywhere.
+//! Reading is not restricted.
 
 use super::paths::absolute;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ impl Boundary {
         let work_tree = || root.ancestors().find(|folder| folder.join(".git").exists());
         let outer = workspace.map(absolute).or_else(|| work_tree().map(Path::to_path_buf));
         let real_root = real(root).unwrap_or_else(|| root.to_path_buf());
-        // A root that a link leads to from the workspace, or that is above the workspace, stands for itself.
+        // A root that resolves outside the workspace, or lies above it, is its own boundary.
         let folder = outer.and_then(|outer| real(&outer)).filter(|outer| real_root.starts_with(outer));
         Self(vec![folder.unwrap_or(real_root)])
     }
@@ -31,8 +31,8 @@ impl Boundary {
     }
 }
 
-/// A clean path with its symbolic links followed, as far as it exists. None if a link on it leads nowhere: what is written
-/// through that could be anywhere.
+/// Resolves the symbolic links in the existing part of a normalized path. `None` for a dangling link, since a write
+/// through it could land anywhere.
 fn real(path: &Path) -> Option<PathBuf> {
     for ancestor in path.ancestors() {
         if let Ok(real) = ancestor.canonicalize() {
@@ -75,7 +75,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_link_is_inside_if_what_it_leads_to_is() {
+    fn a_link_is_inside_if_its_target_is() {
         let tree =
             Tree::new("//- w/in -> real\n//- w/real/\n//- w/out -> ../other\n//- other/\n//- w/nowhere -> ../absent");
         let mut boundary = Boundary::around(&tree.path("w"), Some(&tree.path("w")));
@@ -90,7 +90,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_root_that_the_workspace_links_to_stands_for_itself() {
+    fn a_linked_root_is_its_own_boundary() {
         let tree = Tree::new("//- w/p -> ../elsewhere/p\n//- elsewhere/p/\n//- elsewhere/q/");
         let boundary = Boundary::around(&tree.path("w/p"), Some(&tree.path("w")));
         assert!(boundary.holds(&tree.path("w/p/test")) && !boundary.holds(&tree.path("elsewhere/q")));

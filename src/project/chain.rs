@@ -114,7 +114,7 @@ impl Default for ChainConfig {
     }
 }
 
-/// What a project's files say about its forge.
+/// The forge version that a project's files indicate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Forge {
     Unknown,

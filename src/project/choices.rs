@@ -1,4 +1,4 @@
-//! The values of settings that have a few names to choose from.
+//! Enumerated setting values.
 
 use super::names::names;
 

@@ -1,6 +1,6 @@
-//! A [`Config`] holds the settings of a person: `bellwether.toml` and an editor's settings, both read through one table of
-//! [`Settings`]. Every field may be unset. It holds no defaults that depend on the machine, and nothing of the project's own
-//! files. A mistake in it is a warning, never an error.
+//! A [`Config`] holds the user's settings from `bellwether.toml` and the editor, both validated against [`Settings`].
+//! Every field may be unset. It holds no machine-dependent defaults and no build configuration. An invalid setting is a
+//! warning, never an error.
 
 use std::{
     collections::BTreeMap,
@@ -91,27 +91,27 @@ pub struct Config {
     pub run: Option<Run>,
     /// `workers`: fuzzing threads, 1 or more.
     pub workers: Option<usize>,
-    /// `budget.seconds`: seconds of fuzzing per save; 0 and unset mean no limit but quiet.
+    /// `budget.seconds`: seconds of fuzzing per save; 0 and unset mean until coverage plateaus.
     pub budget_seconds: Option<u64>,
-    /// `pauseOnBattery`; unset means that power is not looked at.
+    /// `pauseOnBattery`; unset means off.
     pub pause_on_battery: Option<bool>,
     /// `memory`: MiB for the corpus; see [`Config::memory_mib`].
     pub memory: Option<u64>,
     /// `oracles.<name>`, by name; see `Config::level`, which knows the defaults.
     pub oracles: BTreeMap<String, Level>,
-    /// `levels`: other levels at some places; the last one that fits counts. See `Config::level_at`.
+    /// `levels`: severity overrides by location; the last match wins. See `Config::level_at`.
     pub levels: Option<Vec<LevelRule>>,
-    /// `ignore`: findings that are meant.
+    /// `ignore`: suppressions of intended findings.
     pub ignore: Option<Vec<IgnoreRule>>,
     /// `exclude`: glob patterns from the project's root.
     pub exclude: Option<Vec<String>>,
     /// `include`: glob patterns from the project's root; see [`Config::products`].
     pub include: Option<Vec<String>>,
-    /// `codeLens`; unset means that there are lenses.
+    /// `codeLens`; unset means on.
     pub code_lens: Option<bool>,
-    /// `inlayValues`; unset means that values stand only beside the lines of findings.
+    /// `inlayValues`; unset means that values are shown only on the lines of findings.
     pub inlay_values: Option<bool>,
-    /// `coverage`; unset means that editors are not told which lines were reached.
+    /// `coverage`; unset means that line coverage is not sent to the editor.
     pub coverage: Option<bool>,
     /// `compilerDiagnostics`; unset means [`CompilerDiagnostics::Errors`].
     pub compiler_diagnostics: Option<CompilerDiagnostics>,
@@ -123,7 +123,7 @@ pub struct Config {
     pub seed: Option<u64>,
     /// `test.directory`, as written: relative paths count from the project's root.
     pub test_directory: Option<PathBuf>,
-    /// `exchange`, as written: where other machines share what they find.
+    /// `exchange`, as written: the address for corpus sync with other machines.
     pub exchange: Option<String>,
     /// `shareFindings`; unset means that nothing is sent there.
     pub share_findings: Option<bool>,
@@ -160,8 +160,8 @@ impl Config {
         (reading.config, reading.warnings)
     }
 
-    /// These settings with `stronger` over them: what it sets wins, oracles and the worlds of contracts one by one, lists as a
-    /// whole.
+    /// Overrides these settings with those that `stronger` sets. Oracles and worlds are merged by key; lists are
+    /// replaced whole.
     #[must_use]
     pub fn overlay(self, stronger: Self) -> Self {
         let mut oracles = self.oracles;
@@ -193,7 +193,7 @@ impl Config {
         }
     }
 
-    /// The rules by which contracts are products, or only support them.
+    /// The rules that separate production contracts from tests, mocks and scripts.
     pub fn products(&self) -> Products {
         Products::new(self.include.as_deref().unwrap_or_default())
     }
@@ -236,7 +236,7 @@ impl<'a> Reading<'a> {
         part(reading)
     }
 
-    /// Goes through a table whose keys stand below `prefix` (empty, or ending in a dot).
+    /// Reads a table whose keys are under `prefix`, which is empty or ends in a dot.
     fn table(&mut self, node: &DocumentNode, prefix: &str) {
         for (name, child) in node.entries() {
             let whole = format!("{prefix}{name}");
@@ -271,7 +271,7 @@ impl<'a> Reading<'a> {
         self.warn(line, message);
     }
 
-    /// Says that there is no oracle of this name, which stands `place`, and which ones there are.
+    /// The message for an unknown oracle, with a suggestion or the known names. `place` is appended to the name.
     fn no_oracle(&self, oracle: &str, place: &str) -> String {
         let meant = suggestion(oracle, self.settings.oracles());
         let names = || self.settings.oracles().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");

@@ -1,5 +1,5 @@
-//! A [`DocumentNode`] is one value of a configuration document that knows the line it stands on: the one shape in which TOML files and
-//! an editor's JSON are read. It has no opinion on what the values mean.
+//! A [`DocumentNode`] is a value of a configuration document, with its line. TOML, YAML and JSON are all read into this
+//! form. The values are not interpreted here.
 
 use alloy_primitives::{Address, U256, aliases::U160};
 use std::{io, path::Path};
@@ -17,7 +17,7 @@ const MAX_CONFIG_MIB: u64 = 4;
 /// A value and its line.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct DocumentNode {
-    /// Counted from 1; `None` in JSON that came over the wire.
+    /// One-based; `None` in an editor's JSON.
     pub(crate) line: Option<usize>,
     pub(super) value: Value,
 }
@@ -60,7 +60,7 @@ impl DocumentNode {
         }
     }
 
-    /// Takes JSON as it is. Numbers such as `2.0`, which some clients send for whole ones, count as whole.
+    /// Converts JSON. Numbers such as `2.0`, which some clients send for integers, count as integers.
     pub(super) fn from_json(json: &serde_json::Value) -> Self {
         use serde_json::Value as Json;
         let value = match json {
@@ -137,7 +137,7 @@ impl DocumentNode {
         self.text().and_then(|text| text.parse().ok()).or_else(short)
     }
 
-    /// The text, if this is one.
+    /// The value as a string.
     pub(crate) fn text(&self) -> Option<&str> {
         match &self.value {
             Value::Text(text) => Some(text),
@@ -145,7 +145,7 @@ impl DocumentNode {
         }
     }
 
-    /// The whole number, if this is one.
+    /// The value as an integer.
     pub(super) fn integer(&self) -> Option<i128> {
         match self.value {
             Value::Integer(integer) => Some(integer),
@@ -153,7 +153,7 @@ impl DocumentNode {
         }
     }
 
-    /// The truth value, if this is one.
+    /// The value as a boolean.
     pub(super) fn boolean(&self) -> Option<bool> {
         match self.value {
             Value::Boolean(boolean) => Some(boolean),
@@ -161,7 +161,7 @@ impl DocumentNode {
         }
     }
 
-    /// The texts of a list that holds nothing else.
+    /// The value as a list of strings.
     pub(super) fn texts(&self) -> Option<Vec<&str>> {
         match &self.value {
             Value::List(items) => items.iter().map(Self::text).collect(),
@@ -227,7 +227,7 @@ fn from_table(table: &DeTable<'_>, breaks: &[usize]) -> Value {
             )
         })
         .collect();
-    // The file's own order, so that warnings come as a reader meets them.
+    // Report warnings in source order.
     entries.sort_by_key(|(offset, ..)| *offset);
     Value::Table(entries.into_iter().map(|(_, key, node)| (key, node)).collect())
 }
@@ -255,7 +255,7 @@ fn from_value(value: &Spanned<DeValue<'_>>, breaks: &[usize]) -> Value {
 
 fn whole(number: &serde_json::Number) -> Option<i128> {
     let integer = number.as_i64().map(i128::from).or_else(|| number.as_u64().map(i128::from));
-    // 2^53: beyond it a float no longer says which whole number was meant.
+    // Above 2^53 a float cannot represent every integer.
     integer.or_else(|| {
         number.as_f64().filter(|f| f.fract() == 0.0 && f.abs() <= 9_007_199_254_740_992.0).map(|f| f as i128)
     })
@@ -283,7 +283,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_know_their_lines() {
+    fn values_have_line_numbers() {
         let node = DocumentNode::from_toml("a = 1\n\n[t]\nb = [\n  'x',\n  'y',\n]\n").unwrap();
         assert_eq!(node.get("a").unwrap().line, Some(1));
         let list = node.get("t").and_then(|t| t.get("b")).unwrap();
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_of_every_base_and_sign() {
+    fn integers_are_read_in_every_base_and_sign() {
         for (text, number) in [("0x10", 16), ("1_000", 1000), ("-3", -3), ("0b11", 3)] {
             let node = DocumentNode::from_toml(&format!("n = {text}")).unwrap();
             assert_eq!(node.get("n").unwrap().integer(), Some(number), "{text}");
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_named_by_its_line() {
+    fn a_syntax_error_has_its_line() {
         let (line, message) = DocumentNode::from_toml("a = 1\n[t\nb = 2\n").unwrap_err();
         assert_eq!(line, 2);
         assert!(!message.is_empty() && !message.contains('\n'), "{message}");

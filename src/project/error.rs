@@ -33,7 +33,7 @@ pub enum ProjectError {
         file: PathBuf,
         /// The line of the first mistake, counted from 1.
         line: usize,
-        /// The parser's reason, without the place.
+        /// The parser's message, without the location.
         message: String,
     },
     /// A key of `foundry.toml` has a value of the wrong kind.

@@ -1,4 +1,4 @@
-//! Names of EVM versions as configuration files spell them. What a version means is the compiler's and the EVM's business.
+//! Parses the names of EVM versions in configuration files.
 
 use foundry_compilers::artifacts::EvmVersion;
 
@@ -20,10 +20,10 @@ const NAMES: [&str; 14] = [
     "osaka",
 ];
 
-/// The version of that name, in any case.
+/// Parses a version's name, ignoring case.
 ///
 /// # Errors
-/// A description of the mistake, in words that follow the key's name.
+/// A message to print after the key's name.
 pub(super) fn parse_evm_version(name: &str) -> Result<EvmVersion, String> {
     let lower = name.trim().to_ascii_lowercase();
     lower.parse().map_err(|_| {
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_name_in_any_case() {
+    fn names_are_case_insensitive() {
         for name in NAMES {
             assert!(parse_evm_version(name).is_ok(), "{name}");
             assert!(parse_evm_version(&name.to_uppercase()).is_ok(), "{name}");
@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_is_told() {
+    fn a_typo_gets_a_suggestion() {
         let reason = parse_evm_version("shangai").unwrap_err();
         assert!(reason.ends_with("did you mean `shanghai`?"), "{reason}");
     }

@@ -1,4 +1,4 @@
-//! [`Globs`] are the glob patterns of the settings `exclude` and `include`, compiled: sets of files of a project.
+//! [`Globs`] are the compiled patterns of the `exclude` and `include` settings.
 
 use globset::{Glob, GlobBuilder, GlobSet, GlobSetBuilder};
 
@@ -7,7 +7,7 @@ use globset::{Glob, GlobBuilder, GlobSet, GlobSetBuilder};
 pub(super) struct Globs(GlobSet);
 
 impl Globs {
-    /// Compiles patterns; those that do not compile match nothing ([`check`] told their author).
+    /// Compiles patterns. An invalid one matches nothing; [`check`] reports it.
     pub(super) fn new(patterns: &[String]) -> Self {
         let mut set = GlobSetBuilder::new();
         for glob in patterns.iter().filter_map(|pattern| compile(pattern).ok()) {
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_patterns_match() {
+    fn patterns_match_files_and_their_folders() {
         for (pattern, path, matched) in [
             ("src/mocks", "src/mocks/M.sol", true),
             ("src/mocks/", "src/mocks/deep/M.sol", true),
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_pattern_is_told_and_spoils_no_other() {
+    fn an_invalid_pattern_does_not_affect_the_others() {
         assert!(check("src/[").is_err());
         assert!(check("src/**").is_ok());
         let globs = Globs::new(&["src/[".to_owned(), "src/A.sol".to_owned()]);
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn no_pattern_excludes_nothing() {
+    fn an_empty_set_matches_nothing() {
         assert!(!Globs::new(&[]).matches("src/A.sol"));
     }
 }

@@ -18,14 +18,14 @@ const GENERATED: &str = ".bellwether.sol";
 
 impl Project {
     /// The Solidity files whose contracts are fuzzed, absolute and sorted: those of `sources` without tests, scripts,
-    /// dependencies, nested projects, hidden folders, build output, and what `exclude` matches. A file that `sources` names itself
-    /// is there whatever it is called. Folders that cannot be read are passed over.
+    /// dependencies, nested projects, hidden folders, build output and matches of `exclude`. A file listed directly in
+    /// `sources` is included regardless of its name. Unreadable folders are skipped.
     pub fn files(&self) -> Vec<PathBuf> {
         self.files_of(&[FileRole::Contract], &self.sources)
     }
 
-    /// The same, and after them the Solidity files with tests, of the sources and of the folders for tests, without what
-    /// [`files`](Self::files) passes over, too.
+    /// [`files`](Self::files), followed by the Solidity tests in the source and test folders. The same exclusions
+    /// apply.
     pub fn files_and_tests(&self) -> Vec<PathBuf> {
         let folders: Vec<PathBuf> = self.sources.iter().chain(&self.test_folders).cloned().collect();
         self.files_of(&[FileRole::Contract, FileRole::Test], &folders)
@@ -52,11 +52,11 @@ impl Project {
         files.into_iter().map(|(_, file)| file).collect()
     }
 
-    /// The part that a file plays; it need not exist.
+    /// The role of a file, which need not exist.
     ///
-    /// Of the folders that contain it, the innermost decides; one that is listed as source and as something else is source, and
-    /// then the name's ending tells (`.t.sol` a test, `.s.sol` a script). Everything that is compiled only where it is imported
-    /// counts as a dependency, also the files of a project nested in this one.
+    /// The innermost configured folder decides, and a source folder wins a tie. The suffixes `.t.sol` and `.s.sol` mark
+    /// tests and scripts. A file that is compiled only when imported is a dependency, as are the files of a nested
+    /// project.
     pub fn role(&self, file: &Path) -> FileRole {
         let file = self.inside(file);
         let is_nested = || {
@@ -92,7 +92,7 @@ impl Project {
         Globs::new(self.config.exclude.as_deref().unwrap_or_default())
     }
 
-    /// The absolute path in the root's own spelling, where it leads through symbolic links to a place in the root.
+    /// The absolute path, rewritten to start with `root` if symbolic links lead it there.
     fn inside(&self, file: &Path) -> PathBuf {
         let file = absolute(file);
         if file.starts_with(&self.root) {
@@ -117,7 +117,7 @@ impl Project {
             (FileRole::Dependency, &self.libraries),
             (FileRole::Dependency, &self.outputs),
         ];
-        // Of equally deep ones the first in this order.
+        // At equal depth, the first in this order wins.
         let innermost = folders
             .iter()
             .flat_map(|(role, folders)| folders.iter().map(move |folder| (*role, folder)))
@@ -147,7 +147,7 @@ impl Project {
         let mut files = Vec::new();
         let mut visited = BTreeSet::new();
         let mut open: VecDeque<PathBuf> = folders.iter().cloned().collect();
-        // Folders that are reached by links come last, so that a file that is there twice keeps its real name.
+        // Linked folders come last, so that a file with two paths keeps its real one.
         let mut linked = VecDeque::new();
         while let Some(folder) = open.pop_front().or_else(|| linked.pop_front()) {
             if folder.is_file() {
@@ -175,7 +175,7 @@ impl Project {
                     if !entry.file_type().is_ok_and(|kind| kind.is_symlink()) {
                         open.push_back(path);
                     } else if fs::canonicalize(&path).is_ok_and(|real| !real_root.starts_with(real)) {
-                        // A link to a folder around the root would bring in everything.
+                        // A link to an ancestor of the root would bring in everything.
                         linked.push_back(path);
                     }
                 }

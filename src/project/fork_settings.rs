@@ -58,7 +58,7 @@ impl ForkSettings {
     }
 }
 
-/// What the configuration of another tool says about forks.
+/// The fork settings of another tool.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ForkConfig {
     pub(super) url: Option<Secret>,

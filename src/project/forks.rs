@@ -10,7 +10,7 @@ use crate::fork::{ForkAccess, ForkTarget, Secret, Usage};
 use std::{path::Path, sync::Arc};
 
 impl Project {
-    /// Lays an editor's or the command line's settings over those of `bellwether.toml`.
+    /// Overrides the fork settings of `bellwether.toml` with those of an editor or the command line.
     pub fn configure_fork(&mut self, stronger: ForkSettings) {
         self.fork_settings = stronger.over(&self.fork_settings);
     }

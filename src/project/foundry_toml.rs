@@ -28,8 +28,8 @@ pub(super) struct FoundryToml {
 }
 
 impl FoundryToml {
-    /// Reads the file of a root, under the variables and over the global file in `home`. Where the profile is not there,
-    /// `default` serves alone.
+    /// Reads a root's file. Environment variables override it, and it overrides the global file in `home`. A missing
+    /// profile falls back to `default`.
     pub(super) fn read(root: &Path, variables: &Variables, home: Option<&Path>) -> Result<Self, ProjectError> {
         let profile = variables.get("FOUNDRY_PROFILE").filter(|name| !name.is_empty() && *name != "default").cloned();
         let file =
@@ -72,7 +72,7 @@ impl FoundryToml {
         })
     }
 
-    /// Calls `add` with each configured remapping, in order. What `add` finds wrong with one becomes a warning.
+    /// Calls `add` with each configured remapping, in order. Its errors become warnings.
     pub(super) fn remappings(&mut self, mut add: impl FnMut(&str) -> Result<(), String>) -> Result<(), ProjectError> {
         self.texts("remappings")?;
         let Some(DocumentNode { value: document::Value::List(items), .. }) = self.get("remappings").cloned() else {
@@ -104,7 +104,7 @@ impl FoundryToml {
             }
         };
         let runs = self.integer("optimizer_runs")?;
-        // forge: asking for runs asks for the optimizer; asking for neither leaves it off (since 1.0).
+        // Since forge 1.0 the optimizer is off by default, and `optimizer_runs` turns it on.
         let optimizer = self.boolean("optimizer")?.unwrap_or(runs.is_some_and(|runs| runs > 0));
         Ok(CompilerConfig {
             solc,
@@ -116,7 +116,7 @@ impl FoundryToml {
         })
     }
 
-    /// The seed of `[fuzz]`, of which the last 64 bits count here.
+    /// The low 64 bits of `fuzz.seed`.
     pub(super) fn seed(&mut self) -> Option<u64> {
         let seed = self.get("fuzz.seed")?.uint();
         if seed.is_none() {

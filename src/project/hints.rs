@@ -1,6 +1,5 @@
-//! Hints are releases of the compiler that a project seems to be written for, found where its configuration pins none: the one
-//! that its `package.json` installs, the one in its Truffle configuration, and the one that made its old artifacts. Files are
-//! read, and nothing is executed.
+//! Hints at the solc release of a project that pins none, from its `package.json`, its Truffle configuration and its
+//! old artifacts. Nothing is executed.
 
 use super::{javascript, model::Project, regular_file::read_bytes};
 use semver::Version;
@@ -66,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn a_project_tells_its_compiler_in_many_places() {
+    fn hints_come_from_manifests_configs_and_artifacts() {
         assert_eq!(hints("//- package.json\n{\"devDependencies\": {\"solc\": \"^0.5.16\"}}"), ["0.5.16"]);
         assert_eq!(
             hints("//- truffle-config.js\nmodule.exports = {compilers: {solc: {version: '0.5.8'}}};"),

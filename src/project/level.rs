@@ -4,11 +4,11 @@
 use super::names::names;
 
 names! {
-    /// How a violation is shown; `Off` means that it is not looked for. Ordered from the most serious.
+    /// The severity of a finding, from most to least severe. `Off` disables the oracle.
     pub enum Level {
-        /// A defect.
+        /// A bug.
         Error = "error",
-        /// Very likely a defect. With `Error`, what makes `bellwether fuzz` exit with 1.
+        /// Very likely a bug. Like `Error`, it makes `bellwether fuzz` exit with 1.
         Warning = "warning",
         /// Worth knowing.
         Information = "information",
@@ -24,7 +24,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_levels_agree_both_ways() {
+    fn levels_round_trip_through_their_names() {
         for name in Level::NAMES {
             let level = Level::from_name(name).unwrap();
             assert_eq!(level.name(), *name);

@@ -109,9 +109,8 @@ impl Project {
         root::find_root(path, workspace)
     }
 
-    /// The roots of all projects below a folder that is none itself, sorted. Projects nested in projects are not listed, nor what
-    /// is in hidden, dependency and build folders, such as `node_modules`, `lib`, `out` and `dist`. Empty if the folder is a project
-    /// itself, or holds none.
+    /// The sorted roots of all projects below a folder. Skips nested projects, and hidden, dependency and build folders
+    /// such as `node_modules`, `lib`, `out` and `dist`. Empty if the folder is itself a project.
     pub fn projects_under(folder: &Path) -> Vec<PathBuf> {
         root::projects_under(folder)
     }
@@ -142,8 +141,8 @@ impl Project {
         Ok(project)
     }
 
-    /// Lays settings over those of `bellwether.toml`, and applies them: an editor's, or the command line's. Nothing is taken
-    /// back: settings that have changed are laid over a project loaded anew.
+    /// Overrides `bellwether.toml` with the settings of an editor or the command line. This cannot be undone: when
+    /// those settings change, reload the project.
     pub fn configure(&mut self, stronger: Config) {
         if let Some(directory) = &stronger.test_directory {
             self.boundary.allow(&resolve(&self.root, directory));
@@ -176,8 +175,8 @@ impl Project {
         }
     }
 
-    /// The folders that came with the project, with links resolved: its root, the git work tree around it, and the `node_modules`
-    /// of folders above. What the project's own configuration names is not among them, since it may name any folder.
+    /// The canonical folders that belong to the project: its root, its git work tree and hoisted `node_modules`.
+    /// Folders named in its configuration are excluded, since it can name any folder.
     pub fn own_folders(&self) -> Vec<PathBuf> {
         let modules = root::hoisted_node_modules(&self.root);
         let folders = std::iter::once(self.root.as_path()).chain(root::work_tree(&self.root));
@@ -206,7 +205,7 @@ impl Project {
         } else {
             Self::plain(&root)
         };
-        // Other tools read `.env` by laxer rules, so what is a mistake for forge need not be one there.
+        // Other tools parse `.env` more leniently than forge.
         if project.layout == Layout::Foundry {
             project.warnings.append(&mut warnings);
         }
@@ -289,7 +288,7 @@ impl Project {
         };
         let refused = std::mem::replace(&mut self.tests, self.root.join("test"));
         if !self.boundary.holds(&self.tests) {
-            // It is itself a link that leads out.
+            // `test` is itself a link out of the workspace.
             self.tests.clone_from(&self.root);
         }
         self.tell_refused(key, file, None, &refused);
@@ -316,7 +315,8 @@ impl Project {
         self.warnings.push(ProjectWarning { file, line, message });
     }
 
-    /// A folder without any tool's configuration: everything in it is source, but for what is usual for tests and dependencies.
+    /// A folder without a build configuration. Everything is source, except the usual test, script and dependency
+    /// folders.
     fn plain(root: &Path) -> Self {
         let existing = |name: &str| Some(root.join(name)).filter(|folder| folder.is_dir());
         let tests = existing("test").or_else(|| existing("tests")).unwrap_or_else(|| root.join("test"));

@@ -34,7 +34,7 @@ pub enum Layout {
     Plain,
 }
 
-/// The part that a Solidity file plays in its project.
+/// The role of a Solidity file in its project.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileRole {
     /// The user's own code, which is fuzzed.
@@ -53,7 +53,7 @@ pub struct CompilerConfig {
     /// The compiler, where the project chooses one; else each file's pragma does. An executable that a workspace names is to be
     /// run only if that workspace is trusted ([`Project::distrust`] leaves it out).
     pub solc: Option<SolcChoice>,
-    /// The releases that it lists, where it leaves the choice among them to each file's pragma.
+    /// The configured releases, if each file's pragma chooses among several.
     pub listed: Vec<semver::Version>,
     /// The EVM version to compile for.
     pub evm_version: Option<EvmVersion>,
@@ -61,7 +61,7 @@ pub struct CompilerConfig {
     pub optimizer: Option<bool>,
     /// How often each opcode is expected to run in the contract's life: the optimizer's `runs`.
     pub optimizer_runs: Option<u32>,
-    /// Whether code is generated through Yul.
+    /// Whether to compile via-IR.
     pub via_ir: bool,
 }
 
@@ -115,11 +115,11 @@ pub struct Project {
     pub test_config: TestConfig,
     /// How Echidna and Medusa call contracts with properties.
     pub properties: PropertyConfigs,
-    /// Our own settings: `bellwether.toml`, with what [`Project::configure`] laid over it.
+    /// Bellwether's settings: `bellwether.toml`, overridden by [`Project::configure`].
     pub config: Config,
     /// The parts of the configuration that could not be used as written.
     pub warnings: Vec<ProjectWarning>,
-    /// The folders to which the project's own files may have tests written.
+    /// The folders to which the project's configuration may direct regression tests.
     pub(super) boundary: Boundary,
     pub(crate) tools: ToolSettings,
     /// What tests may read, still without variables; `None` once the project is distrusted.

@@ -1,4 +1,4 @@
-//! Closed sets of names: the values that a setting chooses from, each an enum and each spelled in exactly one place.
+//! A macro for enumerated settings, so that the name of each value is spelled once.
 
 /// Declares an enum whose variants have the given names in settings, reports and documentation.
 macro_rules! names {

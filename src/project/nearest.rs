@@ -1,7 +1,7 @@
-//! The nearest of some known names to one that is not known, for "did you mean" in warnings. It corrects nothing by itself.
+//! "Did you mean" suggestions for unknown names.
 
-/// The known name that differs from `name` least, if it is near enough to have been meant: at most a third of its letters
-/// (and at least two) changed, added, removed or swapped with a neighbour. Case does not count.
+/// The known name with the least edit distance from `name`, ignoring case. The distance may be a third of the known
+/// name's length, or two if that is more.
 pub(super) fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let letters: String = name.to_lowercase().chars().take(64).collect();
     known
@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slips_are_understood() {
+    fn typos_match_the_nearest_name() {
         let known = ["workers", "memory", "run", "budget.seconds", "pauseOnBattery"];
         for (typed, meant) in [
             ("worker", Some("workers")),

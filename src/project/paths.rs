@@ -1,14 +1,14 @@
-//! Paths as this module compares them: absolute, without `.` and `..`, by name alone. Symbolic links are kept as the user
-//! wrote them, because editors and compilers' messages use those names too; nothing here resolves them.
+//! Lexical path normalization: absolute, without `.` and `..`. Symbolic links are not resolved, because editors and
+//! compiler messages use paths as the user wrote them.
 
 use std::path::{Component, MAIN_SEPARATOR, Path, PathBuf};
 
-/// The path from the file system's root, cleaned. A relative path counts from the current directory.
+/// The normalized absolute path. A relative path starts at the current directory.
 pub(super) fn absolute(path: &Path) -> PathBuf {
     clean(&std::path::absolute(path).unwrap_or_else(|_| path.to_path_buf()))
 }
 
-/// Removes `.` and resolves `..` by name; a `..` above the file system's root is dropped.
+/// Removes `.` and resolves `..` lexically. A `..` above the file system's root is dropped.
 pub(super) fn clean(path: &Path) -> PathBuf {
     let mut cleaned = PathBuf::new();
     for component in path.components() {
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dots_are_resolved_by_name() {
+    fn dots_are_resolved_lexically() {
         for (from, to) in
             [("/a/./b/../c", "/a/c"), ("/../a", "/a"), ("a/../../b", "../b"), ("/a/b/..", "/a"), ("./a", "a")]
         {

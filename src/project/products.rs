@@ -1,24 +1,24 @@
-//! [`Products`] separates the contracts that a project is about from those that only support it: tests, mocks, harnesses,
-//! examples and scripts, by the names of their folders, files and contracts. Support is fuzzed too, but last. Only names inside
-//! of the project count, whatever the folders above it are called.
+//! [`Products`] separates production contracts from support code (tests, mocks, harnesses, examples and scripts) by
+//! folder, file and contract name. Support code is fuzzed last. The names of folders above the project's root are
+//! ignored.
 
 use super::exclude::Globs;
 use crate::names;
 
-/// The rules by which a contract is a product.
+/// The rules that identify production contracts.
 #[derive(Debug, Clone)]
 pub struct Products {
     include: Globs,
 }
 
 impl Products {
-    /// Files that `include` matches are products, whatever their names.
+    /// Files that `include` matches are production code, whatever their names.
     pub(super) fn new(include: &[String]) -> Self {
         Self { include: Globs::new(include) }
     }
 
-    /// The name that makes a contract support: of the folder, the file, or the contract. `None` if it is a product. `file` is
-    /// its path from the project's root, with forward slashes.
+    /// The folder, file or contract name that marks a contract as support code; `None` for a production contract.
+    /// `file` is relative to the project's root, with forward slashes.
     pub fn support<'a>(&self, file: &'a str, contract: &'a str) -> Option<&'a str> {
         // An absolute path leads out of the project, where names mean nothing.
         if file.starts_with('/') || self.include.matches(file) {
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn support_is_known_by_folders_files_and_names() {
+    fn support_code_is_recognised_by_folder_file_or_contract_name() {
         let products = Products::new(&[]);
         for (file, contract, support) in [
             ("contracts/Vault.sol", "Vault", None),
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_included_is_a_product() {
+    fn included_files_are_production_code() {
         let products = Products::new(&["examples/token".to_owned(), "MockToken.sol".to_owned()]);
         assert_eq!(products.support("examples/token/Token.sol", "Token"), None);
         assert_eq!(products.support("src/mocks/MockToken.sol", "MockToken"), None);

@@ -7,7 +7,7 @@ use semver::{Version, VersionReq};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-/// Settings that decide which code solc generates. `None` leaves one to the level below.
+/// solc's code generation settings. `None` inherits the value.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct CodeOptions {
     pub(crate) evm_version: Option<EvmVersion>,
@@ -41,7 +41,7 @@ pub(crate) struct ProfileId(pub(super) Option<usize>);
 /// Compiler settings beside those of [`CompilerConfig`](super::CompilerConfig).
 #[derive(Clone, Debug, Default)]
 pub(super) struct CompilerProfiles {
-    /// What applies where nothing else is set.
+    /// The fallback settings.
     pub(super) defaults: CodeOptions,
     pub(super) by_release: BTreeMap<Version, CodeOptions>,
     pub(super) additional: Vec<CodeOptions>,
@@ -50,14 +50,14 @@ pub(super) struct CompilerProfiles {
     pub(super) overrides: BTreeMap<String, (ProfileId, Option<VersionReq>)>,
 }
 
-/// What some files, and the files that import them, have to be compiled with.
+/// Constraints on the settings for some files and their importers.
 #[derive(Clone, Debug)]
 pub(super) struct Restriction {
     pub(super) paths: Pattern,
     pub(super) version: Option<VersionReq>,
     pub(super) via_ir: Option<bool>,
     pub(super) bytecode_hash: Option<String>,
-    /// The least and the most.
+    /// The minimum and maximum.
     pub(super) optimizer_runs: [Option<u32>; 2],
     pub(super) evm_version: [Option<EvmVersion>; 2],
 }

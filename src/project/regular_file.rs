@@ -1,6 +1,5 @@
-//! Reads regular files of a workspace, whole and of bounded size. Anything else that a path can lead to (a device, a pipe, a
-//! file of the kernel's without an end) could fill the memory or never answer, so it is refused with an error that says which
-//! of these it is.
+//! Reads regular files of bounded size. A device, a pipe or an endless kernel file could exhaust memory or block
+//! forever, so each is rejected with an error that gives the reason.
 
 use std::{
     fs::File,
@@ -11,7 +10,8 @@ use std::{
 /// The largest file that is read, in MiB. The largest sources and compiled files in use have some megabytes.
 pub const MAX_MIB: u64 = 16;
 
-/// Bytes that are read beyond the limit of a file that is too large: some of the kernel's files give whole words only.
+/// Bytes read past the limit to detect a larger file. One is not enough, since some kernel files allow only aligned
+/// reads.
 const PAGE: u64 = 4096;
 
 /// Reads a regular file of at most [`MAX_MIB`].
@@ -20,13 +20,13 @@ const PAGE: u64 = 4096;
 ///
 /// If it cannot be read, is no regular file, or is larger.
 pub fn read_bytes(path: &Path) -> Result<Vec<u8>> {
-    // Before it is opened: that alone waits for a writer where the path leads to a pipe.
+    // Check before opening, which blocks on a pipe without a writer.
     check_kind(&std::fs::metadata(path)?)?;
     let file = File::open(path)?;
     check_kind(&file.metadata()?)?;
     let limit = MAX_MIB << 20;
     let mut bytes = Vec::new();
-    // The size that the system tells is not believed: the kernel's own files have none.
+    // The size in the metadata is unreliable: kernel files report 0.
     file.take(limit + PAGE).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > limit {
         return Err(Error::new(ErrorKind::FileTooLarge, format!("it is larger than {MAX_MIB} MiB")));
@@ -90,7 +90,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_file_of_the_kernel_that_tells_no_size_is_read_up_to_the_limit() {
+    fn the_limit_applies_to_kernel_files_without_a_size() {
         assert_eq!(refused(Path::new("/proc/self/pagemap")), "it is larger than 16 MiB");
     }
 }

@@ -17,7 +17,7 @@ use super::{
     warning::ProjectWarning,
 };
 
-/// Levels of dependencies of dependencies that are followed; chosen by hand.
+/// The maximum depth of transitive dependencies. A heuristic.
 const MAX_DEPENDENCY_DEPTH: usize = 8;
 
 /// Remappings of one root, in the order of precedence.
@@ -31,10 +31,10 @@ impl Remappings {
         Self { root: root.to_path_buf(), found: Vec::new() }
     }
 
-    /// Adds `[context:]prefix=target` below those that are there.
+    /// Adds `[context:]prefix=target` with the lowest precedence so far.
     ///
     /// # Errors
-    /// A description of the mistake, and of what to write.
+    /// A message with the problem and its fix.
     pub(super) fn add(&mut self, text: &str) -> Result<(), String> {
         match text.trim().parse::<Remapping>() {
             Ok(remapping) if remapping.name.ends_with(".sol") && !remapping.path.trim().ends_with(".sol") => {
@@ -118,7 +118,7 @@ impl Remappings {
         kept
     }
 
-    /// Whether a remapping that is there has the candidate's name or a prefix of it.
+    /// Whether an existing remapping has the candidate's name or a prefix of it.
     fn is_covered(&self, candidate: &Remapping) -> bool {
         self.found.iter().any(|present| {
             present.context == candidate.context
@@ -138,7 +138,7 @@ impl Remappings {
         packages.sort();
         for package in packages.iter().filter(|package| package.join(foundry_toml::FILE).is_file()) {
             let is_new = fs::canonicalize(package).is_ok_and(|real| seen.insert(real));
-            // A library's mistakes are not the user's: what cannot be read is passed over.
+            // Skip a dependency's invalid configuration silently: it is not the user's.
             let (true, Ok(mut toml)) = (is_new, FoundryToml::read(package, &BTreeMap::new(), None)) else {
                 continue;
             };

@@ -18,7 +18,8 @@ const MARKERS: [&str; 6] = [
     "hardhat.config.mjs",
 ];
 
-/// Folders that tools write to, those of Foundry and Hardhat first. A configuration in one is a copy, or somebody's package, and not the user's project.
+/// Build output folders, Foundry's and Hardhat's first. A configuration in one is a copy or a package, not the user's
+/// project.
 pub(super) const BUILD_FOLDERS: [&str; 6] = ["out", "cache", "artifacts", "target", "dist", "build"];
 /// Folders of dependencies.
 const DEPENDENCIES: [&str; 2] = ["node_modules", "lib"];
@@ -79,8 +80,8 @@ pub(super) fn find_root(path: &Path, workspace: Option<&Path>) -> PathBuf {
     found.map(Path::to_path_buf).or(workspace).unwrap_or_else(|| start.to_path_buf())
 }
 
-/// The roots of all projects below a folder that is none itself, sorted; projects inside of projects are not listed, nor what is
-/// in hidden, dependency and build folders. Empty if the folder is a root itself.
+/// The sorted roots of all projects below a folder. Skips nested projects, and hidden, dependency and build folders.
+/// Empty if the folder is itself a root.
 pub(super) fn projects_under(folder: &Path) -> Vec<PathBuf> {
     let mut roots = Vec::new();
     let folder = absolute(folder);
@@ -89,7 +90,7 @@ pub(super) fn projects_under(folder: &Path) -> Vec<PathBuf> {
     }
     let mut open = vec![folder];
     while let Some(folder) = open.pop() {
-        // Symbolic links are not followed: what they lead to is found where it is.
+        // Symbolic links are not followed, so a project is found only under its real path.
         let folders = fs::read_dir(&folder).into_iter().flatten().flatten();
         for entry in folders.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir())) {
             let path = entry.path();
@@ -118,7 +119,7 @@ pub(super) fn hoisted_node_modules(root: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for ancestor in root.ancestors().skip(1) {
         let modules = ancestor.join("node_modules");
-        // A project within a package within node_modules: the folder that it stands in.
+        // The project is itself inside a `node_modules`.
         if ancestor.ends_with("node_modules") {
             found.push(ancestor.to_path_buf());
         } else if modules.is_dir() {
@@ -131,8 +132,7 @@ pub(super) fn hoisted_node_modules(root: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// The git work tree around a folder, unless that is the home directory: who keeps all of it in git has not cloned it for this
-/// project.
+/// The enclosing git work tree, unless it is the home directory, which is not a checkout of this project.
 pub(super) fn work_tree(root: &Path) -> Option<&Path> {
     let found = root.ancestors().find(|folder| folder.join(".git").exists() && !is_dependency(folder))?;
     (std::env::home_dir().as_deref() != Some(found)).then_some(found)
@@ -144,7 +144,7 @@ fn last_folder<'a>(start: &'a Path, workspace: Option<&Path>) -> &'a Path {
     let home = std::env::home_dir();
     let home = start.ancestors().find(|folder| Some(*folder) == home.as_deref());
     let workspace = start.ancestors().find(|folder| Some(*folder) == workspace);
-    // Of work tree and workspace, both around `start`, the outer one; but nothing above the home directory.
+    // Stop at the outer of work tree and workspace, but never above the home directory.
     let outer = [work_tree, workspace].into_iter().flatten().min_by_key(|folder| folder.as_os_str().len());
     let top = || start.ancestors().last().unwrap_or(start);
     match (outer, home) {
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_called_like_a_configuration_file_is_none() {
+    fn a_folder_named_like_a_config_file_is_ignored() {
         check(&Tree::new("//- a/foundry.toml/\n//- a/src/A.sol"), "a/src/A.sol", None, "a/src");
     }
 
@@ -234,13 +234,13 @@ mod tests {
         check(&tree, "p/lib/dep/src/D.sol", None, "p");
         check(&tree, "p/node_modules/@a/b/contracts/B.sol", None, "p");
         check(&tree, "p/packages/q/src/Q.sol", None, "p/packages/q");
-        // Asked for by name.
+        // Unless it is requested explicitly.
         check(&tree, "p/lib/dep", None, "p/lib/dep");
         check(&tree, "p/lib/dep/src/D.sol", Some("p/lib/dep"), "p/lib/dep");
     }
 
     #[test]
-    fn a_build_folder_is_no_project_of_its_own_unless_it_was_asked_for() {
+    fn a_build_folder_is_a_root_only_on_request() {
         for build in BUILD_FOLDERS {
             let tree = Tree::new(&format!(
                 "//- p/contracts/A.sol\n//- p/{build}/hardhat.config.js\n//- p/{build}/contracts/A.sol"

@@ -1,10 +1,10 @@
-//! Rules of a person about findings at some places: an [`IgnoreRule`] says that those of an oracle are meant, and why; a
-//! [`LevelRule`] gives oracles another level there. Which findings there are is not known here.
+//! The user's rules for findings by location. An [`IgnoreRule`] suppresses an oracle's findings, with a reason. A
+//! [`LevelRule`] overrides their severity.
 
 use super::{exclude::Globs, level::Level};
 use std::collections::BTreeMap;
 
-/// The names that tell where a finding is, whatever its line is now.
+/// The location of a finding by name, independent of line numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PlaceNames<'a> {
     /// The source's name, relative to the root.
@@ -17,7 +17,7 @@ pub struct PlaceNames<'a> {
     pub expression: &'a str,
 }
 
-/// The places that a rule is about: those that fit all of its fields.
+/// A location filter. Every field that is set must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PlaceRule {
     /// `file`: a glob pattern from the project's root.
@@ -35,9 +35,9 @@ pub struct PlaceRule {
 pub struct IgnoreRule {
     /// `oracle`: the name of the oracle.
     pub oracle: String,
-    /// The places.
+    /// The locations that it applies to.
     pub place: PlaceRule,
-    /// `reason`: why these findings are meant.
+    /// `reason`: why the behaviour is intended.
     pub reason: String,
     /// The line on which it starts, counted from 1; `None` in an editor's settings.
     pub line: Option<usize>,
@@ -46,14 +46,14 @@ pub struct IgnoreRule {
 /// An entry of `[[levels]]`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LevelRule {
-    /// The places.
+    /// The locations that it applies to.
     pub place: PlaceRule,
     /// `oracles`: the levels there, by oracle.
     pub oracles: BTreeMap<String, Level>,
 }
 
 impl PlaceRule {
-    /// Whether it is about this place.
+    /// Whether it matches this location.
     pub fn fits(&self, place: &PlaceNames<'_>) -> bool {
         let is = |wanted: &Option<String>, name: &str| wanted.as_ref().is_none_or(|wanted| wanted == name);
         let is_expression = |wanted: &String| without_space(wanted) == without_space(place.expression);
@@ -63,7 +63,7 @@ impl PlaceRule {
             && self.fits_file(place.file)
     }
 
-    /// Whether it is about code of this source.
+    /// Whether its `file` pattern matches this source.
     pub fn fits_file(&self, name: &str) -> bool {
         self.file.as_ref().is_none_or(|glob| Globs::new(std::slice::from_ref(glob)).matches(name))
     }
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_rule_fits_where_all_of_its_fields_do() {
+    fn a_rule_matches_if_all_its_fields_match() {
         let place =
             PlaceNames { file: "src/a/Vault.sol", contract: "Vault", function: "skim", expression: "assert(a ==\n b)" };
         let rule = |file: &str, contract: &str, function: &str, expression: &str| {

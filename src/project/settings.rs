@@ -1,6 +1,6 @@
-//! A [`Setting`] is one key that a person can set, and [`Settings`] is the table of them. The table drives parsing and checking
-//! here, and the extension's `package.json` and the documentation are compared with it. The levels of oracles are added from
-//! above (`oracle/settings.rs`). Values that were set are in a [`Config`](super::Config).
+//! A [`Setting`] is one configuration key, and [`Settings`] is the table of all keys. The table drives parsing and
+//! validation, and the extension's `package.json` and the docs are checked against it. `oracle/settings.rs` adds the
+//! oracle levels. The values are in a [`Config`](super::Config).
 
 use super::{
     choices::{CompilerDiagnostics, ON_TYPE, Run},
@@ -26,7 +26,7 @@ pub struct Setting {
     pub scope: Scope,
 }
 
-/// The values that a setting accepts. `null`, and for texts and paths the empty text, mean unset.
+/// The type of a setting. `null` means unset, as does an empty string or path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SettingKind {
     /// `true` or `false`.
@@ -38,13 +38,13 @@ pub enum SettingKind {
     },
     /// One of these names.
     Choice(&'static [&'static str]),
-    /// Any text.
+    /// Any string.
     Text,
     /// A path; relative ones count from the project's root.
     Path,
     /// A list of glob patterns.
     Globs,
-    /// A table of texts.
+    /// A table of strings.
     Texts,
     /// A table that has a [`WorldConfig`](super::WorldConfig) for contracts by name.
     Worlds,
@@ -59,7 +59,7 @@ pub enum SettingKind {
 pub enum Scope {
     /// The engine and the server: valid in `bellwether.toml` and in an editor.
     Everywhere,
-    /// The server, from the editor's user alone: not valid in `bellwether.toml`, which anybody may have written.
+    /// The server, from the editor's settings only. Not valid in `bellwether.toml`, which may be untrusted.
     User,
     /// The editor's client: not valid in `bellwether.toml`.
     Editor,
@@ -78,7 +78,7 @@ impl Setting {
         setting(key, SettingKind::Choice(Level::NAMES), default, description)
     }
 
-    /// The project's own setting of that exact key.
+    /// Looks up a setting other than an oracle level.
     pub(super) fn own(key: &str) -> Option<&'static Self> {
         FUZZING.iter().chain(PROJECT).find(|setting| setting.key == key)
     }
@@ -153,7 +153,7 @@ const fn editor(key: &'static str, kind: SettingKind, default: &'static str, des
 pub struct Settings(Vec<Setting>);
 
 impl Settings {
-    /// The project's own settings, and between those on how to fuzz and the others the levels of oracles.
+    /// All settings, with the oracle `levels` after the fuzzing settings.
     pub fn with_levels(levels: impl IntoIterator<Item = Setting>) -> Self {
         Self(FUZZING.iter().copied().chain(levels).chain(PROJECT.iter().copied()).collect())
     }
@@ -174,7 +174,7 @@ impl Settings {
     }
 }
 
-/// Settings that earlier versions listed although nothing read them. Using one is a warning that says that it can go.
+/// Obsolete settings that never had an effect. A warning asks the user to remove them.
 pub(super) const WITHOUT_EFFECT: [&str; 1] = ["test.framework"];
 
 /// The settings on how to fuzz.

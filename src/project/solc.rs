@@ -27,11 +27,11 @@ impl SolcChoice {
         }
     }
 
-    /// Reads `0.8.28`, `v0.8.28+commit.7893614a`, `^0.8.20`, `>=0.8.0 <0.9.0`, `0.8`, `./bin/solc`, `~/bin/solc` or `solc`.
-    /// Relative paths count from `base`.
+    /// Parses `0.8.28`, `v0.8.28+commit.7893614a`, `^0.8.20`, `>=0.8.0 <0.9.0`, `0.8`, `./bin/solc`, `~/bin/solc` or
+    /// `solc`. Paths are relative to `base`.
     ///
     /// # Errors
-    /// For what looks like a version and is none: the reason, in words that follow the key's name.
+    /// For a malformed version or range, a message to print after the key's name.
     pub fn parse(text: &str, base: &Path) -> Result<Self, String> {
         let text = text.trim();
         if text.contains(['/', '\\']) {
@@ -109,14 +109,14 @@ mod tests {
     }
 
     #[test]
-    fn a_bare_name_that_is_a_file_of_the_project_is_that_file() {
+    fn a_bare_name_prefers_a_file_of_the_project() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("mysolc"), "").unwrap();
         assert_eq!(SolcChoice::parse("mysolc", folder.path()), Ok(SolcChoice::Path(folder.path().join("mysolc"))));
     }
 
     #[test]
-    fn what_looks_like_a_version_and_is_none_is_refused() {
+    fn a_malformed_version_is_rejected() {
         for text in ["^x", "0.8.20 || 0.8.21", ">=", "0.8.a"] {
             let reason = SolcChoice::parse(text, Path::new("/p")).unwrap_err();
             assert!(reason.starts_with("must be a version"), "{text}: {reason}");

@@ -1,5 +1,5 @@
-//! A [`PropertyConfig`] says how Echidna or Medusa call contracts with properties: their files `echidna.yaml` and `medusa.json` at the
-//! project's root, as far as they change what is found.
+//! A [`PropertyConfig`] holds the settings of `echidna.yaml` or `medusa.json` that affect how a property harness is
+//! called.
 
 use alloy_primitives::Address;
 
@@ -8,23 +8,23 @@ use alloy_primitives::Address;
 pub struct PropertyConfig {
     /// What the tool tests.
     pub mode: TestMode,
-    /// Who deploys them.
+    /// The deployer of the harness.
     pub deployer: Option<Address>,
-    /// Who calls them; everybody if it is empty.
+    /// The transaction senders; empty means all accounts.
     pub senders: Vec<Address>,
-    /// Who asks the properties.
+    /// The sender of property checks.
     pub property_sender: Option<Address>,
-    /// How the names of properties that return a boolean begin, beside the usual ways.
+    /// Additional name prefixes of boolean properties.
     pub prefixes: Vec<String>,
-    /// The functions that are called, or those that are not, as `Contract.function(types)`.
+    /// An allowlist or denylist of functions, as `Contract.function(types)`.
     pub functions: FunctionFilter,
     /// The seconds and the blocks that may pass before a call.
     pub max_delay: (Option<u64>, Option<u64>),
     /// The wei that a call sends at most.
     pub max_value: Option<u64>,
-    /// The calls of a sequence.
+    /// The maximum length of a call sequence.
     pub max_calls: Option<usize>,
-    /// Whether contracts that a contract with properties creates are called by others than itself, too.
+    /// Whether the fuzzer also calls the contracts that the harness creates.
     pub all_contracts: bool,
 }
 
@@ -34,9 +34,9 @@ pub enum TestMode {
     /// Properties.
     #[default]
     Properties,
-    /// How large numbers can become.
+    /// Maximizing return values.
     Optimization,
-    /// No functions of their own, but asserts.
+    /// Assertions only, without property functions.
     Assertions,
 }
 
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn functions_are_left_out_or_chosen() {
+    fn a_filter_excludes_or_selects_functions() {
         let all_but = FunctionFilter::AllBut(vec!["A.f()".to_owned()]);
         assert_eq!([("A", "f()"), ("A", "g()"), ("B", "f()")].map(|(of, f)| all_but.calls(of, f)), [false, true, true]);
         let only = FunctionFilter::Only(vec!["A.f()".to_owned()]);

@@ -1,5 +1,5 @@
-//! A [`TestConfig`] says how forge runs tests, as far as it changes what they find: `[invariant]` of a `foundry.toml`, one key of its
-//! profiles, and comments `forge-config:` in the tests. The number and the length of runs do not: fuzzing goes on.
+//! A [`TestConfig`] holds the forge settings that affect a test's verdict, from `foundry.toml` and `forge-config:`
+//! comments. Run counts and depths are ignored, since fuzzing is continuous.
 
 use super::{document::DocumentNode, inline::InlineConfig};
 
@@ -12,12 +12,12 @@ pub struct TestConfig {
     pub max_time_delay: u64,
     /// The blocks that may pass before a call.
     pub max_block_delay: u64,
-    /// Whether a revert that is expected may be one of the test itself.
+    /// Whether `vm.expectRevert` may match a revert in the test's own call frame.
     pub allow_internal_expect_revert: bool,
 }
 
 impl TestConfig {
-    /// The same with the values that `get` gives for dotted keys of `foundry.toml`.
+    /// Applies the values that `get` gives for dotted keys of `foundry.toml`.
     pub(super) fn with_values<'a>(self, get: impl Fn(&str) -> Option<&'a DocumentNode>) -> Self {
         let (flag, number) = (|key| get(key)?.boolean(), |key| get(key)?.u64());
         Self {
@@ -29,8 +29,8 @@ impl TestConfig {
         }
     }
 
-    /// The same with what the comments in front of a function say for the default profile: lines such as
-    /// `forge-config: default.invariant.fail-on-revert = true`.
+    /// Applies a function's inline configuration for the default profile, such as `forge-config:
+    /// default.invariant.fail-on-revert = true`.
     #[must_use]
     pub fn with_comments(self, comments: &str) -> Self {
         self.with_inline(&InlineConfig::read(comments, None))
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn comments_are_read_over_the_table() {
+    fn inline_config_overrides_the_file() {
         let toml = "[invariant]\nfail_on_revert = true\nmax_time_delay = 5\ndepth = 7\n";
         let table = DocumentNode::from_toml(toml).unwrap();
         let configured = TestConfig::default().with_values(|key| table.at(key));

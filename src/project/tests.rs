@@ -3,7 +3,7 @@ use semver::Version;
 use super::{sample_settings::SETTINGS, tree::Tree, *};
 
 #[test]
-fn a_plain_folder() {
+fn a_plain_folder_gets_defaults() {
     let tree = Tree::new("//- A.sol");
     let project = tree.load("");
     assert_eq!(project.layout, Layout::Plain);
@@ -15,7 +15,7 @@ fn a_plain_folder() {
 }
 
 #[test]
-fn a_plain_folder_with_the_usual_folders() {
+fn the_usual_subfolders_are_detected() {
     let tree = Tree::new(
         "//- A.sol\n//- tests/T.sol\n//- script/S.sol\n//- node_modules/x/X.sol\n//- lib/d/src/D.sol\n//- remappings.txt\nq/=lib/q/",
     );
@@ -27,7 +27,7 @@ fn a_plain_folder_with_the_usual_folders() {
 }
 
 #[test]
-fn our_own_file_alone_makes_a_plain_project() {
+fn bellwether_toml_alone_makes_a_plain_project() {
     let tree = Tree::new("//- bellwether.toml\nworkers = 2\n//- src/A.sol");
     let project = Project::open(&tree.path("src/A.sol"), None).unwrap();
     assert_eq!((project.layout, project.config.workers), (Layout::Plain, Some(2)));
@@ -52,7 +52,7 @@ fn packages_are_found_where_a_monorepo_hoists_them() {
 }
 
 #[test]
-fn our_settings_choose_the_compiler_over_foundry_toml() {
+fn bellwether_toml_overrides_foundrys_compiler() {
     let tree = Tree::new(
         "//- foundry.toml\n[profile.default]\nsolc = '0.8.20'\n//- src/\n//- bellwether.toml\nsolc = '0.8.28'",
     );
@@ -60,7 +60,7 @@ fn our_settings_choose_the_compiler_over_foundry_toml() {
 }
 
 #[test]
-fn an_editors_settings_lie_over_the_file() {
+fn editor_settings_override_the_file() {
     let tree = Tree::new("//- bellwether.toml\nsolc = './a/solc'\nworkers = 1\nseed = 3");
     let mut project = tree.load("");
     assert_eq!(project.compiler.solc, Some(SolcChoice::Path(tree.path("a/solc"))));
@@ -74,7 +74,7 @@ fn an_editors_settings_lie_over_the_file() {
 }
 
 #[test]
-fn mistakes_in_our_file_are_warnings() {
+fn mistakes_in_bellwether_toml_are_warnings() {
     let tree = Tree::new("//- bellwether.toml\nworkers = 2\nrnu = 'off'\n//- A.sol");
     let project = tree.load("");
     assert_eq!(tree.show_warnings(&project), ["bellwether.toml:2: unknown setting `rnu`; did you mean `run`?"]);
@@ -104,7 +104,7 @@ fn a_file_of_a_project_opens_the_project() {
 }
 
 #[test]
-fn what_is_not_there_is_an_error_that_says_what_to_give() {
+fn a_missing_path_is_an_error_with_a_remedy() {
     let tree = Tree::new("//- A.sol");
     let missing = tree.path("none");
     let remedy = "no such file or folder; give the path of a project, of a folder with contracts, or of a .sol file";
@@ -114,7 +114,7 @@ fn what_is_not_there_is_an_error_that_says_what_to_give() {
 }
 
 #[test]
-fn files_that_are_not_text() {
+fn binary_config_files_are_reported() {
     let tree = Tree::new("//- hardhat.config.js\n//- contracts/\n//- bellwether.toml\n//- remappings.txt");
     for name in ["bellwether.toml", "remappings.txt", "hardhat.config.js"] {
         std::fs::write(tree.path(name), b"\xff\xfe\x00").unwrap();
@@ -128,7 +128,7 @@ fn files_that_are_not_text() {
     assert!(error.to_string().ends_with("; make it a readable UTF-8 file, or remove it"), "{error}");
 }
 
-/// The folder for tests, and the warnings without what stands before the message.
+/// The test folder and the warnings, with paths relative to the tree.
 fn tests_and_warnings(tree: &Tree, project: &Project) -> (String, Vec<String>) {
     let tests = tree.show([&project.tests]).remove(0);
     (
@@ -162,7 +162,7 @@ fn a_test_folder_outside_of_the_workspace_is_refused_unless_the_user_names_it() 
                     `bellwether test --out`";
         let load = || Project::load_in(&tree.path("w/p"), Some(&tree.path("w"))).unwrap();
         assert_eq!(tests_and_warnings(&tree, &load()), ("w/p/test".to_owned(), vec![format!("{warning}{rest}")]));
-        // The user's own settings decide, also when they name the same folder; other settings do not bring it back.
+        // The user's `test.directory` allows the same folder. Other user settings do not.
         for (directory, tests) in [(Some("../../out"), "out"), (None, "w/p/test")] {
             let mut project = load();
             let config = Config { test_directory: directory.map(Into::into), ..Config::default() };
@@ -170,7 +170,7 @@ fn a_test_folder_outside_of_the_workspace_is_refused_unless_the_user_names_it() 
             assert_eq!(tree.show([&project.tests]), [tests], "{files}");
             assert_eq!(project.may_write_test(&tree.path("out/A.t.sol")), directory.is_some());
         }
-        // Beside the root and in the workspace.
+        // A folder outside the root but inside the workspace is allowed.
         let tree = Tree::new(&files.replace("../../out", "../other"));
         let project = Project::load_in(&tree.path("w/p"), Some(&tree.path("w"))).unwrap();
         assert_eq!(tests_and_warnings(&tree, &project), ("w/other".to_owned(), vec![]), "{files}");

@@ -12,7 +12,7 @@ use super::paths::{clean, slashed};
 pub(super) struct Tree(tempfile::TempDir);
 
 impl Tree {
-    /// Writes the files. The folder is a git work tree, so that nothing above it plays a part.
+    /// Writes the files. The folder is a git work tree, so searches for a root stop there.
     pub(super) fn new(text: &str) -> Self {
         let tree = Self::without_git(text);
         fs::create_dir_all(tree.path(".git")).unwrap();

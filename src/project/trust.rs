@@ -1,6 +1,5 @@
-//! The parts of a project's own configuration that need trust: an executable (`solc`) and the folder that compilers are run
-//! from (`cache`), since whoever wrote the project may not be whoever opened it. Settings of an editor or a command line are
-//! those of their user, and need none.
+//! The project settings that need a trusted workspace because they lead to code execution: a `solc` executable, and
+//! `cache`, from which compilers are run. Editor and command-line settings come from the user and are always trusted.
 
 use super::{
     foundry_toml,
@@ -41,7 +40,7 @@ impl Project {
         matches!(self.compiler.solc, Some(SolcChoice::Path(_))) || self.config.cache.is_some()
     }
 
-    /// The file that says how to compile.
+    /// The file with the compiler settings.
     fn layout_file(&self) -> PathBuf {
         match self.layout {
             Layout::Foundry => self.root.join(foundry_toml::FILE),
@@ -58,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_needs_trust_is_left_out_and_told_in_its_file() {
+    fn untrusted_settings_are_removed_with_a_warning() {
         for (files, file, words) in [
             (
                 "//- foundry.toml\n[profile.default]\nsolc = \"tools/solc\"\n",
@@ -81,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_need_no_trust_and_what_a_user_sets_stays() {
+    fn versions_and_user_settings_need_no_trust() {
         let folder = Tree::new("//- bellwether.toml\nsolc = \"0.8.20\"\n");
         let mut project = Project::load(&folder.path("")).unwrap();
         assert!(!project.needs_trust());

@@ -1,5 +1,5 @@
-//! A [`ProjectWarning`] is a part of a project's configuration that was ignored, with its place. It never stops a project from
-//! loading; a [`ProjectError`](super::ProjectError) does.
+//! A [`ProjectWarning`] reports an ignored part of a configuration, with its location. Unlike a
+//! [`ProjectError`](super::ProjectError), it never stops a project from loading.
 
 use std::{fmt, path::PathBuf};
 

@@ -84,7 +84,7 @@ impl Kind {
         }
     }
 
-    /// What must hold, if it states anything.
+    /// The asserted condition, if it has one.
     pub(crate) fn condition(&self) -> Option<&Expression> {
         match self {
             Self::Invariant(it)

@@ -9,7 +9,7 @@ use super::{
 use crate::syntax::{Comments, Span};
 use std::collections::BTreeMap;
 
-/// The keywords, each with what it is for.
+/// The keywords and their descriptions.
 pub(super) const KEYWORDS: [(&str, &str); 11] = [
     ("invariant", "Holds after every call of the contract"),
     ("if_succeeds", "Holds after the function or statement succeeds"),
@@ -70,8 +70,8 @@ fn parsed(comment: &str, from: usize, start: usize) -> Option<Parsed> {
     }
 }
 
-/// The documentation before each piece of code that has a `#` in it, by the code's offset: its own offset, and its text with
-/// spaces in place of the comment markers.
+/// The comment blocks that contain a `#`, keyed by the offset of the code that follows. Each has its own offset, and
+/// its text with the comment markers blanked.
 fn documentation(text: &str) -> BTreeMap<u32, (u32, String)> {
     let mut blocks = BTreeMap::new();
     if !text.contains('#') {
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_leaves_the_other_annotations() {
+    fn an_error_does_not_affect_other_annotations() {
         let expected = [
             ("#invarient", "`#invarient` is not an annotation; did you mean `#invariant`?"),
             ("#assert a", "expected `;` at its end"),

@@ -12,7 +12,8 @@ const BUILT_INS: [(&str, &str); 7] = [
     ("eq_encoded", "Whether two values have the same ABI encoding"),
 ];
 
-/// The words that fit at the end of the start of a line, each with a description, and the number of characters that they replace.
+/// Completions for a line that ends at the cursor: the number of characters to replace, and the words with their
+/// descriptions.
 pub fn annotation_completions(line: &str) -> Option<(usize, &'static [(&'static str, &'static str)])> {
     let comment = ["///", "/**", "*"].iter().find_map(|start| line.trim_start().strip_prefix(start))?;
     let comment = comment.trim_start_matches('/').trim_start();

@@ -1,8 +1,8 @@
-//! The protocol between instrumented code and the EVM. A hook is a `STATICCALL` of [`ADDRESS`] that the EVM answers itself: its gas
-//! is a [`Hook`], its input size is the argument, and its result is the answer.
+//! The protocol between instrumented code and the EVM. A hook is a `STATICCALL` to [`ADDRESS`] that the EVM intercepts:
+//! its gas encodes a [`Hook`], its input size is the argument, and its success flag carries the result.
 //!
-//! A *fork* answers [`FORKED`] first. Once the code behind it has ended, in whatever way, the EVM puts the frame back as it was and
-//! answers 0. So an annotation changes nothing, and on another EVM it does not run.
+//! A *fork* first returns [`FORKED`]. However the guarded code ends, the EVM then restores the frame and returns 0. So
+//! an annotation has no side effects, and does not run on another EVM.
 
 use super::annotation::AnnotationId;
 use alloy_primitives::{Address, U256, address};
@@ -44,15 +44,15 @@ pub(crate) enum Operation {
     Save,
     /// Ends the fork with the bytes of the input as its value.
     SaveBytes,
-    /// Answers with a saved word.
+    /// Returns a saved word.
     Load,
-    /// Answers with the length of saved bytes, and keeps them for `Copy`.
+    /// Returns the length of saved bytes, and keeps them for `Copy`.
     LoadBytes,
     /// Writes the kept bytes to the output.
     Copy,
-    /// Answers with the number of keys of the mapping at this slot.
+    /// Returns the number of keys of the mapping at this slot.
     Keys,
-    /// Answers with the key whose index is the output size.
+    /// Returns the key whose index is the output size.
     Key,
     /// The same for a key of any length, like `LoadBytes`.
     KeyBytes,
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_hook_is_read_back() {
+    fn hooks_round_trip() {
         for operation in Operation::ALL {
             let hook = Hook { operation, id: AnnotationId::new("A.sol", u16::MAX), number: u16::MAX };
             assert_eq!(Hook::read(hook.literal().parse().unwrap()), Some(hook));

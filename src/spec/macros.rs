@@ -35,7 +35,7 @@ impl<'a> Macros<'a> {
         Self { project: None, files: OnceCell::new() }
     }
 
-    /// What a `#macro` stands for; any other annotation stays as it is.
+    /// Expands a `#macro`. Any other annotation is returned unchanged.
     pub(super) fn expand(&self, written: Annotation) -> Vec<Annotation> {
         let Kind::Macro(name, arguments) = &written.kind else { return vec![written] };
         self.instances(&written, name, arguments)

@@ -22,7 +22,7 @@ pub(super) struct SyntaxError {
 
 type Result<T> = std::result::Result<T, SyntaxError>;
 
-/// An annotation with its message, and the offset behind it.
+/// An annotation with its message and end offset.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Parsed {
     pub(super) kind: Kind,
@@ -363,7 +363,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_ends_inside_itself(text in "#(define |const |assert |forall |let |in |[a1(){}:=,;.\"é ]){0,24}") {
+        fn parsing_always_ends_at_a_character_boundary(text in "#(define |const |assert |forall |let |in |[a1(){}:=,;.\"é ]){0,24}") {
             let end = parse(&text, 0).map_or_else(|error| error.end, |parsed| parsed.end);
             prop_assert!(end > 0 && text.is_char_boundary(end));
         }

@@ -136,7 +136,7 @@ mod tests {
 
     /// A rule with an unknown name would be skipped like one whose getter fails.
     #[test]
-    fn every_rule_parses_and_knows_its_names() {
+    fn every_rule_parses_and_uses_only_known_names() {
         let built_in = "i this msg block $result $succeeds $returns_false $same_digest $non_receiver \
             is_actor is_user has_code with emits logged argument answers exists sum sum_where";
         for text in FILES {

@@ -16,7 +16,7 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    /// Of an elementary type.
+    /// The class of an elementary type.
     pub(crate) fn of(name: &str) -> Option<Self> {
         Type::read(&if matches!(name, "uint" | "int") { format!("{name}256") } else { name.to_owned() }).class()
     }
@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_the_compiler_become_declarations() {
+    fn solc_type_names_become_declarations() {
         for (name, declared, class) in [
             ("int_const -1", "int256", Some(Class::Signed)),
             ("contract IERC20", "IERC20", Some(Class::Address)),

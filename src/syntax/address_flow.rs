@@ -1,9 +1,9 @@
-//! An [`AddressFlow`] is what a source says of addresses: between which variables they are copied, and as which contracts they
-//! are used. An `address token_` that ends in `IERC20(token)` is the address of an `IERC20`. It is read from the compiler's JSON
-//! tree, of which the rest is dropped.
+//! An [`AddressFlow`] is the data flow of addresses in one source: the variables that they are copied between, and the
+//! contract types that they are cast to. An `address token_` that reaches `IERC20(token)` is the address of an
+//! `IERC20`.
 //!
-//! State variables, struct members and functions are known by name, since a source may be compiled apart from the one that
-//! declares them; parameters and local variables by the number that the compiler gave them.
+//! State variables, struct members and functions are identified by name, since a source may be compiled separately from
+//! the one that declares them. Parameters and local variables are identified by AST id.
 
 pub(super) mod indirect;
 
@@ -22,15 +22,16 @@ pub enum Holder {
     Named(String),
     /// The parameter at this index of the function, modifier or contract (its constructor) of this name.
     Parameter(String, u16),
-    /// Whoever deploys a contract of this source: `msg.sender` in a constructor.
+    /// `msg.sender` in a constructor of this source.
     Deployer,
-    /// Whoever calls a function of this source: `msg.sender` elsewhere.
+    /// `msg.sender` elsewhere in this source.
     Caller,
-    /// What a function of this name returns, the getter of a public state variable among them.
+    /// The return value of a function or public getter of this name.
     Result(String),
-    /// What is kept under a constant name, such as `"PriceFeed"`: in a mapping, or by a function that is asked for it.
+    /// A registry entry with a constant key such as `"PriceFeed"`, in a mapping or returned by a function that takes
+    /// the key.
     Key(String),
-    /// Nothing: the address itself stands in the source.
+    /// An address literal.
     Literal(Address),
 }
 
@@ -39,9 +40,9 @@ pub enum Holder {
 pub struct Parameters {
     /// The name of the contract that defines it; empty for a function outside of contracts.
     pub contract: String,
-    /// Its name; `constructor` for that.
+    /// The function's name, or `constructor`.
     pub function: String,
-    /// The name and number of each parameter.
+    /// The name and AST id of each parameter.
     pub parameters: Vec<(String, i64)>,
 }
 
@@ -54,7 +55,7 @@ pub struct AddressFlow {
     pub uses: Vec<(Holder, String)>,
     /// Functions with parameters.
     pub functions: Vec<Parameters>,
-    /// The constant names under which addresses are kept.
+    /// The constant keys of registry entries.
     pub keys: BTreeSet<String>,
 }
 
@@ -82,7 +83,7 @@ impl AddressFlow {
         self.copies[first..].iter().take_while(move |(from, _)| from == holder).map(|(_, to)| to)
     }
 
-    /// The addresses that stand in this source, in order.
+    /// The address literals of this source.
     pub fn literals(&self) -> BTreeSet<Address> {
         let holders = self.copies.iter().map(|(from, _)| from).chain(self.uses.iter().map(|(of, _)| of));
         let literal = |holder| match holder {
@@ -99,7 +100,7 @@ impl AddressFlow {
     }
 }
 
-/// What is known of an address in some sources.
+/// The uses of an address across several sources.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Uses {
     /// The contract types that it is used as.
@@ -108,7 +109,7 @@ pub struct Uses {
     pub given_as: BTreeSet<Holder>,
 }
 
-/// What is known of an address over these sources, of which the first declares its holder.
+/// The uses of an address across these sources. The first source declares `holder`.
 pub fn used_as(sources: &[&AddressFlow], holder: Holder) -> Uses {
     let mut found = Uses::default();
     for (source, holder) in reached(sources, [(0, holder)], |_| None) {
@@ -126,9 +127,9 @@ fn reached(
     from: impl IntoIterator<Item = (usize, Holder)>,
     alias: fn(&Holder) -> Option<Holder>,
 ) -> BTreeSet<(usize, Holder)> {
-    // A local variable means something in its own source only.
+    // A local variable's id is valid only in its own source.
     let mut seen: BTreeSet<(usize, Holder)> = BTreeSet::new();
-    // Where a holder means something.
+    // Resolves a holder in each source that can see it.
     let places = |source: usize, holder: &Holder| -> Vec<(usize, Holder)> {
         match holder {
             Holder::Local(_) | Holder::Deployer | Holder::Caller => vec![(source, holder.clone())],
@@ -165,11 +166,11 @@ struct Reader {
     flow: AddressFlow,
     /// The holder of each variable that the source declares.
     holders: HashMap<i64, Holder>,
-    /// The texts of constants, by the number of the variable.
+    /// The values of string constants, by AST id.
     texts: HashMap<i64, String>,
-    /// Whether what is visited is in a constructor.
+    /// Whether the current node is in a constructor.
     in_constructor: bool,
-    /// The name of the function that is visited, if it returns one value.
+    /// The name of the current function, if it returns a single address.
     returning: Option<String>,
 }
 
@@ -188,7 +189,7 @@ fn declared_contract(node: Tree<'_>) -> Option<&str> {
 }
 
 impl Reader {
-    /// Notes what the source declares, before it is used.
+    /// The first pass: records the declarations.
     fn declare(&mut self, node: Tree<'_>, contract: &str) {
         let mut inside = contract;
         match (node.syntax(), node.id()) {
@@ -207,7 +208,7 @@ impl Reader {
             }
             (Syntax::Variable(variable), Some(id)) => {
                 let (is_named, name) = (variable.is_state(), node.name().to_owned());
-                // Compilers before 0.5.11 do not say in the ABI which contract a parameter is.
+                // Before 0.5.11 the ABI lacks the contract type of a parameter.
                 if !is_named && let Some(contract) = declared_contract(node) {
                     self.flow.uses.push((Holder::Local(id), contract.to_owned()));
                 }
@@ -269,7 +270,7 @@ impl Reader {
                     }
                 }
             }
-            // `address token = address(token_);` in the head of a contract.
+            // An initializer of a state variable: `address token = address(token_);`
             Syntax::Variable(variable) => {
                 if let Some(to) = node.id().and_then(|id| self.holders.get(&id).cloned()) {
                     self.copy_to(variable.value(), to);
@@ -282,7 +283,7 @@ impl Reader {
         node.children().for_each(|child| self.visit(child));
     }
 
-    /// Notes an expression that is kept under a constant name.
+    /// Records a registry lookup with a constant key.
     fn kept(&mut self, node: Tree<'_>, name: String) {
         if let Some(contract) = contract_type(node) {
             self.flow.uses.push((Holder::Key(name.clone()), contract.to_owned()));
@@ -381,7 +382,7 @@ impl Reader {
         }
     }
 
-    /// What is kept under a constant name.
+    /// The registry entry that a string literal or constant names.
     fn key(&self, node: Tree<'_>) -> Option<Holder> {
         let declared = node.referenced();
         let text = declared.and_then(|id| self.texts.get(&id).map(String::as_str)).or_else(|| short_text(node));
@@ -399,7 +400,7 @@ fn is_value(node: Tree<'_>) -> bool {
     holds_address(node.ty())
 }
 
-/// The text of a literal that fits a word. A sentence is no name.
+/// A string literal that may be a key: at most 32 bytes, without whitespace.
 fn short_text(node: Tree<'_>) -> Option<&str> {
     node.as_literal()?.string().filter(|text| (1..=32).contains(&text.len()) && !text.contains(char::is_whitespace))
 }

@@ -1,5 +1,5 @@
-//! An [`Ast`] is the part of a syntax tree that findings need: definitions, and expressions that can fail, each with its span.
-//! It is read from the compiler's JSON, of which the rest is dropped.
+//! An [`Ast`] is the part of solc's AST that findings need: definitions, and expressions that can fail, each with its
+//! span.
 
 use super::{
     address_flow::AddressFlow,
@@ -32,15 +32,15 @@ pub enum NodeKind {
     Division,
     /// `+`, `-`, `*`, `**`, `++`, `--` and their assignments.
     Arithmetic,
-    /// `a[i]` of an array or of bytes. An access to a mapping is none, since no key is out of bounds.
+    /// `a[i]` on an array or bytes. Mapping accesses are excluded, since no key is out of bounds.
     Index,
     /// `State(x)`, and every other conversion to or from an enum.
     Conversion,
-    /// `a.pop()`, and `a.length--` of old.
+    /// `a.pop()`, and `a.length--` before 0.6.
     Pop,
     /// Any other call.
     Call,
-    /// `only(owner)` in the head of a function: a modifier or the constructor of a base.
+    /// `only(owner)` in a function header: a modifier or a base constructor.
     Invocation,
     /// `emit E(...)`.
     Emit,
@@ -55,16 +55,16 @@ pub struct Node {
     pub kind: NodeKind,
     /// Its range in the source.
     pub span: Span,
-    /// Name of a definition or of what is called; empty where there is none.
+    /// The name of the definition or callee; empty if it has none.
     pub name: String,
     /// Four-byte selector of an external function.
     pub selector: Option<[u8; 4]>,
-    /// The compiler's number of what is defined or called here, which holds for the sources that were compiled together.
-    /// For a write through a storage pointer that Solidity code has not assigned, the number of that pointer.
+    /// The AST id of the definition or callee, valid within one compilation. For a write through an uninitialized
+    /// storage pointer, the id of that pointer.
     pub declaration: Option<i64>,
 }
 
-/// An enum, as far as its values go.
+/// The name and size of an enum.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Enum {
     /// As the ABI's `internalType` names it, without `enum `: `Vault.State`.
@@ -76,25 +76,25 @@ pub struct Enum {
 /// The nodes of one source.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Ast {
-    /// Nodes in the order in which they are met: outer before inner.
+    /// The nodes in pre-order.
     pub nodes: Vec<Node>,
     /// Enums that the source defines.
     pub enums: Vec<Enum>,
     /// String literals, for the dictionary.
     pub strings: Vec<String>,
-    /// The numbers of contracts, each with those of its bases, itself included.
+    /// The AST id of each contract, with its linearized bases, itself included.
     pub bases: Vec<(i64, Vec<i64>)>,
     /// Whether each contract by name is abstract, an interface or a library.
     pub contract_kinds: Vec<(String, ContractKind)>,
-    /// As which contracts its addresses are used.
+    /// The data flow of addresses.
     pub addresses: AddressFlow,
-    /// What its contracts keep in storage.
+    /// The declarations that determine storage layouts.
     pub declarations: Declarations,
     /// Arithmetic whose result may not fit its type, outer before inner.
     pub operations: Vec<Operation>,
-    /// What says by itself where in storage it is.
+    /// Explicit storage slots.
     pub placements: Placements,
-    /// Where control goes one way or the other, outer before inner.
+    /// Branches, in pre-order.
     pub decisions: Vec<Decision>,
 }
 
@@ -128,7 +128,8 @@ impl Ast {
         self.smallest(span, |node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier | NodeKind::Getter))
     }
 
-    /// What is declared at exactly this range, a variable, a member of a struct or a constant: its name, and that of the contract or struct.
+    /// The name of the variable, struct member or constant declared at exactly `span`, and the name of its contract or
+    /// struct.
     pub fn declared(&self, span: Span) -> Option<(&str, &str)> {
         let Declarations { contracts, structs, .. } = &self.declarations;
         let variables = contracts.iter().flat_map(|contract| {
@@ -144,7 +145,7 @@ impl Ast {
         declared.find(is_it).or_else(|| constants.find(is_it)).map(|(_, name, of)| (name, of))
     }
 
-    /// The decision that code with this range makes: of the whole of it, or of its condition.
+    /// The decision whose whole span, or else whose condition, is `span`.
     pub fn decision_at(&self, span: Span) -> Option<&Decision> {
         let mut decisions = self.decisions.iter();
         let of_condition = || self.decisions.iter().rfind(|decision| decision.condition == span);
@@ -243,8 +244,8 @@ fn classify(node: Tree<'_>) -> Option<(NodeKind, &str)> {
     })
 }
 
-/// The selector of a function that can be called from outside, by its name and types: the trees of solc before 0.6 do not have it. None if
-/// a type of it has another name in calldata, as a structure has.
+/// Computes the selector of a public or external function, which the AST lacks before 0.6. `None` if a parameter's ABI
+/// type does not follow from its type name, as for a struct.
 fn selector_of(node: Tree<'_>) -> Option<[u8; 4]> {
     let Syntax::Function(function) = node.syntax() else { return None };
     if node.name().is_empty() || function.is_constructor() || !node.is_public() {
@@ -267,22 +268,22 @@ fn selector_of(node: Tree<'_>) -> Option<[u8; 4]> {
     keccak256(format!("{}({types})", node.name())).first_chunk().copied()
 }
 
-/// The instructions that run other code, or end a contract, as assembly calls them.
+/// The Yul builtins that call other code or self-destruct.
 const CALLS: [&str; 6] = ["call", "callcode", "delegatecall", "staticcall", "selfdestruct", "suicide"];
 
 fn is_enum(node: Tree<'_>) -> bool {
     node.ty().starts_with("enum ")
 }
 
-/// Whether an index of this expression can be out of bounds: not the key of a mapping, and not the length in the name of a type.
+/// Whether indexing this expression can be out of bounds. False for a mapping, and for a type as in `uint256[3]`.
 fn has_bounds(base: Tree<'_>) -> bool {
     let name = base.ty();
-    // A list of mappings ends in its length.
+    // The type of an array of mappings does not end in `)`.
     let is_mapping = name.starts_with("mapping(") && name.ends_with(')');
     !is_mapping && !name.starts_with("type(")
 }
 
-/// Whether there is an `sstore` in a tree of assembly.
+/// Whether a Yul tree contains an `sstore`.
 fn stores(node: Tree<'_>) -> bool {
     node.descendants().any(|node| matches!(node.syntax(), Syntax::YulCall { name: "sstore", .. }))
 }
@@ -305,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_can_be_out_of_bounds_is_an_index() {
+    fn only_bounded_accesses_are_index_nodes() {
         for (base, is_index) in [
             ("uint256[] storage ref", true),
             ("bytes32", true),
@@ -320,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn only_conversions_of_enums_are_noted() {
+    fn only_enum_conversions_are_recorded() {
         let of = |name: &str| json!({ "typeDescriptions": { "typeString": name } });
         let kinds = |to: &str, from: &str| {
             let mut call = of(to);
@@ -336,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn selectors_that_the_compiler_does_not_tell_are_computed() {
+    fn missing_selectors_are_computed() {
         let selector = |visibility: &str, types: &[&str]| {
             let parameter = |name: &&str| json!({ "typeDescriptions": { "typeString": name } });
             let parameters: Vec<Value> = types.iter().map(parameter).collect();

@@ -1,5 +1,5 @@
-//! [`Comments`] of a Solidity text: where they stand, read letter by letter, so that a text that does not compile has them as
-//! well. What they say is not known here.
+//! [`Comments`] are the spans of the comments in a Solidity source. A scanner finds them, so the source need not
+//! compile. Their content is not interpreted here.
 
 use super::span::Span;
 
@@ -8,7 +8,7 @@ use super::span::Span;
 pub struct Comments(Vec<Span>);
 
 impl Comments {
-    /// Of a text. A comment of one line ends before the line does, and a block that is never closed at the end of the text.
+    /// Scans a text. A line comment excludes its line ending. An unclosed block comment runs to the end of the text.
     pub fn of(text: &str) -> Self {
         let bytes = text.as_bytes();
         let find = |from: usize, end: &str| text.get(from..).and_then(|rest| rest.find(end)).map(|at| from + at);
@@ -67,7 +67,7 @@ impl Comments {
     }
 }
 
-/// The first byte behind a string literal, which ends with its line at the latest.
+/// The offset after a string literal. An unclosed string ends with its line.
 fn end_of_string(bytes: &[u8], start: usize) -> usize {
     let mut at = start + 1;
     while let Some(byte) = bytes.get(at) {
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn comments_are_found_and_strings_are_none() {
+    fn comments_are_found_outside_strings() {
         for (text, comments) in [
             ("a // b\r\nc", vec!["// b"]),
             ("a // b\rc // d\r", vec!["// b", "// d"]),
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn code_follows_comments() {
+    fn next_code_skips_comments() {
         let text = "// a\n /* b */ // c\n\n x";
         let comments = Comments::of(text);
         assert_eq!(comments.next_code(text, 0), Some(21));

@@ -1,5 +1,5 @@
-//! A [`Decision`] is a place of a source where a condition, or how a call ends, decides which way control goes: `if`, a loop, `? :`, `&&`,
-//! `||`, `try`, and the checks `require` and `assert`. It is read from the compiler's JSON tree, of which the rest is dropped.
+//! A [`Decision`] is a branch in a source, read from the AST: `if`, a loop, `? :`, `&&`, `||`, `try`, `require` or
+//! `assert`.
 
 use super::{
     span::Span,
@@ -7,25 +7,25 @@ use super::{
 };
 use serde::{Deserialize, Serialize};
 
-/// What decides.
+/// The kind of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Decider {
-    /// A condition that control goes on from both ways.
+    /// The condition of an `if`, a loop or `? :`.
     Condition,
-    /// The left one of two conditions, after which the right one may not be looked at.
+    /// The left operand of `&&` or `||`, which may short-circuit.
     FirstOfTwo,
-    /// The condition of a `require` or an `assert`, without which the call fails.
+    /// The condition of a `require` or an `assert`.
     Check,
-    /// A call of `try`, that succeeds or not.
+    /// The external call of a `try`.
     Call,
 }
 
-/// A place where control goes one way or the other.
+/// A branch in a source.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Decision {
     /// The whole statement or expression.
     pub span: Span,
-    /// What decides.
+    /// Its kind.
     pub decider: Decider,
     /// The condition, or the call.
     pub condition: Span,
@@ -36,8 +36,9 @@ pub struct Decision {
 }
 
 impl Decision {
-    /// Which result of the condition leads to the block right behind the decision, given the ranges of its code, and which of them are in
-    /// the decision's own source. None where that is not certain, as for code that fails, which compilers share between places.
+    /// The value of the condition that leads to a successor block. `ranges` are the block's spans, each with whether it
+    /// is in the decision's source. `None` if uncertain, as for reverting code, which the compiler shares between
+    /// locations.
     pub fn leads_to(&self, ranges: &[(Span, bool)], fails: bool) -> Option<bool> {
         let is_within = |part: Span| ranges.iter().any(|(range, is_own)| *is_own && part.contains(*range));
         let stays = ranges.iter().all(|(range, is_own)| *is_own && self.span.contains(*range));
@@ -86,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_decision_has_its_condition_and_what_depends_on_it() {
+    fn a_decision_has_its_condition_and_branches() {
         let at = |src: &str| json!({ "nodeType": "Block", "src": src });
         let [condition, yes, no] = ["13:5:0", "20:10:0", "36:4:0"].map(at);
         for (tree, decider, when_true, when_false) in [
@@ -154,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn code_behind_a_decision_tells_the_result_that_leads_there_where_it_is_certain() {
+    fn a_successor_block_implies_the_condition_only_when_certain() {
         use Decider::{Check, Condition, FirstOfTwo};
         let (yes, no) = (Some((20, 30)), Some((36, 40)));
         let whole = (10, 40);

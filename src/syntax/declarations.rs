@@ -1,7 +1,6 @@
-//! [`Declarations`] is the part of a syntax tree that storage layouts need beside what the compiler says of them: state variables with
-//! their place and their annotations, structs and enums with their members, the bases of contracts, and whether a contract is marked
-//! as one that is upgraded. Names are as the source has them; nothing is resolved, since the compiler's numbers hold for sources that
-//! were compiled together only.
+//! [`Declarations`] supplement solc's storage layout: state variables with their spans and annotations, structs and
+//! enums with their members, base contracts, and whether a contract is upgradeable. Names are left unresolved, since
+//! AST ids are valid only within one compilation.
 
 use super::{
     span::Span,
@@ -18,7 +17,7 @@ pub struct Declarations {
     pub structs: Vec<StructDeclaration>,
     /// Its enums, with the names of their members.
     pub enums: Vec<(String, Vec<String>)>,
-    /// Its user-defined value types, with the types that they stand for.
+    /// Its user-defined value types, with their underlying types.
     pub value_types: Vec<(String, String)>,
 }
 
@@ -33,7 +32,7 @@ pub struct ContractDeclaration {
     pub variables: Vec<VariableDeclaration>,
     /// The variables that it keeps in transient storage, in order.
     pub transient: Vec<VariableDeclaration>,
-    /// Whether something in it says that it is upgraded behind a proxy: an initializer, a gap, a namespace, its name, or an annotation.
+    /// Whether an initializer, a gap, a namespace, its name or an annotation marks it as upgradeable.
     pub is_upgradeable: bool,
 }
 
@@ -57,7 +56,7 @@ pub struct VariableDeclaration {
 pub struct StructDeclaration {
     /// Its name, with that of its contract: `Vault.Position`.
     pub name: String,
-    /// The namespace that is kept in it, by `@custom:storage-location`: `erc7201:vault.main`.
+    /// Its namespace, from `@custom:storage-location`: `erc7201:vault.main`.
     pub namespace: Option<String>,
     /// Its members, in order.
     pub members: Vec<VariableDeclaration>,
@@ -65,9 +64,9 @@ pub struct StructDeclaration {
     pub span: Span,
 }
 
-/// Modifiers of functions that stand in for a constructor behind a proxy.
+/// Modifiers of initializers, which replace the constructor behind a proxy.
 const INITIALIZERS: [&str; 3] = ["initializer", "reinitializer", "onlyInitializing"];
-/// Contracts whose heirs are upgraded.
+/// Bases that mark a contract as upgradeable.
 const UPGRADEABLE: [&str; 2] = ["Initializable", "UUPSUpgradeable"];
 
 /// Whether a variable reserves storage for later versions.
@@ -120,7 +119,7 @@ fn contract(node: Tree<'_>, bases: Vec<String>) -> ContractDeclaration {
     ContractDeclaration { name, bases, variables, transient, is_upgradeable }
 }
 
-/// Whether a contract, or a member of one, says that it is upgraded.
+/// Whether this contract or member carries a mark of upgradeability.
 fn is_mark(node: Tree<'_>) -> bool {
     node.documentation().contains("@custom:oz-upgrades")
         || annotation(node, "storage-location").is_some()
@@ -177,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn what_marks_a_contract_as_upgradeable() {
+    fn upgradeable_contracts_are_recognised() {
         let contract_with = |member: Value| contract(&json!({ "name": "Vault", "nodes": [member] })).is_upgradeable;
         let gap = json!({ "nodeType": "VariableDeclaration", "name": "__gap", "typeDescriptions": { "typeString": "uint256[50]" } });
         let initializer = |name: &str| json!({ "nodeType": "FunctionDefinition", "modifiers": [{ "modifierName": { "name": name } }] });

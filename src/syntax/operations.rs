@@ -1,9 +1,9 @@
-//! An [`Operation`] is arithmetic of a source whose result may not fit its type: a sum, a difference, a product, a power, or a
-//! conversion to a narrower type. It is read from the compiler's JSON tree, of which the rest is dropped.
+//! An [`Operation`] is arithmetic that may overflow or truncate: an addition, subtraction, multiplication,
+//! exponentiation or downcast.
 //!
-//! What wraps around on purpose is left out: what a mask, a shift or a remainder cuts afterwards, what is hashed, negations, products
-//! of 512 bits, and hashes that are computed number by number. Whether the compiler checks a result depends on its version, too,
-//! which the tree does not say.
+//! Intentional wrapping is excluded: results that are masked, shifted, reduced by `%` or hashed, negations, 512-bit
+//! products and rolling hashes. Whether solc checks a result also depends on its version, which the AST does not
+//! record.
 
 use super::{
     span::Span,
@@ -23,16 +23,16 @@ pub enum OperationKind {
     Multiply,
     /// `**`
     Power,
-    /// `uint8(x)` of something wider.
+    /// A downcast, such as `uint8(x)`.
     Narrow,
 }
 
-/// The type of a number.
+/// An integer type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct IntegerType {
     /// Its width.
     pub bits: u16,
-    /// Whether it can be below zero.
+    /// Whether it is signed.
     pub signed: bool,
 }
 
@@ -45,24 +45,25 @@ pub struct Operation {
     pub kind: OperationKind,
     /// The type of the result.
     pub ty: IntegerType,
-    /// The type of what is narrowed; that of the result for all others.
+    /// The operand's type for a downcast, and otherwise the result's.
     pub from: IntegerType,
-    /// Whether no compiler checks it: it is in an `unchecked` block or in assembly, or a conversion.
+    /// Whether it is unchecked in every solc version: in an `unchecked` block, in assembly, or a conversion.
     pub unchecked: bool,
-    /// What the code may map to instead: the block of assembly that it is in, or what is computed, compared or assigned with
-    /// what is converted, and cuts it.
+    /// Another span that the bytecode may map to: the enclosing assembly block, or the expression that uses and
+    /// truncates a downcast value.
     pub within: Option<Span>,
-    /// The arithmetic that what is converted is a side of, or the call of another contract that passes it: who checks a result cuts its
-    /// sides, and who encodes a call cuts its arguments.
+    /// The arithmetic or external call that takes the downcast value. Overflow checks truncate their operands, and ABI
+    /// encoding truncates arguments.
     pub side_of: Option<Span>,
-    /// Whether `within` is a structure that what is converted is a member of: each member is cut where it is put in memory.
+    /// Whether `within` constructs a struct from the downcast value. Each member is truncated when it is written to
+    /// memory.
     pub is_member: bool,
-    /// Whether it is a difference without a sign that is compared with zero, `a - b >= 0`: however far it goes around, that holds.
+    /// Whether it is the unsigned subtraction in `a - b >= 0`, which holds even after an underflow.
     pub always_holds: bool,
 }
 
 impl Operation {
-    /// Checked arithmetic that nothing else is known of.
+    /// Checked arithmetic without context.
     fn new(span: Span, kind: OperationKind, ty: IntegerType) -> Self {
         Self {
             span,
@@ -78,48 +79,49 @@ impl Operation {
     }
 }
 
-/// The words of the EVM.
+/// The type of an EVM word.
 const WORD: IntegerType = IntegerType { bits: 256, signed: false };
 
-/// Instructions of assembly that tell a number as it is.
+/// Yul builtins that read a value from the environment or storage.
 const TOLD: [&str; 5] = ["timestamp", "number", "callvalue", "selfbalance", "sload"];
 
-/// Instructions of assembly that work on numbers with a sign.
+/// Yul builtins for signed integers.
 const SIGNED: [&str; 6] = ["sdiv", "smod", "slt", "sgt", "sar", "signextend"];
 
 /// Functions that hash.
 const HASHES: [&str; 5] = ["keccak256", "sha3", "sha256", "ripemd160", "blockhash"];
 
-/// What holds where a node of the tree stands.
+/// The syntactic context of a node.
 #[derive(Clone, Copy, Default)]
 struct Around<'a> {
     unchecked: bool,
-    /// Whether what is computed here is cut or hashed.
+    /// Whether the value is masked, shifted or hashed.
     mixes: bool,
-    /// Whether it is compared for equality, as check sums are.
+    /// Whether the value is compared for equality, as checksums are.
     equals: bool,
-    /// The assignment of this very value.
+    /// The assignment whose right side is exactly this value.
     assignment: Option<Span>,
-    /// What it is assigned to.
+    /// The target of that assignment.
     turned: Option<Tree<'a>>,
-    /// The expression that it is a part of.
+    /// The enclosing expression.
     expression: Option<Span>,
-    /// The arithmetic or comparison that it is a side of, where nothing is assigned by it.
+    /// The binary arithmetic or comparison that it is an operand of.
     binary: Option<Span>,
-    /// The arithmetic that it is a side of, that of an assignment such as `+=` too.
+    /// The arithmetic that it is an operand of, compound assignments included.
     side_of: Option<Span>,
-    /// The assignment such as `+=` that it is a side of, with the bits of its type: a narrower side is cut where it is widened.
+    /// The compound assignment that it is an operand of, with its width in bits. A narrower operand is truncated when
+    /// it is widened.
     widened: Option<(Span, u16)>,
-    /// The call of another contract that it is an argument of.
+    /// The external call that it is an argument of.
     passed: Option<Span>,
-    /// The structure that it is a member of.
+    /// The struct constructor that it is an argument of.
     built: Option<Span>,
-    /// The expression in which it is compared with zero, where no number without a sign is below that.
+    /// The `x` of an enclosing `x >= 0` or `0 <= x`.
     at_least_zero: Option<Span>,
 }
 
 impl Around<'_> {
-    /// The assignment that widens a side of this type.
+    /// The assignment that widens an operand of this type.
     fn widening(&self, ty: IntegerType) -> Option<Span> {
         self.widened.filter(|(_, bits)| ty.bits < *bits).map(|(assignment, _)| assignment)
     }
@@ -136,9 +138,9 @@ pub(super) fn read(tree: Tree<'_>) -> Vec<Operation> {
 #[derive(Default)]
 struct Reader {
     found: Vec<Operation>,
-    /// Variables that the function shifts to the right: it takes them apart.
+    /// Variables that the function shifts right, to unpack them.
     shifted: BTreeSet<String>,
-    /// Variables that begin with a narrowed value, by the compiler's number. What is too much is cut where they are used.
+    /// Variables initialized by a downcast, by AST id. solc truncates them where they are used.
     narrowed: BTreeMap<i64, Operation>,
 }
 
@@ -148,7 +150,7 @@ impl Reader {
         let (syntax, span) = (node.syntax(), node.span());
         let is_expression = !node.ty().is_empty() && !matches!(syntax, Syntax::Identifier(_));
         around.expression = span.filter(|_| is_expression).or(around.expression);
-        // Only the sides themselves are compared, and only the value itself is assigned.
+        // These parts of the context do not reach into nested expressions.
         around.equals &= !matches!(syntax, Syntax::Call(_));
         let is_assignment = matches!(syntax, Syntax::Assignment { .. });
         around.assignment = around.assignment.filter(|_| is_assignment);
@@ -168,11 +170,11 @@ impl Reader {
         node.children().for_each(|child| self.visit(child, around));
     }
 
-    /// Notes a node, and says what holds inside of it; none if nothing there is of interest.
+    /// Records a node and returns the context of its children, or `None` to skip them.
     fn enter<'a>(&mut self, node: Tree<'a>, mut around: Around<'a>) -> Option<Around<'a>> {
         match node.syntax() {
             Syntax::Function(_) => {
-                // Who knows the upper half of a product knows that the lower half wraps around.
+                // A 512-bit product uses `mulmod` for the high half, and wraps the low half on purpose.
                 if calls(node, &["mulmod"]) {
                     return None;
                 }
@@ -242,7 +244,7 @@ impl Reader {
         }
     }
 
-    /// Notes the parameters of functions of the same source that get a narrowed value, if one call only passes them one.
+    /// Records each parameter of this source that exactly one call passes a downcast value to.
     fn pass_on(&mut self, tree: Tree<'_>) {
         let definitions = tree.definitions().chain(tree.definitions().flat_map(Tree::definitions));
         let parameters: BTreeMap<_, _> = definitions
@@ -273,7 +275,7 @@ impl Reader {
         self.narrowed.extend(only.map(|(parameter, narrowed)| (parameter, narrowed[0])));
     }
 
-    /// The conversion to a narrower type that an expression is, unless it takes a part of a word on purpose.
+    /// The expression as a downcast, unless it extracts part of a word on purpose.
     fn narrowing(&self, node: Tree<'_>, around: Around<'_>) -> Option<Operation> {
         let argument = node.as_call().filter(|call| call.kind == CallKind::Conversion)?.arguments.get(0).bare();
         let takes_part = matches!(argument.operator(), "&" | "|" | "^" | "%" | ">>" | "<<" | "~")
@@ -281,15 +283,14 @@ impl Reader {
             || HASHES.contains(&callee(argument));
         let (span, ty, from) = (node.span()?, integer(node)?, integer(argument)?);
         let is_narrower = ty.bits < from.bits && !takes_part && !around.mixes && !around.equals;
-        // What is too much is cut where the result is used.
+        // solc truncates the value where it is used.
         let within = around.assignment.or(around.binary).or(around.widening(ty)).or(around.passed).or(around.built);
         let (side_of, is_member) = (around.side_of.or(around.passed), around.built.is_some());
         let operation = Operation { from, unchecked: true, ..Operation::new(span, OperationKind::Narrow, ty) };
         is_narrower.then_some(Operation { within, side_of, is_member, ..operation })
     }
 
-    /// Notes what a block of assembly stores as the result of an operation, whose type nobody says: it is taken for a word without a
-    /// sign.
+    /// Records the arithmetic whose result an assembly block stores. Yul is untyped, so `uint256` is assumed.
     fn assembly(&mut self, tree: Tree<'_>, block: Span) {
         let (mut stored, mut assigned, mut own) = (Vec::new(), Vec::new(), BTreeSet::new());
         for syntax in tree.descendants().map(Tree::syntax) {
@@ -311,8 +312,8 @@ impl Reader {
                 _ => values.push(value),
             }
         }
-        // What a variable of Solidity gets: a product, or a sum or difference of two words that nothing was done with, since bits are
-        // juggled with in nested ones. Numbers with a sign go around by themselves.
+        // Also values assigned to Solidity variables: a product, or a sum or difference of plain operands. Nested
+        // expressions tend to be bit tricks, and signed arithmetic wraps by design.
         if !calls(tree, &SIGNED) {
             let is_amount = |value: Tree<'_>| match value.syntax() {
                 Syntax::YulCall { name: "mul", .. } => true,
@@ -338,7 +339,7 @@ impl Reader {
     }
 }
 
-/// Whether a word of assembly is one that nothing was done with: a name, a number, or what an instruction tells.
+/// Whether a Yul operand is not computed: an identifier, a literal, or a read of the environment or storage.
 fn is_plain(word: Tree<'_>) -> bool {
     !matches!(word.syntax(), Syntax::YulCall { name, .. } if !TOLD.contains(&name))
 }
@@ -358,7 +359,7 @@ fn kind(operator: &str) -> Option<OperationKind> {
     })
 }
 
-/// The type of an expression, if it is that of a number and no constant.
+/// The integer type of an expression; `None` for literals and other types.
 fn integer(node: Tree<'_>) -> Option<IntegerType> {
     let name = node.ty();
     let (signed, bits) = match name.strip_prefix("uint") {
@@ -385,7 +386,7 @@ fn sides(node: Tree<'_>) -> [Tree<'_>; 2] {
     }
 }
 
-/// The side of a comparison that is compared with zero in a way that holds for all numbers without a sign.
+/// The `x` of `x >= 0` or `0 <= x`.
 fn at_least_zero(node: Tree<'_>) -> Option<Tree<'_>> {
     let [left, right] = sides(node);
     match node.operator() {
@@ -422,8 +423,8 @@ fn is_same(one: Tree<'_>, other: Tree<'_>) -> bool {
     }
 }
 
-/// Whether it is `h * 31 + x`, `(h ^ x) * 31`, `(h << 5) + x` or `uint256(keccak256(x)) + 1`: a hash, or a random number. Amounts are multiplied by even numbers and by
-/// small ones.
+/// Whether it looks like a hash or random number: `h * 31 + x`, `(h ^ x) * 31`, `(h << 5) + x` or
+/// `uint256(keccak256(x)) + 1`. Amounts are usually multiplied by even or small constants.
 fn is_hash(node: Tree<'_>) -> bool {
     let multiplies = |product: Tree<'_>| product.operator() == "*" && sides(product).into_iter().any(is_odd_constant);
     let mixes = |side: Tree<'_>| matches!(side.operator(), "^" | "<<");
@@ -444,7 +445,7 @@ fn is_odd_constant(node: Tree<'_>) -> bool {
     number.is_ok_and(|number| number > 16 && number % 2 == 1)
 }
 
-/// Whether a function is called by this name, in Solidity or in assembly.
+/// Whether the subtree mentions one of these functions, in Solidity or in assembly.
 fn calls(node: Tree<'_>, names: &[&str]) -> bool {
     node.descendants().any(|node| match node.syntax() {
         Syntax::Assembly(block) => names.iter().any(|name| block.text().contains(&format!("{name}("))),

@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_parser_cannot_read_has_an_outline() {
+    fn unparsable_text_has_an_outline() {
         let deep = format!("contract A {{ uint x = {}1; }}", "1+".repeat(100_000));
         for text in ["contract A layout at 7 { uint transient x; }", "oops contract A { uint x; function ( }", &deep] {
             assert_eq!(parse(text, &tokens(text)), None);

@@ -1,8 +1,9 @@
-//! [`Placements`] is the part of a syntax tree that says by itself where in storage something is, beside the declarations of state
-//! variables: pointers that assembly puts somewhere (`x.slot := POSITION`), what assembly stores and loads, functions that are passed the slot
-//! for either, and the constants that these name. It also says which member of which struct a write is about, and where code asks for the slot of a variable. What a name stands for in
-//! another source is not known here. Before 0.6 assembly is a text: what it stores has the place of the whole block, and pointers stay where
-//! the compiler puts them.
+//! [`Placements`] are the explicit storage slots of a source: pointers set in assembly (`x.slot := POSITION`), raw
+//! loads and stores, functions that take a slot for either, and the constants involved. They also record writes to
+//! struct members and reads of `x.slot`. Names from other sources are not resolved here.
+//!
+//! Before 0.6 the AST has assembly as text, so an access gets the span of its whole block, and pointers cannot be
+//! moved.
 
 mod read;
 
@@ -14,11 +15,11 @@ use serde::{Deserialize, Serialize};
 pub struct Placements {
     /// Constants, and functions that return one.
     pub constants: Vec<SlotConstant>,
-    /// Pointers that assembly puts somewhere.
+    /// Storage pointers whose slot is set in assembly.
     pub pointers: Vec<PointerPlacement>,
-    /// What assembly stores and loads, other than in the slot of a variable.
+    /// Loads and stores in assembly, except those of a variable's `.slot`.
     pub accesses: Vec<RawAccess>,
-    /// Parameters that are the slot for one of these.
+    /// Parameters that supply the slot of a pointer or access.
     pub parameters: Vec<SlotParameter>,
     /// Calls that pass a constant which may be a slot.
     pub calls: Vec<SlotCall>,
@@ -26,9 +27,9 @@ pub struct Placements {
     pub members: Vec<MemberWrite>,
     /// The structs in storage that each function reads or writes members of.
     pub uses: Vec<StructUse>,
-    /// Where code asks for the slot of a variable.
+    /// Reads of a variable's `.slot`.
     pub mentions: Vec<SlotMention>,
-    /// Hashes that the code computes by itself.
+    /// Explicit `keccak256` calls.
     pub hashes: Vec<WrittenHash>,
 }
 
@@ -45,12 +46,12 @@ pub struct SlotConstant {
     pub value: SlotExpression,
 }
 
-/// A pointer to a struct that assembly puts somewhere.
+/// A struct pointer whose slot is set in assembly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PointerPlacement {
     /// The name of the struct, with that of its contract.
     pub structure: String,
-    /// Where it is put.
+    /// The assigned slot.
     pub slot: SlotExpression,
     /// The assignment.
     pub span: Span,
@@ -65,7 +66,7 @@ pub struct RawAccess {
     pub block: Span,
     /// The slot.
     pub slot: SlotExpression,
-    /// The slot as it is written, also where a local variable stands for it.
+    /// The span of the slot expression, or of its initializer if it is a local variable.
     pub written: Span,
     /// Whether it stores.
     pub stores: bool,
@@ -73,16 +74,16 @@ pub struct RawAccess {
     pub is_transient: bool,
 }
 
-/// A parameter that is the slot in which a function stores, loads, or puts a pointer.
+/// A parameter that a function uses as the slot of a store, a load or a pointer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlotParameter {
     /// The name of the function.
     pub function: String,
     /// The number of its parameters.
     pub count: u32,
-    /// Which of them it is.
+    /// The index of this parameter.
     pub index: u32,
-    /// Whether something may be stored there.
+    /// Whether the slot may be written.
     pub stores: bool,
     /// Whether it is in transient storage.
     pub is_transient: bool,
@@ -95,7 +96,7 @@ pub struct SlotCall {
     pub span: Span,
     /// The name of the function.
     pub function: String,
-    /// What it is called on, and what it is passed.
+    /// The receiver, if any, followed by the arguments.
     pub arguments: Vec<SlotExpression>,
 }
 
@@ -104,7 +105,7 @@ pub struct SlotCall {
 pub struct MemberWrite {
     /// The write.
     pub span: Span,
-    /// What is written to.
+    /// The lvalue.
     pub target: Span,
     /// The name of the innermost struct, with that of its contract.
     pub structure: String,
@@ -121,16 +122,16 @@ pub struct StructUse {
     pub structure: String,
 }
 
-/// `x.slot` where it is not assigned to.
+/// A read of `x.slot`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlotMention {
-    /// Where; before 0.6 the block of assembly.
+    /// Its span; before 0.6 that of the assembly block.
     pub span: Span,
-    /// The state variable; none for a parameter or a local variable, which may be any.
+    /// The state variable; `None` for a parameter or local pointer, which may refer to any.
     pub variable: Option<String>,
 }
 
-/// A hash that the code computes by itself.
+/// An explicit `keccak256` call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrittenHash {
     /// The call, or the block of assembly.

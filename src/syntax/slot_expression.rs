@@ -1,14 +1,13 @@
-//! A [`SlotExpression`] is an expression of a source that gives a slot, kept so far that it can be worked out without running anything:
-//! numbers, texts, hashes of them, what is computed with them, and the names of constants. It is read from the compiler's tree of
-//! Solidity and of assembly, and before 0.6 from the text of assembly. Names are looked up by whoever asks.
+//! A [`SlotExpression`] is a constant expression for a storage slot: numbers, strings, hashes, arithmetic and named
+//! constants. It is read from the Solidity or Yul AST, and before 0.6 from assembly text. The caller resolves names.
 
 use super::tree::{Call, CallKind, Literal, Syntax, Tree};
 use alloy_primitives::{U256, keccak256};
 use serde::{Deserialize, Serialize};
 
-/// Constants that refer to each other which are followed; chosen by hand.
+/// The maximum nesting of an expression. A heuristic.
 const MAX_DEPTH: usize = 16;
-/// Bytes of a text that is hashed, at most; chosen by hand.
+/// The maximum length of a hashed string, in bytes. A heuristic.
 const MAX_BYTES: usize = 1024;
 
 /// An expression that gives a slot.
@@ -16,7 +15,7 @@ const MAX_BYTES: usize = 1024;
 pub enum SlotExpression {
     /// A number.
     Word(U256),
-    /// A text, or bytes.
+    /// A string or bytes.
     Bytes(Vec<u8>),
     /// A constant, `POSITION` or `Storage.POSITION`, or a function without parameters that returns one: `position()`.
     Named(String),
@@ -24,13 +23,13 @@ pub enum SlotExpression {
     Hash(Box<Self>),
     /// `abi.encode(…)`
     Encoded(Vec<Self>),
-    /// `abi.encodePacked(…)`, of words and texts.
+    /// `abi.encodePacked(…)` of words and strings.
     Packed(Vec<Self>),
     /// `~x`
     Not(Box<Self>),
-    /// Two expressions with an operator between them.
+    /// A binary operation.
     Operation(SlotOperator, Box<[Self; 2]>),
-    /// Anything else: what it gives is known only when it runs.
+    /// An expression whose value is known only at run time.
     Unknown,
 }
 
@@ -58,7 +57,7 @@ pub enum SlotValue {
 }
 
 impl SlotValue {
-    /// As a word: a text of up to 32 bytes stands at the left end.
+    /// The value as a word. A string of up to 32 bytes is left-aligned.
     pub fn word(&self) -> Option<U256> {
         match self {
             Self::Word(word) => Some(*word),
@@ -73,7 +72,7 @@ impl SlotValue {
 }
 
 impl SlotExpression {
-    /// The value, given those of names. None if it is known only when it runs.
+    /// Evaluates it, resolving constants with `named`. `None` if the value is known only at run time.
     pub fn value(&self, named: &mut dyn FnMut(&str) -> Option<SlotValue>) -> Option<SlotValue> {
         let mut word = |expression: &Self| expression.value(named)?.word();
         Some(match self {
@@ -111,7 +110,7 @@ impl SlotExpression {
         }
     }
 
-    /// Reads an expression of Solidity. `local` gives what a local variable is.
+    /// Reads a Solidity expression. `local` resolves local variables.
     pub(super) fn of_solidity(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>) -> Self {
         Self::read_solidity(node, local, 0).unwrap_or(Self::Unknown)
     }
@@ -171,7 +170,7 @@ impl SlotExpression {
         operation(SlotOperator::And, outer, Self::Not(Box::new(word(0xff))))
     }
 
-    /// Reads an expression of assembly.
+    /// Reads a Yul expression.
     pub(super) fn of_assembly(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>) -> Self {
         Self::read_assembly(node, local, 0).unwrap_or(Self::Unknown)
     }
@@ -191,7 +190,7 @@ impl SlotExpression {
         }
     }
 
-    /// What a function of the EVM gives.
+    /// A call of a Yul builtin.
     fn called(name: &str, arguments: Vec<Self>) -> Option<Self> {
         match (name, <[Self; 2]>::try_from(arguments)) {
             ("not", Err(inner)) => Some(Self::Not(Box::new(inner.into_iter().next()?))),
@@ -202,7 +201,7 @@ impl SlotExpression {
         }
     }
 
-    /// Reads an expression of assembly as a text.
+    /// Parses an expression from assembly text.
     pub(super) fn of_text(written: &str, local: &dyn Fn(&str) -> Option<Self>) -> Self {
         Self::read_text(written, local, 0).unwrap_or(Self::Unknown)
     }
@@ -270,7 +269,7 @@ fn values(parts: &[SlotExpression], named: &mut dyn FnMut(&str) -> Option<SlotVa
     parts.iter().map(|part| part.value(named)).collect()
 }
 
-/// What `abi.encode` makes of words and texts.
+/// `abi.encode` for words and strings.
 fn encode(values: &[SlotValue]) -> Vec<u8> {
     let (mut head, mut tail) = (Vec::new(), Vec::new());
     for value in values {
@@ -295,7 +294,7 @@ fn literal(literal: Literal<'_>) -> Option<SlotExpression> {
     }
 }
 
-/// A number as it is written, without a fraction.
+/// Parses an integer literal.
 fn number(written: &str) -> Option<U256> {
     let digits = written.replace('_', "");
     if digits.is_empty() {
@@ -309,7 +308,7 @@ fn number(written: &str) -> Option<U256> {
     U256::from_str_radix(digits, 10).ok()?.checked_mul(scale)
 }
 
-/// An expression, converted to another type, if that leaves it what it is.
+/// Applies a type conversion, if it preserves the value.
 fn converted(inner: SlotExpression, ty: &str) -> Option<SlotExpression> {
     match (inner, ty) {
         (SlotExpression::Bytes(bytes), "bytes32") if bytes.len() <= 32 => {
@@ -366,14 +365,14 @@ mod tests {
     }
 
     #[test]
-    fn the_formula_of_the_standard() {
+    fn namespaces_follow_erc_7201() {
         let expected = "0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500".parse().ok();
         let name = SlotExpression::Bytes(b"example.main".to_vec());
         assert_eq!(value(&SlotExpression::namespace(name)), expected);
     }
 
     #[test]
-    fn assembly_as_a_text() {
+    fn assembly_text_is_evaluated() {
         let read = |written: &str| value(&SlotExpression::of_text(written, &|_| None));
         let word = |number: u64| Some(U256::from(number));
         for (written, expected) in [
@@ -395,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_as_they_are_written() {
+    fn integer_literals_are_parsed() {
         for (written, expected) in [
             ("1_000", Some(1_000_u64)),
             ("0xff_ff", Some(0xffff)),
@@ -409,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_encoded_behind_words() {
+    fn strings_are_encoded_in_the_tail() {
         let word = |number: u64| U256::from(number).to_be_bytes::<32>().to_vec();
         let mut padded = b"abc".to_vec();
         padded.resize(32, 0);

@@ -1,26 +1,25 @@
-//! The storage layout of contracts that were compiled before 0.5.13, from which release on the compiler tells it: made of the
-//! syntax trees in the form in which later releases give it. Bases come first, the most basic of all at the beginning, and values share a
-//! slot where the next one still fits.
+//! Computes storage layouts from the AST for solc before 0.5.13, in the format that later releases emit. Variables are
+//! laid out from the most basic contract to the most derived, and packed into a slot while they fit.
 
 use super::tree::{Syntax, Tree, Variable};
 use semver::Version;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
 
-/// The first release that tells it.
+/// The first release that emits `storageLayout`.
 const TOLD_SINCE: Version = Version::new(0, 5, 13);
 /// Bytes of a slot.
 const SLOT: u128 = 32;
-/// Types within types that are followed; chosen by hand.
+/// The maximum nesting of types. A heuristic.
 const MAX_DEPTH: usize = 64;
 
-/// Whether this release tells the storage layouts of contracts.
+/// Whether this release emits storage layouts.
 pub(crate) fn is_told_by(solc: &Version) -> bool {
     (solc.major, solc.minor, solc.patch) >= (TOLD_SINCE.major, TOLD_SINCE.minor, TOLD_SINCE.patch)
 }
 
-/// Adds its storage layout to each contract of the compiler's output, which has the syntax trees of all sources. A contract of which something
-/// is not understood gets none.
+/// Adds `storageLayout` to each contract in solc's output, which must have the ASTs of all sources. A contract with an
+/// unsupported type gets none.
 pub(crate) fn add(output: &mut Value) {
     let layouts = {
         let definitions = Definitions::of(sources(output).map(|(_, tree)| tree));
@@ -41,7 +40,7 @@ pub(crate) fn add(output: &mut Value) {
     }
 }
 
-/// The definitions of all sources, by the compiler's numbers for them.
+/// The definitions of all sources, by AST id.
 struct Definitions<'a> {
     by_id: HashMap<i64, Tree<'a>>,
 }
@@ -75,7 +74,7 @@ impl<'a> Definitions<'a> {
         Some(json!({ "storage": storage, "types": types.into_iter().collect::<Map<_, _>>() }))
     }
 
-    /// Places variables one after the other: how the compiler tells of them, and the number of slots.
+    /// Lays out variables in order. Returns their entries in solc's format, and the number of slots.
     fn place(
         &self,
         variables: impl Iterator<Item = Tree<'a>>,
@@ -100,7 +99,7 @@ impl<'a> Definitions<'a> {
         Some((placed, next.div_ceil(SLOT)))
     }
 
-    /// A type, which is noted among the types together with those that it is made of.
+    /// Measures a type, and adds it and its component types to `types`.
     fn sized(&self, name: Tree<'a>, types: &mut Types, depth: usize) -> Option<Measured> {
         if depth > MAX_DEPTH {
             return None;
@@ -148,7 +147,8 @@ impl<'a> Definitions<'a> {
                     Syntax::Enum { members } => (if members.count() > 256 { 2 } else { 1 }, true),
                     Syntax::Struct { members } => {
                         if let Some(known) = types.get(&identifier) {
-                            // It contains itself, in a mapping or a list, where its size is of no account.
+                            // A struct can contain itself only through a mapping or dynamic array, where its size does
+                            // not matter.
                             let bytes = known["numberOfBytes"].as_str().and_then(|bytes| bytes.parse().ok());
                             return Some(Measured { identifier, bytes: bytes.unwrap_or(SLOT), is_packed: false });
                         }
@@ -184,13 +184,13 @@ pub fn value_bytes(name: &str) -> Option<u32> {
     }
 }
 
-/// An identifier as layouts have it: `t_mapping(t_address,t_uint256)` for `t_mapping$_t_address_$_t_uint256_$`. What a pointer to storage
-/// refers to is the same type.
+/// Unescapes a type identifier: `t_mapping$_t_address_$_t_uint256_$` becomes `t_mapping(t_address,t_uint256)`. A
+/// storage pointer gets the type that it points to.
 fn plain(identifier: &str) -> String {
     let mut rest = identifier.strip_suffix("_ptr").unwrap_or(identifier);
     let mut plain = String::new();
     while let Some(letter) = rest.chars().next() {
-        // A type follows a comma, and none follows what is closed.
+        // A comma is followed by a type, and a closing parenthesis is not.
         let (length, written) = match rest {
             comma if comma.starts_with("_$_t_") => (3, ','),
             closed if closed.starts_with("_$") => (2, ')'),
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn layouts_are_told_from_0_5_13_on() {
+    fn solc_emits_layouts_since_0_5_13() {
         for (release, told) in [("0.4.26", false), ("0.5.12", false), ("0.5.13", true), ("0.8.37", true)] {
             assert_eq!(is_told_by(&Version::parse(release).unwrap()), told, "{release}");
         }

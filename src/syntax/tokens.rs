@@ -1,7 +1,7 @@
 //! A [`Token`] is a word, a number, a string or one other character of Solidity, found without a parser: a file that is
 //! being edited has tokens even while it has no syntax tree. Comments and white space are not tokens.
 
-/// One token and its place.
+/// A token and its position.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Token<'a> {
     pub(crate) text: &'a str,
@@ -53,7 +53,7 @@ pub(crate) fn tokens(text: &str) -> Vec<Token<'_>> {
     tokens
 }
 
-/// The text with another name for an identifier, as it stands in code; strings and comments stay.
+/// Renames an identifier, except in strings and comments.
 pub(crate) fn renamed(text: &str, from: &str, to: &str) -> String {
     let (mut renamed, mut end) = (String::with_capacity(text.len()), 0);
     for token in tokens(text).iter().filter(|token| token.text == from) {
@@ -118,13 +118,13 @@ mod tests {
     }
 
     #[test]
-    fn braces_count_to_the_outside() {
+    fn a_brace_has_the_outer_depth() {
         let depths: Vec<_> = tokens("a { b { } } } c").into_iter().map(|token| (token.text, token.depth)).collect();
         assert_eq!(depths, [("a", 0), ("{", 0), ("b", 1), ("{", 1), ("}", 1), ("}", 0), ("}", 0), ("c", 0)]);
     }
 
     #[test]
-    fn pragmas_of_a_file() {
+    fn only_complete_version_pragmas_are_found() {
         let text =
             "// pragma solidity 0.1;\npragma abicoder v2; pragma\n solidity >=0.8.0\n<0.9.0 ;pragma solidity ^0.8.4;";
         assert_eq!(pragmas(text), [">=0.8.0\n<0.9.0", "^0.8.4"]);

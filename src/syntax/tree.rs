@@ -311,7 +311,7 @@ impl<'a> Tree<'a> {
         self.child("body")
     }
 
-    /// The statements before and behind the condition of a `for`.
+    /// The initializer and the step of a `for`.
     pub(crate) fn loop_head(self) -> [Self; 2] {
         ["initializationExpression", "loopExpression"].map(|key| self.child(key))
     }

@@ -1,5 +1,5 @@
-//! The [`Background`] thread compiles what no save waits for, with compiler processes of its own. Its
-//! results are cache entries, which the next build picks up.
+//! The [`Background`] thread compiles deferred files with its own solc processes. Its results are cache entries, which
+//! the next build picks up.
 
 use crate::{
     compile::{
@@ -24,7 +24,7 @@ use std::{
     time::Duration,
 };
 
-/// How long an idle background compiler is kept. Heuristic: someone who edits a test saves it again soon.
+/// How long an idle background compiler is kept. Heuristic: an edited test is likely to be saved again soon.
 pub(super) const IDLE: Duration = Duration::from_secs(60);
 
 /// Files that are compiled in one run of solc.

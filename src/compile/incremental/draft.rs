@@ -12,12 +12,12 @@ use std::{
 /// The texts of files that differ from what is on disk, by path.
 pub type Unsaved = BTreeMap<PathBuf, Arc<str>>;
 
-/// The job for the latest unsaved texts, on a compiler process that no save needs.
+/// The job for the latest unsaved texts, on a separate solc process.
 #[derive(Debug)]
 pub(super) struct Draft {
     thread: Background,
     running: Option<(Running, Arc<Graph>)>,
-    /// When the last job ended. A process that starts anew is slower than that of the saves.
+    /// When the last job ended. A cold process is slower than the warm one that compiles saves.
     last_answer: Arc<Mutex<Option<Instant>>>,
     /// Whether waiting for the running job is no slower than compiling its files again.
     is_worth_waiting: bool,

@@ -9,9 +9,10 @@ use crate::compile::{
 };
 use std::{collections::BTreeSet, path::Path};
 
-/// Bytes of new source that are compiled at once all the same: a second solc process would take as long to start. Heuristic.
+/// New sources up to this many bytes are not deferred, since a second solc process would take as long to start.
+/// Heuristic.
 const SMALL: usize = 100_000;
-/// The same together with dependencies, of which less becomes code.
+/// The same limit including dependencies, which generate less bytecode.
 const SMALL_WITH_IMPORTS: usize = 300_000;
 
 /// The `production` files that may be compiled later. They were not `built` before, and neither such a file nor the `open` one imports

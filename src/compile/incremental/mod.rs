@@ -135,7 +135,7 @@ impl IncrementalCompiler {
         self.unsaved = unsaved;
     }
 
-    /// Starts to compile what a build would wait for if these texts were saved, and the tests among them.
+    /// Starts compiling the files that a save of these texts would block on, and any unsaved tests.
     #[doc(hidden)]
     pub fn draft(&mut self, project: &Project, unsaved: &Unsaved) {
         let finished = self.draft.finished();
@@ -276,7 +276,7 @@ impl IncrementalCompiler {
         (build, unlinkable)
     }
 
-    /// What the code of each file depends on, and the files that no save waits for.
+    /// The inlining dependencies of each file, and the files to defer.
     fn inlining(
         &self,
         project: &Project,
@@ -339,8 +339,8 @@ impl IncrementalCompiler {
         uncached
     }
 
-    /// Takes the `deferred` files out of a compilation that have no current code, or import a file without any. Drops what cannot
-    /// succeed from the backlog.
+    /// Removes the `deferred` files that lack current bytecode, or import a file that does, from the compilation. Drops
+    /// the files that cannot compile from the backlog.
     fn defer(&self, compilation: &mut Compilation<'_>, backlog: &mut Backlog, deferred: &BTreeSet<FileId>) {
         let graph = compilation.graph;
         let name = |id: FileId| graph.closures.name(id).to_owned();
@@ -384,7 +384,8 @@ impl IncrementalCompiler {
     }
 }
 
-/// The files that no save waits for: tests, their handlers, and optional files. Plain mocks are not among them, since worlds are made of them.
+/// The files to defer: tests, their handlers, and optional files. Plain mocks are not deferred, since worlds deploy
+/// them.
 fn tests(project: &Project, graph: &Graph, inlining: &Inlining, units: &[PendingFile]) -> BTreeSet<FileId> {
     let is_test = |id: &FileId| {
         inlining.has_tests(*id) && project.role(&graph.file(*id).path) == FileRole::Test

@@ -1,5 +1,5 @@
-//! How entries of `[[ignore]]` and `[[levels]]` are read. One with a mistake is left out as a whole, and told: an ignore that is
-//! wider than it was meant would hide findings.
+//! Parses `[[ignore]]` and `[[levels]]`. An invalid entry is dropped whole, with a warning, since a suppression that is
+//! wider than intended would hide findings.
 
 use super::{Level, Reading};
 use crate::project::{
@@ -10,7 +10,7 @@ use crate::project::{
 };
 use std::collections::BTreeMap;
 
-/// The keys of a place.
+/// The keys that select a location.
 const PLACE: [&str; 4] = ["file", "contract", "function", "expression"];
 
 impl Reading<'_> {
@@ -78,7 +78,8 @@ impl Reading<'_> {
         Some(LevelRule { place, oracles })
     }
 
-    /// The place of an entry that has these other keys; `None` if one of its keys is not known or has a wrong value.
+    /// The location of an entry, which may also have the keys `others`. `None` if a key is unknown or has an invalid
+    /// value.
     fn place_rule(&mut self, table: &str, node: &DocumentNode, others: &[&str]) -> Option<PlaceRule> {
         let known = || PLACE.iter().chain(others).copied();
         let unknown = node.entries().iter().find(|(key, _)| !known().any(|name| name == key));
@@ -100,7 +101,7 @@ impl Reading<'_> {
         Some(PlaceRule { file, contract, function, expression })
     }
 
-    /// The text of a key; empty if it is not there, and `None` if it is something else.
+    /// The string value of a key: empty if it is missing, `None` if it has another type.
     fn text(&mut self, table: &str, key: &str, node: &DocumentNode) -> Option<String> {
         match node.get(key) {
             None => Some(String::new()),
@@ -115,7 +116,7 @@ impl Reading<'_> {
         }
     }
 
-    /// Whether there is an oracle of this name; a warning where there is none.
+    /// Whether an oracle has this name. Warns if not.
     fn is_oracle(&mut self, name: &str, line: Option<usize>) -> bool {
         let is_known = self.settings.oracles().any(|known| known == name);
         if !is_known {

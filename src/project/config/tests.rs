@@ -66,7 +66,7 @@ fn everything() -> Config {
     }
 }
 
-/// The same, as it is written in this file.
+/// `everything`, with the file and lines of the TOML below.
 fn everything_in(file: &Path) -> Config {
     let mut config = everything();
     for world in config.world.values_mut() {
@@ -146,7 +146,7 @@ fn json_sets_everything_in_each_of_its_spellings() {
 }
 
 #[test]
-fn whom_to_share_with_is_said_by_the_user_and_not_by_the_project() {
+fn only_the_user_can_configure_sharing() {
     let settings = json!({ "exchange": "nats://example.org/night", "shareFindings": true });
     let expected = Config {
         exchange: Some("nats://example.org/night".to_owned()),
@@ -192,7 +192,7 @@ fn every_setting_of_the_table_reaches_the_config() {
 }
 
 #[test]
-fn an_entry_with_a_mistake_ignores_nothing_and_names_its_line() {
+fn an_invalid_ignore_entry_is_dropped_with_a_warning() {
     let rule = |lines: &str| toml(&format!("[[ignore]]\nfile = \"src\"\n{lines}"));
     for (lines, told) in [
         (
@@ -233,7 +233,7 @@ fn an_entry_with_a_mistake_ignores_nothing_and_names_its_line() {
 }
 
 #[test]
-fn levels_say_where_and_which() {
+fn a_levels_entry_needs_a_location_and_a_level() {
     for (text, told) in [
         (
             "oracles.assertion = \"off\"",
@@ -257,7 +257,7 @@ fn levels_say_where_and_which() {
 }
 
 #[test]
-fn null_and_empty_texts_are_unset() {
+fn null_and_empty_strings_are_unset() {
     assert_eq!(json(json!(null)), (Config::default(), vec![]));
     assert_eq!(
         json(json!({ "workers": null, "solc": "", "cache": "", "oracles": null, "test": { "directory": null } })),
@@ -312,7 +312,7 @@ fn mistakes_are_warnings_that_name_key_and_line() {
 }
 
 #[test]
-fn one_mistake_spoils_nothing_else() {
+fn an_invalid_value_does_not_affect_other_settings() {
     let (config, warnings) = toml("run = 1\nworkers = 2\nexclude = ['a/[', 'b']\nsolc = '^x'\n");
     assert_eq!(config, Config { workers: Some(2), exclude: Some(vec!["b".to_owned()]), ..Config::default() });
     assert_eq!(warnings.len(), 3, "{warnings:?}");
@@ -329,12 +329,12 @@ fn broken_toml_is_one_warning() {
 }
 
 #[test]
-fn settings_that_are_no_object_are_told() {
+fn non_object_settings_cause_a_warning() {
     assert_eq!(json(json!(7)).1, ["settings must be an object, not 7; they are ignored"]);
 }
 
 #[test]
-fn the_stronger_settings_win_and_the_others_stay() {
+fn an_overlay_replaces_only_the_values_it_sets() {
     let weak = Config { workers: Some(1), seed: Some(1), oracles: everything().oracles, ..Config::default() };
     let strong = Config {
         workers: Some(8),
@@ -357,7 +357,7 @@ fn unset_settings_have_the_defaults_of_the_table() {
 }
 
 #[test]
-fn warnings_are_shown_as_compilers_do() {
+fn warnings_start_with_file_and_line() {
     let (_, warnings) = Config::read_toml("\nx = 1", Path::new("/p/bellwether.toml"), &SETTINGS);
     assert_eq!(warnings[0].to_string(), "/p/bellwether.toml:2: unknown setting `x`");
     let (_, warnings) = Config::read_json(&json!({ "x": 1 }), &SETTINGS);

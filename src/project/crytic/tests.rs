@@ -66,7 +66,7 @@ fn any_value_of_any_key_gives_a_usable_configuration() {
 }
 
 #[test]
-fn files_are_known_by_their_names() {
+fn config_files_are_recognised_by_name() {
     for (file, tool) in [
         ("test/VaultEchidna.yml", Some(Tool::Echidna)),
         ("test/echidna/config.yaml", Some(Tool::Echidna)),

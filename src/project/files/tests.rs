@@ -10,7 +10,7 @@ fn files(tree: &str) -> Vec<String> {
 const NONE: [&str; 0] = [];
 
 #[test]
-fn a_foundry_project() {
+fn a_foundry_project_lists_only_its_sources() {
     assert_eq!(
         files(
             "//- foundry.toml\n//- src/B.sol\n//- src/A.sol\n//- src/deep/C.sol\n//- src/A.t.sol\n//- src/A.s.sol\n//- src/lib/Math.sol
@@ -22,7 +22,7 @@ fn a_foundry_project() {
 }
 
 #[test]
-fn a_foundry_project_whose_source_is_its_root() {
+fn sources_at_the_root_omit_tests_dependencies_and_output() {
     assert_eq!(
         files(
             "//- foundry.toml\n[profile.default]\nsrc = '.'\nout = 'build'\n//- A.sol\n//- sub/B.sol\n//- test/T.sol\n//- script/S.sol
@@ -33,7 +33,7 @@ fn a_foundry_project_whose_source_is_its_root() {
 }
 
 #[test]
-fn a_hardhat_project() {
+fn a_hardhat_project_lists_only_its_sources() {
     assert_eq!(
         files(
             "//- hardhat.config.js\n//- contracts/A.sol\n//- contracts/test/Mock.sol\n//- contracts/A.t.sol\n//- test/T.sol
@@ -44,7 +44,7 @@ fn a_hardhat_project() {
 }
 
 #[test]
-fn a_plain_folder() {
+fn a_plain_folder_omits_tests_dependencies_and_output() {
     assert_eq!(
         files(
             "//- A.sol\n//- sub/B.sol\n//- test/T.sol\n//- lib/L.sol\n//- node_modules/x/X.sol\n//- out/O.sol\n//- A.t.sol"
@@ -54,7 +54,7 @@ fn a_plain_folder() {
 }
 
 #[test]
-fn what_exclude_matches_is_left_out() {
+fn excluded_files_are_not_listed() {
     assert_eq!(
         files(
             "//- foundry.toml\n//- bellwether.toml\nexclude = ['src/mocks', '*Old.sol']\n//- src/A.sol\n//- src/mocks/M.sol\n//- src/x/AOld.sol"
@@ -64,7 +64,7 @@ fn what_exclude_matches_is_left_out() {
 }
 
 #[test]
-fn nested_projects_are_not_ours() {
+fn nested_projects_are_skipped() {
     assert_eq!(
         files("//- A.sol\n//- p/foundry.toml\n//- p/src/P.sol\n//- q/deep/hardhat.config.js\n//- q/deep/Q.sol"),
         ["A.sol"]
@@ -80,14 +80,14 @@ fn a_source_within_another_is_listed_once() {
 }
 
 #[test]
-fn folders_called_like_contracts_and_missing_folders_do_no_harm() {
+fn folders_named_sol_and_missing_folders_are_tolerated() {
     assert_eq!(files("//- A.sol/B.sol\n//- C.sol/"), ["A.sol/B.sol"]);
     assert_eq!(files("//- foundry.toml"), NONE);
 }
 
 #[cfg(unix)]
 #[test]
-fn links_are_followed_but_not_in_circles() {
+fn links_are_followed_without_cycles() {
     let tree = Tree::new(
         "//- p/foundry.toml\n//- p/src/A.sol\n//- p/src/a-loop -> .\n//- p/src/up -> ../..\n//- p/src/all -> /\n//- p/src/shared -> ../../shared
 //- p/src/twice -> ../../shared\n//- p/src/broken.sol -> nowhere\n//- p/src/L.sol -> ../../shared/S.sol\n//- shared/S.sol",
@@ -143,7 +143,7 @@ fn the_innermost_folder_decides_and_sources_come_before_others() {
 }
 
 #[test]
-fn the_folder_for_regression_tests_joins_the_layouts_own() {
+fn the_regression_test_folder_is_an_additional_test_folder() {
     let tree = Tree::new("//- A.sol\n//- bellwether.toml\ntest.directory = 'spec/found'");
     let project = tree.load("");
     assert_eq!(tree.show([&project.tests]), ["spec/found"]);
@@ -174,7 +174,7 @@ fn relative_paths() {
 
 #[cfg(unix)]
 #[test]
-fn a_root_reached_by_a_link_knows_its_files_by_both_names() {
+fn a_linked_root_accepts_both_paths_of_a_file() {
     let tree = Tree::new("//- real/foundry.toml\n//- real/src/A.sol\n//- link -> real");
     let project = tree.load("link");
     assert_eq!(tree.show(&project.files()), ["link/src/A.sol"]);

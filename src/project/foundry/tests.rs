@@ -35,7 +35,7 @@ fn an_empty_file_has_forges_defaults() {
 }
 
 #[test]
-fn everything_that_matters_is_read() {
+fn folders_compiler_settings_and_remappings_are_read() {
     let (tree, project) = with(
         "[profile.default]
         src = 'code'
@@ -77,7 +77,7 @@ fn everything_that_matters_is_read() {
 }
 
 #[test]
-fn keys_are_taken_in_every_case_as_forge_does() {
+fn keys_may_be_in_camel_or_kebab_case() {
     let (_, project) = with("[profile.default]\nviaIR = true\noptimizer-runs = 7\nevmVersion = 'paris'");
     assert_eq!(
         (project.compiler.via_ir, project.compiler.optimizer_runs, project.compiler.evm_version),
@@ -86,7 +86,7 @@ fn keys_are_taken_in_every_case_as_forge_does() {
 }
 
 #[test]
-fn the_optimizer_follows_its_runs() {
+fn optimizer_runs_enable_the_optimizer() {
     for (toml, optimizer, runs) in [
         ("", false, 200),
         ("optimizer = true", true, 200),
@@ -116,7 +116,7 @@ fn solc_by_version_range_or_path_and_by_its_older_name() {
 }
 
 #[test]
-fn a_profile_lies_over_default() {
+fn a_profile_overrides_default() {
     let tree = Tree::new(
         "//- ci/A.sol\n//- foundry.toml\n[profile.default]\nsrc = 'src'\nvia_ir = true\nremappings = ['a/=x/']
 [profile.ci]\nsrc = 'ci'\nremappings = ['b/=y/']",
@@ -129,7 +129,7 @@ fn a_profile_lies_over_default() {
 }
 
 #[test]
-fn a_profile_that_is_not_there_is_told_and_default_serves() {
+fn a_missing_profile_warns_and_falls_back_to_default() {
     let tree = Tree::new("//- src/A.sol\n//- foundry.toml\n[profile.default]\nvia_ir = true");
     let project = tree.load_with(&[("FOUNDRY_PROFILE", "ci")]);
     assert!(project.compiler.via_ir);
@@ -156,7 +156,7 @@ fn folders_are_detected_as_forge_does() {
 }
 
 #[test]
-fn a_file_beside_a_hardhat_configuration_decides() {
+fn foundry_takes_precedence_over_hardhat() {
     let tree =
         Tree::new("//- foundry.toml\n//- hardhat.config.ts\nexport default { solidity: '0.5.0' }\n//- contracts/A.sol");
     let project = tree.load("");
@@ -192,7 +192,7 @@ fn a_value_of_the_wrong_kind_is_an_error_with_line_and_remedy() {
 }
 
 #[test]
-fn a_version_that_is_none_is_an_error() {
+fn an_invalid_solc_version_is_an_error() {
     let message = error("[profile.default]\nsolc = '^x'");
     assert_eq!(
         message,
@@ -202,7 +202,7 @@ fn a_version_that_is_none_is_an_error() {
 }
 
 #[test]
-fn what_can_be_worked_around_is_a_warning() {
+fn recoverable_problems_are_warnings() {
     let (tree, project) = with(
         "[profile.default]\nextends = 'base.toml'\nevm_version = 'shangai'\nremappings = [\n  'good/=lib/good/',\n  'bad',\n]",
     );
@@ -225,7 +225,7 @@ fn a_byte_order_mark_and_crlf_do_no_harm() {
 }
 
 #[test]
-fn the_seed_of_forges_fuzzing_serves_where_there_is_no_other() {
+fn forges_fuzz_seed_is_the_default_seed() {
     for (toml, seed) in [
         ("[fuzz]\nseed = 7", Some(7)),
         ("[fuzz]\nseed = '0xff'", Some(255)),
@@ -288,7 +288,7 @@ fn only_trusted_tests_see_the_environment() {
 }
 
 #[test]
-fn tests_run_by_the_configured_version_whatever_solc_knows() {
+fn tests_use_the_configured_evm_version_even_with_an_older_solc() {
     for (toml, run) in [
         ("", EvmVersion::Osaka),
         ("solc = '0.8.24'", EvmVersion::Cancun),

@@ -32,12 +32,12 @@ impl<'a> Compilers<'a> {
         self.listed.iter().chain(self.overrides.iter().map(|(_, compiler)| compiler))
     }
 
-    /// The versions that are no releases, and the compilers that have none.
+    /// The versions that are not exact releases, and the compilers without a version.
     pub(super) fn without_version(&self) -> impl Iterator<Item = &'a DocumentNode> {
         self.all().filter(|compiler| version(compiler).is_none()).map(|it| it.get("version").unwrap_or(it))
     }
 
-    /// What all compilers share, and what differs.
+    /// The settings that all compilers share, and the profiles for those that differ.
     pub(super) fn settings(&self) -> (CompilerConfig, CompilerProfiles) {
         let pinned = shared(self.all().map(version)).filter(|_| !self.has_computed_overrides);
         let each = || self.listed.iter().map(options);
@@ -51,7 +51,7 @@ impl<'a> Compilers<'a> {
         };
         let mut profiles = CompilerProfiles::default();
         for (release, mut options) in self.listed.iter().filter_map(|it| Some((version(it)?, options(it)))) {
-            // A caller that switches off the shared setting means all compilers.
+            // Keep a shared `viaIR` only in `config`, so that turning it off there affects all compilers.
             options.via_ir.take_if(|_| config.via_ir);
             profiles.by_release.entry(release).or_insert(options);
         }

@@ -16,7 +16,7 @@ fn pinned(minor: u64, patch: u64) -> Option<SolcChoice> {
 }
 
 #[test]
-fn defaults() {
+fn an_empty_config_has_hardhats_defaults() {
     let (tree, project) = with("");
     assert_eq!(project.layout, Layout::Hardhat);
     assert_eq!(tree.show(&project.sources), ["contracts"]);
@@ -27,13 +27,13 @@ fn defaults() {
 }
 
 #[test]
-fn the_version_alone() {
+fn a_version_string_pins_solc() {
     let (_, project) = with("export default { solidity: '0.8.28' }");
     assert_eq!(project.compiler, CompilerConfig { solc: pinned(8, 28), ..CompilerConfig::default() });
 }
 
 #[test]
-fn version_and_settings() {
+fn every_form_of_compiler_settings_is_read() {
     let expected = CompilerConfig {
         listed: Vec::new(),
         solc: pinned(7, 6),
@@ -57,7 +57,7 @@ fn version_and_settings() {
 }
 
 #[test]
-fn several_versions_pin_none_and_keep_what_they_share() {
+fn several_compilers_share_settings_but_pin_no_version() {
     let (_, project) = with(
         "module.exports = { solidity: { compilers: [
             { version: '0.8.20', settings: { optimizer: { enabled: true, runs: 200 } } },
@@ -70,7 +70,7 @@ fn several_versions_pin_none_and_keep_what_they_share() {
 }
 
 #[test]
-fn overrides_pin_none_unless_they_are_of_the_same_version() {
+fn an_override_with_another_version_unpins_solc() {
     for (version, solc) in [("0.5.0", None), ("0.8.20", pinned(8, 20))] {
         let (_, project) = with(&format!(
             "const OLD = {{ version: '{version}', settings: {{ optimizer: {{ runs: 2 }} }} }}
@@ -165,7 +165,7 @@ fn remappings_txt_is_read() {
 }
 
 #[test]
-fn a_missing_source_folder_is_told() {
+fn a_missing_source_folder_is_a_warning() {
     let tree = Tree::new("//- hardhat.config.cjs");
     let warnings = tree.show_warnings(&tree.load(""));
     assert_eq!(

@@ -59,7 +59,7 @@ struct Scope<'a> {
 #[derive(Default)]
 pub(super) struct Exceptions {
     pub(super) are_caught: bool,
-    /// Whether one is on its way to the handler. Nothing is evaluated or written meanwhile.
+    /// Whether an exception is propagating. Nothing is evaluated or written meanwhile.
     pub(super) is_thrown: bool,
     /// Why one may have been thrown.
     pub(super) possible: Option<Cause>,
@@ -107,7 +107,7 @@ impl<'a> Evaluator<'a> {
         evaluator
     }
 
-    /// Evaluates a syntax node. None if a limit is reached or an exception is on its way.
+    /// Evaluates a syntax node. `None` if a limit is reached or an exception is propagating.
     pub(super) fn at<T>(&mut self, span: Span, work: impl FnOnce(&mut Self) -> T) -> Option<T> {
         let outer = std::mem::replace(&mut self.line, self.sources.line(self.file, span.start as usize));
         self.depth += 1;

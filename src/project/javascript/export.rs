@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// Describes a value of the document that is unknown and has no assumed value.
 pub(in crate::project) const COMPUTED: &str = "a computed value";
-/// The deepest key and the most values of a document, which end a cyclic object. Heuristic.
+/// Limits on a document's depth and size, which cut off cyclic objects. Heuristic.
 const MAX_DEPTH: usize = 16;
 const MAX_VALUES: usize = 20_000;
 

@@ -149,7 +149,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Makes everything unknown that code which is not evaluated could change through a value.
+    /// Invalidates every object reachable from a value that is passed to unevaluated code.
     pub(super) fn escape(&mut self, value: &Value, cause: &Cause) {
         let (mut seen, mut queue) = (BTreeSet::from([PROCESS_ENV]), vec![value.clone()]);
         while let Some(value) = queue.pop() {

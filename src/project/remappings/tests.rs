@@ -1,6 +1,6 @@
 use crate::project::tree::Tree;
 
-/// The remappings of the project whose files these are, a Foundry one unless it says otherwise.
+/// The remappings of a Foundry project with these files.
 fn remappings(files: &str) -> Vec<String> {
     let tree = Tree::new(&format!("//- src/A.sol\n//- foundry.toml\n[profile.default]\n{files}"));
     tree.show_remappings(&tree.load(""))
@@ -26,7 +26,7 @@ fn targets_become_absolute_and_slashes_are_added() {
 }
 
 #[test]
-fn contexts_count_from_the_root() {
+fn contexts_are_relative_to_the_root() {
     assert_eq!(
         remappings("remappings = ['lib/x/:a/=lib/a1/', './lib/y:a/=lib/a2/', 'a/=lib/a3/']"),
         ["lib/x/:a/=lib/a1/", "lib/y:a/=lib/a2/", "a/=lib/a3/"]
@@ -42,12 +42,12 @@ fn longer_prefixes_and_contexts_come_first() {
 }
 
 #[test]
-fn the_first_of_two_for_one_prefix_stays() {
+fn the_first_remapping_of_a_prefix_wins() {
     assert_eq!(remappings("remappings = ['a/=x/', 'a=y/']"), ["a/=x/"]);
 }
 
 #[test]
-fn folders_suggest_remappings() {
+fn remappings_are_detected_from_folders() {
     assert_eq!(
         remappings(
             "//- lib/dep/src/D.sol\n//- lib/dep/lib/inner/src/I.sol\n//- lib/js/contracts/J.sol
@@ -110,7 +110,7 @@ fn no_library_takes_the_name_of_the_projects_own_folders() {
 }
 
 #[test]
-fn lines_that_are_none_are_told_and_skipped() {
+fn invalid_lines_are_skipped_with_a_warning() {
     let tree =
         Tree::new("//- foundry.toml\n//- src/A.sol\n//- remappings.txt\na/=x/\n\n# note\r\nb/=y/\r\nc/C.sol=z/\n=q/");
     let project = tree.load("");
@@ -127,7 +127,7 @@ fn lines_that_are_none_are_told_and_skipped() {
 
 #[cfg(unix)]
 #[test]
-fn libraries_that_link_in_circles_end() {
-    // What is detected in a folder that links to its own parent is foundry-compilers' choice (nothing).
+fn detection_terminates_on_cyclic_links() {
+    // Only termination is checked: foundry-compilers decides what is detected in a cycle (nothing).
     remappings("//- lib/a/foundry.toml\n//- lib/a/src/A.sol\n//- lib/a/lib -> ../../lib");
 }

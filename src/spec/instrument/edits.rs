@@ -3,7 +3,7 @@
 use crate::{spec::annotation::AnnotationId, syntax::Span};
 use std::{cmp::Reverse, ops::Range};
 
-/// What a range of rewritten text stands for.
+/// The origin of a range of rewritten text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Location {
     Source(Span),

@@ -35,7 +35,7 @@ pub(super) fn is_wrapped(node: Tree<'_>, function: Function<'_>) -> bool {
     !node.name().is_empty() && !function.is_constructor()
 }
 
-/// What the code around a function calls its parameters, and then its results.
+/// The names of a function's parameters and return values in generated code.
 pub(super) fn names(function: Function<'_>) -> Vec<String> {
     let variables = function.parameters().iter().chain(function.returns().iter()).enumerate();
     variables.map(|(at, it)| if it.name().is_empty() { format!("p${at}") } else { it.name().to_owned() }).collect()

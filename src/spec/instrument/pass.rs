@@ -23,7 +23,7 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-/// What outlasts a pass.
+/// The state that persists between passes.
 #[derive(Debug, Default)]
 pub(super) struct Knowledge {
     pub(super) types: HashMap<Probe, Type>,
@@ -40,7 +40,7 @@ struct Routine {
     after: Option<Fork>,
 }
 
-/// What a pass adds to a contract.
+/// The code that a pass adds to a contract.
 #[derive(Default)]
 struct Additions<'a> {
     members: Vec<Code>,

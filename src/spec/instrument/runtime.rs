@@ -4,7 +4,7 @@ use crate::spec::hook::{ADDRESS, FORKED, Hook};
 use alloy_primitives::{hex, keccak256};
 use semver::Version;
 
-/// How the names end of the external functions that the EVM runs before and after each call of a contract.
+/// Name suffixes of the external functions that the EVM runs before and after each call of a contract.
 pub(crate) const BEFORE: &str = "$beforeCall";
 pub(crate) const AFTER: &str = "$afterCall";
 /// Takes the place of any documentation before generated code, whose tags would not fit.
@@ -42,7 +42,8 @@ impl Runtime {
         format!("{}$fork{}({})", self.prefix, if is_pure { "$pure" } else { "" }, hook.literal())
     }
 
-    /// Words travel as sizes: the optimizer drops the offset of an empty range.
+    /// The source of the runtime's functions. Arguments are passed as sizes, since the optimizer drops the offset of an
+    /// empty range.
     pub(super) fn functions(&self) -> String {
         let (prefix, safe) = (&self.prefix, if self.is_at_least(8, 13) { "(\"memory-safe\") " } else { "" });
         let address = alloy_primitives::U256::from_be_slice(ADDRESS.as_slice());

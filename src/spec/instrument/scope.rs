@@ -2,7 +2,7 @@
 
 use crate::spec::{expression::Expression, types::Type};
 
-/// Why there is no code for something.
+/// Why code generation stopped.
 #[derive(Debug, Clone)]
 pub(super) enum Stop {
     /// It needs the type of a probe.

@@ -45,7 +45,7 @@ pub(super) enum Target<'a> {
     Statement(Visit<'a>),
 }
 
-/// A node inside of a contract, with what surrounds it.
+/// A node in a contract, with its ancestors and scope.
 #[derive(Debug, Clone)]
 pub(super) struct Visit<'a> {
     /// The member of the contract first, and the node last.
@@ -117,7 +117,7 @@ impl<'a> Host<'a> {
             _ => {}
         }
         match visits(member, &|node| node.is_statement() && starts_there(node)).into_iter().next() {
-            // What stands before the first part of a `for` applies to the whole loop.
+            // An annotation on the initializer of a `for` applies to the whole loop.
             Some(visit) if visit.above(1).loop_head()[0].id() == visit.node().id() => {
                 Ok(Target::Statement(visit.parent()))
             }

@@ -24,7 +24,7 @@ pub(crate) struct Operand {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Role {
-    /// A side of the comparison that the clause is.
+    /// An operand of the clause's comparison.
     Side,
     /// A variable or a call in the clause.
     Part,
@@ -102,7 +102,7 @@ impl<'a> Writer<'a> {
         format!("{}${:x}${}", self.runtime.prefix, self.id.0, self.names)
     }
 
-    /// A new Solidity variable, whose type is written like this.
+    /// A new Solidity variable of the `declared` type.
     pub(super) fn variable(
         &mut self,
         name: &str,
@@ -161,7 +161,7 @@ impl<'a> Writer<'a> {
         Err(Stop::Waiting)
     }
 
-    /// Has sites evaluate some code before the annotated code runs. Returns the code that loads its value.
+    /// Saves the value of `code` before the annotated code runs. Returns the code that loads it.
     pub(super) fn save(&mut self, operation: Operation, code: &str, ty: Type, scope: &Scope<'_>) -> Result<Value> {
         let (ty, number) = (ty.copied(), self.saves.len() as u16);
         let (hook, runtime) = (|operation| self.hook(operation, number), self.runtime);

@@ -1,5 +1,5 @@
-//! Reads [`Placements`] from the compact JSON tree, function by function: what a local variable stands for is known where it gets one value
-//! only.
+//! Reads [`Placements`] from the AST, function by function. A local variable's value is known only if it is assigned
+//! once.
 
 use super::{
     MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
@@ -12,7 +12,7 @@ use crate::syntax::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Ends of names that stand for the slot of a variable: from 0.7 on, and before.
+/// The suffixes that name a variable's slot in assembly: since 0.7, and before.
 const SLOT_OF: [&str; 2] = [".slot", "_slot"];
 
 impl Placements {
@@ -29,22 +29,22 @@ impl Placements {
 struct Local {
     /// The struct that it points to, if it does.
     structure: Option<String>,
-    /// Its first value, and where that stands, if it has one.
+    /// Its initial value, with that value's span.
     value: Option<(SlotExpression, Option<Span>)>,
-    /// Whether it gets another value, or there are two of its name.
+    /// Whether it is reassigned, or another local has the same name.
     varies: bool,
 }
 
 #[derive(Default)]
 struct Reader {
     found: Placements,
-    /// The name and the parameters of the function that is read.
+    /// The name and parameters of the current function.
     function: (String, Vec<String>),
     /// The structs that it uses.
     used: BTreeSet<String>,
-    /// The contract that is read.
+    /// The current contract.
     contract: String,
-    /// The local variables of the function that is read.
+    /// The local variables of the current function.
     locals: BTreeMap<String, Local>,
 }
 
@@ -93,7 +93,7 @@ impl Reader {
                 return variables.iter().for_each(|variable| self.add_local(variable.name(), None, value.clone()));
             }
             Syntax::YulAssignment { variables, .. } => variables.iter().for_each(|variable| self.vary(variable.name())),
-            // Parameters and results of functions of assembly.
+            // Parameters and return variables of Yul functions.
             Syntax::YulVariable(name) => self.add_local(name, None, None),
             Syntax::Assembly(block) => {
                 for statement in Statement::all(block.text()) {
@@ -128,14 +128,14 @@ impl Reader {
         }
     }
 
-    /// What a local variable of this name is; none if there is none.
+    /// The value of the local variable with this name, if one is declared.
     fn local(&self, name: &str) -> Option<SlotExpression> {
         let Local { value, varies, .. } = self.locals.get(name)?;
         let value = value.as_ref().filter(|_| !varies).map(|(value, _)| value.clone());
         Some(value.unwrap_or(SlotExpression::Unknown))
     }
 
-    /// Where the value of an expression stands: that of a local variable, where it got it.
+    /// The span of an expression, or of its initializer if it is a local variable.
     fn written(&self, node: Tree<'_>) -> Option<Span> {
         let local = self.locals.get(node.name()).filter(|local| !local.varies);
         local.and_then(|local| local.value.as_ref()?.1).or_else(|| node.span())
@@ -171,7 +171,7 @@ impl Reader {
         }
     }
 
-    /// Notes a function without parameters that does nothing but return an expression.
+    /// Records a function without parameters that only returns an expression.
     fn note_getter(&mut self, node: Tree<'_>, function: Function<'_>) {
         if function.parameters().count() == 0
             && matches!(function.returns().only().map(Tree::ty), Some("bytes32" | "uint256"))
@@ -181,7 +181,7 @@ impl Reader {
         }
     }
 
-    /// Notes which member of which struct a write is about, if it goes through a pointer.
+    /// Records the struct and member of a write through a storage pointer.
     fn note_write(&mut self, node: Tree<'_>, target: Tree<'_>) {
         let member = target.access_path().find_map(|part| Some((structure(part.receiver().ty())?, part.last_name())));
         let root = target.access_path().last().unwrap_or(target);
@@ -194,7 +194,7 @@ impl Reader {
         }
     }
 
-    /// Notes a call that passes a constant which may be a slot.
+    /// Records a call that passes a constant which may be a slot.
     fn note_call(&mut self, call: Call<'_>, span: Span) {
         let function = call.callee.last_name();
         let bound = Some(call.callee.receiver()).filter(|bound| bound.exists() && !bound.ty().starts_with("type("));
@@ -205,7 +205,7 @@ impl Reader {
         }
     }
 
-    /// Notes that the slot of an access is a parameter, if it is one.
+    /// Records that a parameter is used as a slot, if `name` is one.
     fn note_parameter(&mut self, name: &str, stores: bool, is_transient: bool) {
         let (function, parameters) = &self.function;
         let varies = self.locals.get(name).is_none_or(|local| local.varies);
@@ -217,7 +217,7 @@ impl Reader {
         }
     }
 
-    /// Notes what a block of assembly does.
+    /// Records the storage accesses and hashes of an assembly block.
     fn note_assembly(&mut self, assembly: Assembly<'_>, block: Span) {
         self.note_yul(assembly.yul(), assembly, block);
         if assembly.yul().descendants().any(|node| matches!(node.syntax(), Syntax::YulCall { name: "keccak256", .. })) {
@@ -250,7 +250,7 @@ impl Reader {
         SlotExpression::of_assembly(node, &|name| self.local(name))
     }
 
-    /// Notes what a block of assembly does that is given as a text.
+    /// The same for assembly before 0.6, which the AST has as text.
     fn note_text(&mut self, operations: &str, block: Span) {
         let is_slot = |reader: &Self, word: &str| word.ends_with(SLOT_OF[1]) && !reader.locals.contains_key(word);
         for (called, stores) in [("sstore(", true), ("sload(", false)] {
@@ -290,7 +290,7 @@ impl Reader {
     }
 }
 
-/// An assignment in assembly that is given as a text.
+/// An assignment in assembly text.
 struct Statement<'a> {
     name: &'a str,
     value: &'a str,
@@ -315,7 +315,7 @@ impl<'a> Statement<'a> {
     }
 }
 
-/// The expression that a text begins with: a word, or a call.
+/// The leading expression of a text: an identifier, a literal or a call.
 fn value(written: &str) -> &str {
     let written = written.trim_start();
     let word = written.find(|letter: char| !is_letter(letter)).unwrap_or(written.len());
@@ -325,7 +325,7 @@ fn value(written: &str) -> &str {
     }
 }
 
-/// What stands before the parenthesis that closes one which was opened before.
+/// The text before the first unmatched `)`.
 fn enclosed(written: &str) -> &str {
     let mut depth = 1_usize;
     let end = written.find(|letter: char| {
@@ -339,7 +339,7 @@ fn enclosed(written: &str) -> &str {
     &written[..end.unwrap_or(written.len())]
 }
 
-/// The variable in the name of its slot.
+/// Strips `.slot` or `_slot`.
 fn without_end(name: &str) -> &str {
     SLOT_OF.iter().find_map(|end| name.strip_suffix(end)).unwrap_or(name)
 }
@@ -350,7 +350,7 @@ fn structure_of(node: Tree<'_>) -> Option<&str> {
     Some(name.split(' ').next().unwrap_or(name))
 }
 
-/// The struct that a type in storage is.
+/// The struct's name, if the type is a struct in storage.
 fn structure(ty: &str) -> Option<&str> {
     let name = ty.strip_prefix("struct ")?;
     name.strip_suffix(" storage pointer").or_else(|| name.strip_suffix(" storage ref"))
