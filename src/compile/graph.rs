@@ -88,7 +88,12 @@ impl Graph {
         let names_others = project.role(file) == FileRole::Test || !project.config.world.is_empty();
         let mut files = if names_others { project.files() } else { Vec::new() };
         files.extend(own.get(file).cloned());
-        if with_callers {
+        let has_contract = || {
+            let bounds = (!trusted).then(|| project.own_folders());
+            let header = read_source(file, bounds.as_deref()).ok().and_then(|text| Header::read(&text).ok());
+            header.is_some_and(|header| !header.contracts.is_empty())
+        };
+        if with_callers && !has_contract() {
             files.extend(Self::follow(project, trusted, project.files(), &BTreeMap::new()).callers(project, file));
         }
         let mut graph = Self::follow(project, trusted, files, &BTreeMap::new());
@@ -96,10 +101,9 @@ impl Graph {
         graph
     }
 
-    /// The production files with deployable contracts that import this one, unless it has such a contract itself.
+    /// The production files with deployable contracts that import this one.
     fn callers(&self, project: &Project, file: &Path) -> Vec<PathBuf> {
-        let asked = self.closures.id(&source_name(&project.root, file));
-        let Some(asked) = asked.filter(|id| self.file(*id).header.contracts.is_empty()) else { return Vec::new() };
+        let Some(asked) = self.closures.id(&source_name(&project.root, file)) else { return Vec::new() };
         let deployable = wrapped_files::deployable(&self.files, project).filter_map(|name| self.closures.id(name));
         deployable.filter(|id| self.takes_in(*id, asked)).map(|id| self.file(id).path.clone()).collect()
     }
