@@ -3,7 +3,7 @@
 
 use super::{
     compiled::CompiledFile,
-    forgotten::{self, StoredFile},
+    evict::{self, StoredFile},
 };
 use crate::project::read_text;
 use alloy_primitives::keccak256;
@@ -117,13 +117,13 @@ impl Cache {
         if !std::mem::replace(&mut self.tidy, true) {
             let now = SystemTime::now();
             prune(&self.folder, keys, now, MAX_BYTES);
-            for older in forgotten::older_formats(&self.project.join("build"), FORMAT_VERSION) {
+            for older in evict::older_formats(&self.project.join("build"), FORMAT_VERSION) {
                 prune(&older, &BTreeSet::new(), now, 0);
                 // Fails while recent files remain.
                 let _ = std::fs::remove_dir(older);
             }
             if let Some(projects) = self.project.parent() {
-                forgotten::remove_projects(projects, &self.project, now);
+                evict::remove_projects(projects, &self.project, now);
             }
         }
     }
@@ -157,7 +157,7 @@ fn prune(folder: &Path, keys: &BTreeSet<String>, now: SystemTime, most: u64) {
         Some(StoredFile { path: entry.path(), bytes: facts.len(), used: facts.modified().ok()? })
     });
     let is_needed = |path: &Path| path.file_stem().is_some_and(|key| keys.contains(key.to_string_lossy().as_ref()));
-    for path in forgotten::surplus(kept.collect(), now, most, is_needed) {
+    for path in evict::surplus(kept.collect(), now, most, is_needed) {
         if let Err(error) = std::fs::remove_file(&path) {
             tracing::debug!(path = %path.display(), %error, "an old compiled file stays");
         }
@@ -188,7 +188,7 @@ pub(crate) fn tagged<'a>(name: &str, parts: impl IntoIterator<Item = &'a str>) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use forgotten::MIN_AGE;
+    use evict::MIN_AGE;
     use std::time::Duration;
 
     #[test]

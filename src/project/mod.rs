@@ -38,6 +38,7 @@ pub(crate) mod openzeppelin;
 mod paths;
 mod products;
 mod profiles;
+mod property_config;
 mod regular_file;
 mod remappings;
 mod root;
@@ -46,7 +47,6 @@ mod rules;
 mod sample_settings;
 mod settings;
 mod solc;
-mod stated;
 mod test_chain;
 mod test_config;
 mod test_filter;
@@ -80,11 +80,11 @@ pub use self::{
     level::Level,
     model::{CONFIG_FILE, CompilerConfig, FileRole, Layout, Project},
     products::Products,
+    property_config::{FunctionFilter, PropertyConfig, PropertyConfigs, TestMode},
     regular_file::{MAX_MIB, read_bytes, read_text},
     rules::{IgnoreRule, LevelRule, PlaceNames, PlaceRule},
     settings::{Scope, Setting, SettingKind, Settings},
     solc::SolcChoice,
-    stated::{FunctionFilter, PropertyConfig, PropertyConfigs, TestMode},
     test_config::TestConfig,
     warning::ProjectWarning,
     world::{WorldConfig, Written},

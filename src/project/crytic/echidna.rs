@@ -6,7 +6,7 @@ use crate::project::{
     document::DocumentNode as Node,
     fork_settings::ForkConfig,
     keys::{KeyTable, Keys, Kind},
-    stated::{FunctionFilter, PropertyConfig, TestMode},
+    property_config::{FunctionFilter, PropertyConfig, TestMode},
 };
 use alloy_primitives::{Address, Bytes, U256, address};
 

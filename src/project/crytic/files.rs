@@ -7,7 +7,7 @@ use super::{
 use crate::project::{
     chain::ChainConfig,
     document::{self, DocumentNode},
-    stated::PropertyConfigs,
+    property_config::PropertyConfigs,
     warning::ProjectWarning,
 };
 use std::{

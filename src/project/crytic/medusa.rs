@@ -6,7 +6,7 @@ use crate::project::{
     document::{DocumentNode as Node, Value},
     fork_settings::ForkConfig,
     keys::{KeyTable, Keys, Kind},
-    stated::{FunctionFilter, PropertyConfig},
+    property_config::{FunctionFilter, PropertyConfig},
 };
 use alloy_primitives::{Address, U256};
 

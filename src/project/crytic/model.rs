@@ -1,6 +1,8 @@
 //! A [`CryticConfig`] is one configuration of Echidna or Medusa, with the tool's defaults filled in.
 
-use crate::project::{chain::ChainConfig, document::DocumentNode, fork_settings::ForkConfig, stated::PropertyConfig};
+use crate::project::{
+    chain::ChainConfig, document::DocumentNode, fork_settings::ForkConfig, property_config::PropertyConfig,
+};
 use alloy_primitives::{Address, Bytes, U256, address};
 use std::collections::{BTreeMap, BTreeSet};
 
