@@ -35,7 +35,7 @@ pub(super) fn compile(
 ) -> Result<(Value, BTreeMap<String, Results>), SolcError> {
     let ids = || request.sources.iter().filter_map(|name| graph.closures.id(name));
     let annotated = Vec::from_iter(ids().filter(|id| !graph.file(*id).annotations.is_empty()));
-    let affected = ids().filter(|id| annotated.iter().any(|it| graph.takes_in(*id, *it)));
+    let affected = ids().filter(|id| annotated.iter().any(|it| graph.depends_on(*id, *it)));
     let affected = Vec::from_iter(affected.map(|id| graph.closures.name(id)));
     if !affected.iter().any(|name| request.with_code.contains(*name)) {
         return Ok((run(input)?, BTreeMap::new()));

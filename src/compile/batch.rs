@@ -32,9 +32,9 @@ use std::{
 const FILES_AT_ONCE: usize = 256;
 /// The same with via-IR, where each contract takes seconds and is compiled again for each contract that creates it. If
 /// a request fails, the output of earlier ones is kept. A heuristic.
-const FILES_AT_ONCE_THROUGH_IR: usize = 8;
+const FILES_AT_ONCE_VIA_IR: usize = 8;
 /// The same for tests: each creates most of a project's contracts.
-const TESTS_AT_ONCE_THROUGH_IR: usize = 1;
+const TESTS_AT_ONCE_VIA_IR: usize = 1;
 /// The most compilations spent on isolating errors. A heuristic.
 const MAX_ATTEMPTS: usize = 512;
 
@@ -159,7 +159,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Reports its progress to `stages`.
-    pub(super) fn telling(mut self, stages: &StageReporter) -> Self {
+    pub(super) fn with_progress(mut self, stages: &StageReporter) -> Self {
         self.stages = stages.clone();
         self
     }
@@ -223,7 +223,7 @@ impl<'a> Batch<'a> {
         }
         if self.attempts >= MAX_ATTEMPTS {
             let message = "was left out: other files have errors that could not be told apart; repair those first";
-            let errors: Arc<[Message]> = [Message::without_place(self.project, message.to_owned())].into();
+            let errors: Arc<[Message]> = [Message::without_location(self.project, message.to_owned())].into();
             for id in open {
                 if self.inlining.is_some() {
                     // Cache the failure, or the background thread would retry these files forever.
@@ -244,17 +244,17 @@ impl<'a> Batch<'a> {
             return Ok(());
         }
         let placed: BTreeSet<FileId> = errors.iter().filter_map(|error| error.at).collect();
-        let takes_in_any = |of: &BTreeSet<FileId>, id: &FileId| of.iter().any(|at| self.graph.takes_in(*id, *at));
-        let (suspects, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|id| takes_in_any(&placed, id));
+        let depends_on_any = |of: &BTreeSet<FileId>, id: &FileId| of.iter().any(|at| self.graph.depends_on(*id, *at));
+        let (suspects, others): (Vec<_>, Vec<_>) = files.into_iter().partition(|id| depends_on_any(&placed, id));
         if suspects.is_empty() {
             // An error without a location.
             return self.halve(others);
         }
         let broken = self.broken_by_themselves(&placed, &suspects)?;
         let (lost, open): (Vec<_>, Vec<_>) =
-            suspects.into_iter().partition(|id| broken.keys().any(|at| self.graph.takes_in(*id, *at)));
+            suspects.into_iter().partition(|id| broken.keys().any(|at| self.graph.depends_on(*id, *at)));
         for id in &lost {
-            let inside = broken.iter().filter(|(at, _)| self.graph.takes_in(*id, **at));
+            let inside = broken.iter().filter(|(at, _)| self.graph.depends_on(*id, **at));
             let errors: Vec<Message> = inside.flat_map(|(_, errors)| errors.iter().cloned()).collect();
             self.remember(*id, errors.into());
         }
@@ -280,7 +280,7 @@ impl<'a> Batch<'a> {
     ) -> Result<BTreeMap<FileId, Arc<[Message]>>, SolcError> {
         let mut broken = BTreeMap::new();
         for id in placed {
-            if !suspects.iter().any(|suspect| self.graph.takes_in(*suspect, *id)) || self.sound.contains(id) {
+            if !suspects.iter().any(|suspect| self.graph.depends_on(*suspect, *id)) || self.sound.contains(id) {
                 continue;
             }
             let asked_for = suspects.contains(id);
@@ -348,7 +348,7 @@ impl<'a> Batch<'a> {
             let (mut errors, mut done) = (Vec::new(), 0);
             let files = missing.len();
             for part in self.parts(missing) {
-                self.stages.tell(CompileStage::Compiling { done, files });
+                self.stages.report(CompileStage::Compiling { done, files });
                 errors.extend(deep_json::with_stack(|| self.compile(&part))?);
                 done += part.len();
             }
@@ -370,8 +370,8 @@ impl<'a> Batch<'a> {
         }
         let is_test = |(id, _): &(FileId, bool)| self.project.role(&self.graph.file(*id).path) == FileRole::Test;
         let (tests, others): (Vec<_>, Vec<_>) = missing.into_iter().partition(is_test);
-        let others = split(others, FILES_AT_ONCE_THROUGH_IR);
-        others.into_iter().chain(split(tests, TESTS_AT_ONCE_THROUGH_IR)).collect()
+        let others = split(others, FILES_AT_ONCE_VIA_IR);
+        others.into_iter().chain(split(tests, TESTS_AT_ONCE_VIA_IR)).collect()
     }
 
     /// Runs the compiler, and keeps its output; or returns the errors.
@@ -383,7 +383,7 @@ impl<'a> Batch<'a> {
             sources: &sources.ones().map(name).collect(),
             wanted: &wanted.iter().map(|(id, _)| name(*id)).collect(),
             with_code: &wanted.iter().filter(|(_, code)| *code).map(|(id, _)| name(*id)).collect(),
-            all_trees: !storage_layout::is_told_by(self.solc.version()),
+            all_trees: !storage_layout::is_emitted_by(self.solc.version()),
         };
         let mut input = standard_json::input(graph, &self.settings, &request);
         let inputs: BTreeMap<_, _> =
@@ -398,7 +398,7 @@ impl<'a> Batch<'a> {
         let run = |input: &Value| self.solc.compile(input, self.is_cancelled);
         let (mut output, mut annotations) =
             match annotated::compile(graph, (&request, &input), self.solc.version(), &run) {
-                Err(SolcError::Threw { message, .. }) => return Ok(vec![Message::without_place(project, message)]),
+                Err(SolcError::Threw { message, .. }) => return Ok(vec![Message::without_location(project, message)]),
                 answer => answer?,
             };
         tracing::debug!(solc = %self.solc.version(), files = request.sources.len(), changed = wanted.len(), took = ?started.elapsed(), "solc answered");
@@ -424,16 +424,16 @@ impl<'a> Batch<'a> {
             }
         }
         let ids = source_ids(&output);
-        let mut said: HashMap<FileId, Vec<Diagnostic>> = HashMap::new();
+        let mut warnings_by_file: HashMap<FileId, Vec<Diagnostic>> = HashMap::new();
         for Message { diagnostic, at, .. } in warnings {
-            said.entry(at.unwrap_or(usize::MAX)).or_default().push(diagnostic);
+            warnings_by_file.entry(at.unwrap_or(usize::MAX)).or_default().push(diagnostic);
         }
         for &(id, code) in wanted {
             // Positions in other files may move while this output is kept.
             let is_fixed = |file: &FileId| inputs.get(&id).is_none_or(|inputs| !code || inputs.inlined.contains(file));
             let inside = graph.closures.of_id(id).ones().filter(is_fixed);
             let ids = inside.filter_map(|id| Some((*ids.get(graph.closures.name(id))?, name(id)))).collect();
-            let warnings = said.remove(&id).unwrap_or_default();
+            let warnings = warnings_by_file.remove(&id).unwrap_or_default();
             let file = CompiledFile::read(&mut output, graph.closures.name(id), ids, warnings);
             let file = CompiledFile {
                 solc: self.solc.version().clone(),

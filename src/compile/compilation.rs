@@ -220,7 +220,7 @@ fn follow_tests(project: &Project, graph: &Graph, units: &mut [PendingFile]) {
     let tests = units.iter().filter(|unit| project.role(&graph.file(unit.id).path) == FileRole::Test);
     let mut open: Vec<_> = tests.filter_map(|test| Some((test.id, test.candidates.front()?.clone()))).collect();
     while let Some((id, version)) = open.pop() {
-        for unit in units.iter_mut().filter(|unit| graph.takes_in(id, unit.id) || graph.takes_in(unit.id, id)) {
+        for unit in units.iter_mut().filter(|unit| graph.depends_on(id, unit.id) || graph.depends_on(unit.id, id)) {
             let is_newer = unit.candidates.front().is_some_and(|own| own.minor == version.minor && *own > version);
             if is_newer && unit.requirements.iter().all(|requirement| requirement.matches(&version)) {
                 unit.candidates.push_front(version.clone());

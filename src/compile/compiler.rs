@@ -290,7 +290,7 @@ impl Compiler {
         for ((_, profile, how), (solc, units)) in batches {
             let files = units.iter().map(|unit| unit.id).collect();
             let batch = Batch::new(project, graph, &solc, profile, how, &mut self.cache, &mut self.failures);
-            let batch = batch.telling(&self.stages);
+            let batch = batch.with_progress(&self.stages);
             let mut outcome = match incremental {
                 Some(it) if it.only_cached => batch.incremental(it.inlining, it.is_cancelled).look_up(files),
                 Some(it) => batch.incremental(it.inlining, it.is_cancelled).run(files),

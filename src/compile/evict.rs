@@ -87,7 +87,7 @@ impl Listing {
         }
         let entries = std::fs::read_dir(&folder).into_iter().flatten().flatten();
         let files = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_file()));
-        self.files.extend(files.map(|entry| entry.path()).filter(|path| is_ours(path)));
+        self.files.extend(files.map(|entry| entry.path()).filter(|path| is_cache_file(path)));
         self.folders.push(folder);
     }
 
@@ -122,7 +122,7 @@ fn is_project(folder: &Path) -> bool {
 }
 
 /// `<hash>.json`, or a temporary file.
-fn is_ours(file: &Path) -> bool {
+fn is_cache_file(file: &Path) -> bool {
     let name = name(file);
     name.strip_suffix(".json").is_some_and(|key| key.len() == 32 && is_hex(key)) || name.starts_with(".tmp")
 }

@@ -105,7 +105,7 @@ impl Graph {
     fn callers(&self, project: &Project, file: &Path) -> Vec<PathBuf> {
         let Some(asked) = self.closures.id(&source_name(&project.root, file)) else { return Vec::new() };
         let deployable = wrapped_files::deployable(&self.files, project).filter_map(|name| self.closures.id(name));
-        deployable.filter(|id| self.takes_in(*id, asked)).map(|id| self.file(id).path.clone()).collect()
+        deployable.filter(|id| self.depends_on(*id, asked)).map(|id| self.file(id).path.clone()).collect()
     }
 
     /// Adds the wrappers that the project needs, and those of the `edited` files.
@@ -210,8 +210,8 @@ impl Graph {
                 graph.broken.insert(name, vec![error.clone()]);
             }
         }
-        graph.tell_unreadable(&edges, &unreadable);
-        graph.tell_missing();
+        graph.report_unreadable(&edges, &unreadable);
+        graph.report_missing();
         let imports: Vec<_> = edges.iter().map(|(it, found)| (&*it.importer, &*it.target, &**found)).collect();
         add_remappings(&mut graph.remappings, &imports);
         graph.remappings.sort_by(|a, b| (&a.context, &a.name, &a.path).cmp(&(&b.context, &b.name, &b.path)));
@@ -260,7 +260,7 @@ impl Graph {
     }
 
     /// Whether a file imports another one, directly or not, or is the same.
-    pub(super) fn takes_in(&self, id: FileId, other: FileId) -> bool {
+    pub(super) fn depends_on(&self, id: FileId, other: FileId) -> bool {
         self.closures.of_id(id).contains(other)
     }
 
@@ -272,7 +272,7 @@ impl Graph {
     }
 
     /// Reports the reason at each import of a file that could not be read.
-    fn tell_unreadable(&mut self, edges: &[(MissingImport, String)], unreadable: &BTreeMap<String, Diagnostic>) {
+    fn report_unreadable(&mut self, edges: &[(MissingImport, String)], unreadable: &BTreeMap<String, Diagnostic>) {
         for (MissingImport { importer, span, target }, imported) in edges {
             if let Some(why) = unreadable.get(imported) {
                 let message = format!("import \"{target}\" {}", why.message);
@@ -282,7 +282,7 @@ impl Graph {
         }
     }
 
-    fn tell_missing(&mut self) {
+    fn report_missing(&mut self) {
         self.missing.sort_by(|a, b| (&a.importer, a.span).cmp(&(&b.importer, b.span)));
         for MissingImport { importer, span, target } in &self.missing {
             let remedy = match target.starts_with('.') {

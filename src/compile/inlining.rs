@@ -46,12 +46,12 @@ impl Inlining {
         let uses = names.iter().enumerate().map(|(id, own)| {
             let find = |index: &Index<'_>, used: &BTreeSet<String>| -> BTreeSet<Named> {
                 let found = used.iter().filter_map(|name| index.get(name.as_str())).flatten();
-                found.filter(|(file, _)| graph.takes_in(id, *file)).cloned().collect()
+                found.filter(|(file, _)| graph.depends_on(id, *file)).cloned().collect()
             };
             let files = |found: BTreeSet<Named>| found.into_iter().map(|(file, _)| file);
             let inlines = files(find(&contracts, &own.bases)).chain(files(find(&inlinable, &own.mentions)));
             Uses {
-                inlines: inlines.chain(global.iter().copied().filter(|file| graph.takes_in(id, *file))).collect(),
+                inlines: inlines.chain(global.iter().copied().filter(|file| graph.depends_on(id, *file))).collect(),
                 creates: find(&contracts, &own.creates),
                 copies: files(find(&contracts, &own.copies)).collect(),
             }

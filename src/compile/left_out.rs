@@ -130,9 +130,9 @@ impl<'a> Reasons<'a> {
     fn count_waiting(&self, importers: &BTreeSet<&str>) -> usize {
         let closures = &self.graph.closures;
         let ids: Vec<FileId> = importers.iter().filter_map(|name| closures.id(name)).collect();
-        let takes_in_any =
-            |name: &&str| closures.id(name).is_some_and(|own| ids.iter().any(|id| self.graph.takes_in(own, *id)));
-        self.own().filter(takes_in_any).count()
+        let depends_on_any =
+            |name: &&str| closures.id(name).is_some_and(|own| ids.iter().any(|id| self.graph.depends_on(own, *id)));
+        self.own().filter(depends_on_any).count()
     }
 
     fn missing_packages(&self) -> Vec<LeftOut> {
@@ -193,12 +193,12 @@ impl<'a> Reasons<'a> {
                 errors.entry(place).or_default().insert(*id);
             }
         }
-        let mut told: BTreeSet<&Path> = BTreeSet::new();
+        let mut reported: BTreeSet<&Path> = BTreeSet::new();
         let mut lines = Vec::new();
         for ((file, span, message), files) in &errors {
             let others = files.iter().filter(|id| self.graph.file(**id).path != *file).count();
             // Mention the importers only at a file's first error.
-            let others = if told.insert(file) { others } else { 0 };
+            let others = if reported.insert(file) { others } else { 0 };
             lines.push(LeftOut { file: file.to_path_buf(), span: *span, message: with_importers(message, others) });
         }
         lines
@@ -240,7 +240,7 @@ fn submodule(root: &Path, package: &str, place: &str) -> Option<String> {
 }
 
 /// Libraries that Foundry installs from their repositories. The npm packages with these names are unofficial.
-const OF_FOUNDRY: [(&str, &str); 2] = [("forge-std", "foundry-rs/forge-std"), ("ds-test", "dapphub/ds-test")];
+const FOUNDRY_LIBRARIES: [(&str, &str); 2] = [("forge-std", "foundry-rs/forge-std"), ("ds-test", "dapphub/ds-test")];
 
 /// The advice for a package that is not installed.
 fn install(root: &Path, package: &str) -> String {
@@ -253,7 +253,7 @@ fn install(root: &Path, package: &str) -> String {
     } else {
         ("npm install --save-dev", "npm install")
     };
-    let of_foundry = OF_FOUNDRY.iter().find(|(name, _)| *name == package);
+    let of_foundry = FOUNDRY_LIBRARIES.iter().find(|(name, _)| *name == package);
     if listed {
         format!("run `{all}`")
     } else if let Some((_, repository)) = of_foundry {

@@ -29,7 +29,7 @@ impl Message {
     }
 
     /// An error without a location.
-    pub(super) fn without_place(project: &Project, message: String) -> Self {
+    pub(super) fn without_location(project: &Project, message: String) -> Self {
         let diagnostic =
             Diagnostic { file: project.root.clone(), span: None, severity: Severity::Error, code: None, message };
         Self { diagnostic, at: None, also_at: Vec::new() }

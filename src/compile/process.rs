@@ -116,11 +116,11 @@ impl Processes {
             // If the process exits early, its output has the reason.
             let _ = stdin.map(|mut pipe| pipe.write_all(&input));
         })?;
-        let (said, hear) = channel();
-        spawn("stdout", move || said.send(read_all(stdout)))?;
-        let (complained, hear_complaints) = channel();
-        spawn("stderr", move || complained.send(read_all(stderr)))?;
-        let stdout = match wait.receive(&hear) {
+        let (stdout_sender, stdout_receiver) = channel();
+        spawn("stdout", move || stdout_sender.send(read_all(stdout)))?;
+        let (stderr_sender, stderr_receiver) = channel();
+        spawn("stderr", move || stderr_sender.send(read_all(stderr)))?;
+        let stdout = match wait.receive(&stdout_receiver) {
             Ok(stdout) => stdout,
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
                 return Err(RunError::Hung);
@@ -128,7 +128,7 @@ impl Processes {
         };
         // Kill any descendants, which could keep stderr open.
         let status = process.end().map_err(RunError::Start)?;
-        Ok(Output { status, stdout, stderr: wait.receive(&hear_complaints).unwrap_or_default() })
+        Ok(Output { status, stdout, stderr: wait.receive(&stderr_receiver).unwrap_or_default() })
     }
 
     /// Kills all processes, and starts no more.
@@ -200,7 +200,7 @@ fn read_all(pipe: Option<impl Read>) -> Vec<u8> {
 }
 
 /// Describes an exit status.
-pub(super) fn how_it_ended(status: ExitStatus) -> String {
+pub(super) fn describe_exit(status: ExitStatus) -> String {
     #[cfg(unix)]
     if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
         return format!("was killed by signal {signal}");

@@ -46,7 +46,7 @@ impl StageReporter {
         Self(Some(listener))
     }
 
-    pub(super) fn tell(&self, stage: CompileStage) {
+    pub(super) fn report(&self, stage: CompileStage) {
         if let Some(listener) = &self.0 {
             listener(stage);
         }

@@ -4,7 +4,7 @@
 
 use super::{
     deep_json,
-    process::{Process, Processes, RunError, Wait, how_it_ended},
+    process::{Process, Processes, RunError, Wait, describe_exit},
     search_path::Workspaces,
 };
 use semver::Version;
@@ -216,7 +216,7 @@ impl Solc {
             let said = said.lines().next_back().filter(|line| !line.trim().is_empty());
             silent(match said {
                 Some(line) => format!("it was asked for its version and said {line:?}"),
-                None => format!("it was asked for its version and {} without output", how_it_ended(output.status)),
+                None => format!("it was asked for its version and {} without output", describe_exit(output.status)),
             })
         })?;
         Ok(Self { version, kind: SolcKind::Native(path.to_owned()), environment })
@@ -313,10 +313,10 @@ impl Solc {
         deep_json::parse(&output.stdout).map_err(|error| {
             let complaint = String::from_utf8_lossy(&output.stderr);
             match complaint.lines().rev().find(|line| !line.trim().is_empty()) {
-                _ if output.status.code().is_none() => AnswerError::Died(how_it_ended(output.status)),
+                _ if output.status.code().is_none() => AnswerError::Died(describe_exit(output.status)),
                 _ if output.status.success() => AnswerError::unreadable(&error),
                 Some(line) => AnswerError::Refused(line.trim().to_owned()),
-                None => AnswerError::Died(how_it_ended(output.status)),
+                None => AnswerError::Died(describe_exit(output.status)),
             }
         })
     }
@@ -424,7 +424,7 @@ impl Worker {
             Ok(Err(error)) => Err(AnswerError::Nonsense(error.to_string())),
             Err(RecvTimeoutError::Timeout) => Err(AnswerError::Hung),
             Err(RecvTimeoutError::Disconnected) => {
-                Err(AnswerError::Died(self.process.end().map_or_else(|error| error.to_string(), how_it_ended)))
+                Err(AnswerError::Died(self.process.end().map_or_else(|error| error.to_string(), describe_exit)))
             }
         }
     }

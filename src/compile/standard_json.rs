@@ -65,7 +65,7 @@ pub(super) enum CodeGeneration {
     /// With the optimizer.
     Optimized,
     /// With the optimizer and via-IR.
-    ThroughIr,
+    ViaIr,
 }
 
 impl CodeGeneration {
@@ -76,13 +76,13 @@ impl CodeGeneration {
         let has_ir = plain(solc) >= Version::new(0, 8, 13);
         match self {
             Self::Configured if !optimized => Some(Self::Optimized),
-            Self::Configured | Self::Optimized if has_ir && !(ir && optimized) => Some(Self::ThroughIr),
+            Self::Configured | Self::Optimized if has_ir && !(ir && optimized) => Some(Self::ViaIr),
             _ => None,
         }
     }
 
     pub(super) fn is_via_ir(self, options: &CodeOptions) -> bool {
-        self == Self::ThroughIr || (options.via_ir == Some(true) && self != Self::Fast)
+        self == Self::ViaIr || (options.via_ir == Some(true) && self != Self::Fast)
     }
 
     /// In words that follow "compiled".
@@ -91,7 +91,7 @@ impl CodeGeneration {
             Self::Fast => "without via-IR",
             Self::Configured => "as configured",
             Self::Optimized => "with the optimizer",
-            Self::ThroughIr => "with the optimizer, through the IR (`via_ir`)",
+            Self::ViaIr => "with the optimizer, through the IR (`via_ir`)",
         }
     }
 }

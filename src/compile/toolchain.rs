@@ -285,7 +285,7 @@ impl ProjectToolchain {
         let fetch = move || shared.fetch(&wanted, has_native, &npm);
         match self.shared.fetches.order((self.folder.clone(), version.clone()), fetch) {
             Fetch::Running => {
-                self.stages.tell(CompileStage::Fetching { version: version.clone() });
+                self.stages.report(CompileStage::Fetching { version: version.clone() });
                 CompilerLookup::Pending(version)
             }
             Fetch::Failed(more) => CompilerLookup::Missing(no_compiler(&requirements, [attempts, more].concat())),

@@ -171,7 +171,7 @@ impl Project {
                     continue;
                 } else if kind.is_file() && path.extension().is_some_and(|extension| extension == "sol") {
                     files.push(path);
-                } else if kind.is_dir() && !self.is_closed(&path) {
+                } else if kind.is_dir() && !self.is_skipped_folder(&path) {
                     if !entry.file_type().is_ok_and(|kind| kind.is_symlink()) {
                         open.push_back(path);
                     } else if fs::canonicalize(&path).is_ok_and(|real| !real_root.starts_with(real)) {
@@ -185,7 +185,7 @@ impl Project {
     }
 
     /// Whether a folder below the sources contains nothing of this project.
-    fn is_closed(&self, folder: &Path) -> bool {
+    fn is_skipped_folder(&self, folder: &Path) -> bool {
         let is_other = self.libraries.iter().chain(&self.outputs).any(|other| other == folder);
         let is_source = self.sources.iter().any(|source| source == folder);
         !is_source && (is_other || folder.ends_with("node_modules") || is_root(folder))

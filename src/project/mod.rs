@@ -147,7 +147,7 @@ impl Project {
         if let Some(directory) = &stronger.test_directory {
             self.boundary.allow(&resolve(&self.root, directory));
         }
-        self.lay_over(stronger);
+        self.apply_overrides(stronger);
     }
 
     /// Whether a regression test may be written to a file: it is inside of the workspace or of the folder that the user has named,
@@ -156,7 +156,7 @@ impl Project {
         self.boundary.holds(file)
     }
 
-    fn lay_over(&mut self, stronger: Config) {
+    fn apply_overrides(&mut self, stronger: Config) {
         self.config = std::mem::take(&mut self.config).overlay(stronger);
         if let Some(solc) = &self.config.solc {
             match SolcChoice::parse(solc, &self.root) {
@@ -229,11 +229,11 @@ impl Project {
         project.warnings.extend(openzeppelin::warnings(&project.root));
         project.read_config(settings);
         project.read_harness_configs();
-        project.tell_missing_sources();
+        project.check_source_folders();
         Ok(project)
     }
 
-    fn tell_missing_sources(&mut self) {
+    fn check_source_folders(&mut self) {
         let (file, key) = match self.layout {
             Layout::Foundry => (Some(self.root.join(foundry_toml::FILE)), "src"),
             Layout::Hardhat => (root::hardhat_config(&self.root), "paths.sources"),
@@ -267,7 +267,7 @@ impl Project {
                 self.fork_settings =
                     DocumentNode::from_toml(&text).as_ref().map(ForkSettings::read).unwrap_or_default();
                 let config = self.confined(config, &text, file);
-                self.lay_over(config);
+                self.apply_overrides(config);
             }
             Err(error) => {
                 let message = format!("cannot be read: {error}; make it a readable UTF-8 file (it is ignored)");
@@ -291,7 +291,7 @@ impl Project {
             // `test` is itself a link out of the workspace.
             self.tests.clone_from(&self.root);
         }
-        self.tell_refused(key, file, None, &refused);
+        self.warn_outside_workspace(key, file, None, &refused);
     }
 
     /// The settings of `bellwether.toml` without a `test.directory` that leads out of the workspace.
@@ -300,12 +300,12 @@ impl Project {
         if let Some(refused) = config.test_directory.take_if(|directory| outside(directory)) {
             let node = DocumentNode::from_toml(text).ok();
             let line = node.as_ref().and_then(|node| node.get("test")?.get("directory")?.line);
-            self.tell_refused("test.directory", Some(file), line, &resolve(&self.root, refused));
+            self.warn_outside_workspace("test.directory", Some(file), line, &resolve(&self.root, refused));
         }
         config
     }
 
-    fn tell_refused(&mut self, key: &str, file: Option<PathBuf>, line: Option<usize>, refused: &Path) {
+    fn warn_outside_workspace(&mut self, key: &str, file: Option<PathBuf>, line: Option<usize>, refused: &Path) {
         let message = format!(
             "`{key}` leads out of the workspace, to {}, so regression tests go to {}; to have them elsewhere, set `test.directory` \
              in the editor, or give `bellwether test --out`",

@@ -236,7 +236,7 @@ impl Reader {
         if matches!(syntax, Syntax::Call(_) | Syntax::Index { .. })
             && let Some(Holder::Key(name)) = self.holder(node)
         {
-            self.kept(node, name);
+            self.record_key(node, name);
         }
         match syntax {
             Syntax::Function(function) => {
@@ -284,7 +284,7 @@ impl Reader {
     }
 
     /// Records a registry lookup with a constant key.
-    fn kept(&mut self, node: Tree<'_>, name: String) {
+    fn record_key(&mut self, node: Tree<'_>, name: String) {
         if let Some(contract) = contract_type(node) {
             self.flow.uses.push((Holder::Key(name.clone()), contract.to_owned()));
         }

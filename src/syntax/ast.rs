@@ -110,7 +110,7 @@ impl Ast {
             decisions: decisions::read(tree),
             ..Self::default()
         };
-        tree.descendants().for_each(|node| ast.note(node));
+        tree.descendants().for_each(|node| ast.record(node));
         let pointers = uninitialized::writes(tree);
         for write in ast.nodes.iter_mut().filter(|node| node.kind == NodeKind::Write) {
             write.declaration = pointers.get(&write.span).copied();
@@ -165,7 +165,7 @@ impl Ast {
         self.smallest(span, |node| node.kind == NodeKind::Contract)
     }
 
-    fn note(&mut self, node: Tree<'_>) {
+    fn record(&mut self, node: Tree<'_>) {
         let (syntax, Some(span)) = (node.syntax(), node.span()) else { return };
         let plain = |kind, name: &str| Node { kind, span, name: name.to_owned(), selector: None, declaration: None };
         match syntax {

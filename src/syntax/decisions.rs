@@ -177,8 +177,8 @@ mod tests {
         ] {
             let (when_true, when_false) = (when_true.map(span), when_false.map(span));
             let decision = Decision { span: span(whole), decider, condition: span((13, 18)), when_true, when_false };
-            let told: Vec<(Span, bool)> = ranges.iter().map(|range| (span(*range), true)).collect();
-            assert_eq!(decision.leads_to(&told, fails), result, "{decider:?} {when_true:?} {when_false:?} {ranges:?}");
+            let spans: Vec<(Span, bool)> = ranges.iter().map(|range| (span(*range), true)).collect();
+            assert_eq!(decision.leads_to(&spans, fails), result, "{decider:?} {when_true:?} {when_false:?} {ranges:?}");
         }
         let when_true = yes.map(span);
         let decision =

@@ -79,16 +79,16 @@ impl Declarations {
     pub(super) fn read(source: Tree<'_>) -> Self {
         let mut declarations = Self::default();
         for node in source.definitions() {
-            declarations.note(node);
+            declarations.record(node);
         }
         declarations
     }
 
-    fn note(&mut self, node: Tree<'_>) {
+    fn record(&mut self, node: Tree<'_>) {
         let name = node.canonical_name().to_owned();
         match node.syntax() {
             Syntax::Contract(definition) => {
-                node.definitions().for_each(|member| self.note(member));
+                node.definitions().for_each(|member| self.record(member));
                 self.contracts.push(contract(node, definition.bases().map(str::to_owned).collect()));
             }
             Syntax::Struct { members } => self.structs.push(StructDeclaration {
@@ -191,10 +191,10 @@ mod tests {
         ] {
             assert_eq!(contract_with(member.clone()), is_upgradeable, "{member}");
         }
-        let heir = |base: &str| json!({ "name": "Vault", "baseContracts": [{ "baseName": { "name": base } }] });
-        assert!(contract(&heir("Initializable")).is_upgradeable);
-        assert!(contract(&heir("oz.UUPSUpgradeable")).is_upgradeable);
-        assert!(!contract(&heir("Ownable")).is_upgradeable);
+        let derived = |base: &str| json!({ "name": "Vault", "baseContracts": [{ "baseName": { "name": base } }] });
+        assert!(contract(&derived("Initializable")).is_upgradeable);
+        assert!(contract(&derived("oz.UUPSUpgradeable")).is_upgradeable);
+        assert!(!contract(&derived("Ownable")).is_upgradeable);
     }
 
     #[test]

@@ -83,7 +83,7 @@ impl Operation {
 const WORD: IntegerType = IntegerType { bits: 256, signed: false };
 
 /// Yul builtins that read a value from the environment or storage.
-const TOLD: [&str; 5] = ["timestamp", "number", "callvalue", "selfbalance", "sload"];
+const READS: [&str; 5] = ["timestamp", "number", "callvalue", "selfbalance", "sload"];
 
 /// Yul builtins for signed integers.
 const SIGNED: [&str; 6] = ["sdiv", "smod", "slt", "sgt", "sar", "signextend"];
@@ -93,7 +93,7 @@ const HASHES: [&str; 5] = ["keccak256", "sha3", "sha256", "ripemd160", "blockhas
 
 /// The syntactic context of a node.
 #[derive(Clone, Copy, Default)]
-struct Around<'a> {
+struct Context<'a> {
     unchecked: bool,
     /// Whether the value is masked, shifted or hashed.
     mixes: bool,
@@ -102,7 +102,7 @@ struct Around<'a> {
     /// The assignment whose right side is exactly this value.
     assignment: Option<Span>,
     /// The target of that assignment.
-    turned: Option<Tree<'a>>,
+    assigned_to: Option<Tree<'a>>,
     /// The enclosing expression.
     expression: Option<Span>,
     /// The binary arithmetic or comparison that it is an operand of.
@@ -120,7 +120,7 @@ struct Around<'a> {
     at_least_zero: Option<Span>,
 }
 
-impl Around<'_> {
+impl Context<'_> {
     /// The assignment that widens an operand of this type.
     fn widening(&self, ty: IntegerType) -> Option<Span> {
         self.widened.filter(|(_, bits)| ty.bits < *bits).map(|(assignment, _)| assignment)
@@ -130,8 +130,8 @@ impl Around<'_> {
 /// The operations of a source.
 pub(super) fn read(tree: Tree<'_>) -> Vec<Operation> {
     let mut reader = Reader::default();
-    reader.pass_on(tree);
-    reader.visit(tree, Around::default());
+    reader.record_downcast_arguments(tree);
+    reader.visit(tree, Context::default());
     reader.found
 }
 
@@ -145,33 +145,33 @@ struct Reader {
 }
 
 impl Reader {
-    fn visit<'a>(&mut self, node: Tree<'a>, around: Around<'a>) {
-        let Some(mut around) = self.enter(node, around) else { return };
+    fn visit<'a>(&mut self, node: Tree<'a>, context: Context<'a>) {
+        let Some(mut context) = self.enter(node, context) else { return };
         let (syntax, span) = (node.syntax(), node.span());
         let is_expression = !node.ty().is_empty() && !matches!(syntax, Syntax::Identifier(_));
-        around.expression = span.filter(|_| is_expression).or(around.expression);
+        context.expression = span.filter(|_| is_expression).or(context.expression);
         // These parts of the context do not reach into nested expressions.
-        around.equals &= !matches!(syntax, Syntax::Call(_));
+        context.equals &= !matches!(syntax, Syntax::Call(_));
         let is_assignment = matches!(syntax, Syntax::Assignment { .. });
-        around.assignment = around.assignment.filter(|_| is_assignment);
-        around.turned = around.turned.filter(|_| is_assignment);
+        context.assignment = context.assignment.filter(|_| is_assignment);
+        context.assigned_to = context.assigned_to.filter(|_| is_assignment);
         // Parentheses change nothing.
         if !matches!(syntax, Syntax::Tuple(_)) {
             let operator = node.operator();
             let is_binary = matches!(syntax, Syntax::Binary { .. });
             let computes = kind(operator.strip_suffix('=').unwrap_or(operator)).is_some();
             let compares = matches!(operator, "<" | "<=" | ">" | ">=");
-            around.binary = span.filter(|_| is_binary && (computes || compares));
-            around.side_of = span.filter(|_| computes && (is_binary || is_assignment));
-            around.widened = span.zip(integer(node).filter(|_| computes && is_assignment).map(|ty| ty.bits));
-            around.passed = span.filter(|_| matches!(syntax, Syntax::Call(call) if is_external(call)));
-            around.built = span.filter(|_| matches!(syntax, Syntax::Call(Call { kind: CallKind::Struct, .. })));
+            context.binary = span.filter(|_| is_binary && (computes || compares));
+            context.side_of = span.filter(|_| computes && (is_binary || is_assignment));
+            context.widened = span.zip(integer(node).filter(|_| computes && is_assignment).map(|ty| ty.bits));
+            context.passed = span.filter(|_| matches!(syntax, Syntax::Call(call) if is_external(call)));
+            context.built = span.filter(|_| matches!(syntax, Syntax::Call(Call { kind: CallKind::Struct, .. })));
         }
-        node.children().for_each(|child| self.visit(child, around));
+        node.children().for_each(|child| self.visit(child, context));
     }
 
     /// Records a node and returns the context of its children, or `None` to skip them.
-    fn enter<'a>(&mut self, node: Tree<'a>, mut around: Around<'a>) -> Option<Around<'a>> {
+    fn enter<'a>(&mut self, node: Tree<'a>, mut context: Context<'a>) -> Option<Context<'a>> {
         match node.syntax() {
             Syntax::Function(_) => {
                 // A 512-bit product uses `mulmod` for the high half, and wraps the low half on purpose.
@@ -180,64 +180,64 @@ impl Reader {
                 }
                 self.shifted = shifted(node);
             }
-            Syntax::Unchecked => around.unchecked = true,
+            Syntax::Unchecked => context.unchecked = true,
             Syntax::Binary { operator, .. } => {
-                around.mixes |= matches!(operator, "&" | "|" | "^" | "%" | "<<" | ">>") || is_hash(node);
-                around.equals = matches!(operator, "==" | "!=");
+                context.mixes |= matches!(operator, "&" | "|" | "^" | "%" | "<<" | ">>") || is_hash(node);
+                context.equals = matches!(operator, "==" | "!=");
                 if let Some(kind) = kind(operator)
                     && !is_negation(node)
-                    && !is_of_a_counter(node, &around)
+                    && !flips_accumulator(node, &context)
                 {
-                    self.note(node, kind, around);
+                    self.record(node, kind, context);
                 }
-                around.at_least_zero = at_least_zero(node).and_then(Tree::span);
+                context.at_least_zero = at_least_zero(node).and_then(Tree::span);
             }
             Syntax::Assignment { operator, left, .. } => {
-                around.turned = (operator == "=").then_some(left);
-                around.mixes |= matches!(operator, "&=" | "|=" | "^=" | "%=" | "<<=" | ">>=");
-                around.assignment = node.span().filter(|_| operator == "=");
+                context.assigned_to = (operator == "=").then_some(left);
+                context.mixes |= matches!(operator, "&=" | "|=" | "^=" | "%=" | "<<=" | ">>=");
+                context.assignment = node.span().filter(|_| operator == "=");
                 if let Some(kind) = operator.strip_suffix('=').and_then(kind)
-                    && !is_of_a_counter(node, &around)
+                    && !flips_accumulator(node, &context)
                 {
-                    self.note(node, kind, around);
+                    self.record(node, kind, context);
                 }
             }
             Syntax::Unary { operator, .. } => match operator {
-                "++" => self.note(node, OperationKind::Add, around),
-                "--" => self.note(node, OperationKind::Subtract, around),
+                "++" => self.record(node, OperationKind::Add, context),
+                "--" => self.record(node, OperationKind::Subtract, context),
                 _ => {}
             },
             Syntax::Call(call) => {
-                self.found.extend(self.narrowing(node, around));
+                self.found.extend(self.narrowing(node, context));
                 let name = callee(node);
                 let hashes = HASHES.contains(&name) || name.starts_with("encode");
                 // A conversion to an address or to bytes ends the arithmetic.
-                around.mixes |= hashes || (call.kind == CallKind::Conversion && integer(node).is_none());
+                context.mixes |= hashes || (call.kind == CallKind::Conversion && integer(node).is_none());
             }
             Syntax::Assembly(block) => self.assembly(block.yul(), node.span()?),
             Syntax::Let { variables, value } => {
-                self.narrowed.extend(variables.only().and_then(Tree::id).zip(self.narrowing(value.bare(), around)))
+                self.narrowed.extend(variables.only().and_then(Tree::id).zip(self.narrowing(value.bare(), context)))
             }
             Syntax::Identifier(_) => {
                 if let Some(operation) = node.referenced().and_then(|id| self.narrowed.get(&id)).copied() {
-                    let within = match around.side_of {
-                        Some(_) => around.binary.or(around.widening(operation.ty)),
-                        None => around.expression,
+                    let within = match context.side_of {
+                        Some(_) => context.binary.or(context.widening(operation.ty)),
+                        None => context.expression,
                     };
-                    let (side_of, is_member) = (around.side_of.or(around.passed), around.built.is_some());
+                    let (side_of, is_member) = (context.side_of.or(context.passed), context.built.is_some());
                     self.found.push(Operation { within, side_of, is_member, ..operation });
                 }
             }
             _ => {}
         }
-        Some(around)
+        Some(context)
     }
 
-    fn note(&mut self, node: Tree<'_>, kind: OperationKind, around: Around<'_>) {
-        if let (Some(span), Some(ty), false) = (node.span(), integer(node), around.mixes) {
-            let is_compared = kind == OperationKind::Subtract && !ty.signed && around.at_least_zero == Some(span);
+    fn record(&mut self, node: Tree<'_>, kind: OperationKind, context: Context<'_>) {
+        if let (Some(span), Some(ty), false) = (node.span(), integer(node), context.mixes) {
+            let is_compared = kind == OperationKind::Subtract && !ty.signed && context.at_least_zero == Some(span);
             self.found.push(Operation {
-                unchecked: around.unchecked,
+                unchecked: context.unchecked,
                 always_holds: is_compared,
                 ..Operation::new(span, kind, ty)
             });
@@ -245,7 +245,7 @@ impl Reader {
     }
 
     /// Records each parameter of this source that exactly one call passes a downcast value to.
-    fn pass_on(&mut self, tree: Tree<'_>) {
+    fn record_downcast_arguments(&mut self, tree: Tree<'_>) {
         let definitions = tree.definitions().chain(tree.definitions().flat_map(Tree::definitions));
         let parameters: BTreeMap<_, _> = definitions
             .filter_map(|node| match node.syntax() {
@@ -264,7 +264,7 @@ impl Reader {
                     // The receiver of an attached function is its first parameter.
                     for (id, argument) in parameters.iter().filter_map(Tree::id).rev().zip(call.arguments.iter().rev())
                     {
-                        passed.entry(id).or_default().extend(self.narrowing(argument.bare(), Around::default()));
+                        passed.entry(id).or_default().extend(self.narrowing(argument.bare(), Context::default()));
                     }
                 }
                 _ => {}
@@ -276,16 +276,17 @@ impl Reader {
     }
 
     /// The expression as a downcast, unless it extracts part of a word on purpose.
-    fn narrowing(&self, node: Tree<'_>, around: Around<'_>) -> Option<Operation> {
+    fn narrowing(&self, node: Tree<'_>, context: Context<'_>) -> Option<Operation> {
         let argument = node.as_call().filter(|call| call.kind == CallKind::Conversion)?.arguments.get(0).bare();
-        let takes_part = matches!(argument.operator(), "&" | "|" | "^" | "%" | ">>" | "<<" | "~")
+        let extracts_bits = matches!(argument.operator(), "&" | "|" | "^" | "%" | ">>" | "<<" | "~")
             || self.shifted.contains(argument.name())
             || HASHES.contains(&callee(argument));
         let (span, ty, from) = (node.span()?, integer(node)?, integer(argument)?);
-        let is_narrower = ty.bits < from.bits && !takes_part && !around.mixes && !around.equals;
+        let is_narrower = ty.bits < from.bits && !extracts_bits && !context.mixes && !context.equals;
         // solc truncates the value where it is used.
-        let within = around.assignment.or(around.binary).or(around.widening(ty)).or(around.passed).or(around.built);
-        let (side_of, is_member) = (around.side_of.or(around.passed), around.built.is_some());
+        let within =
+            context.assignment.or(context.binary).or(context.widening(ty)).or(context.passed).or(context.built);
+        let (side_of, is_member) = (context.side_of.or(context.passed), context.built.is_some());
         let operation = Operation { from, unchecked: true, ..Operation::new(span, OperationKind::Narrow, ty) };
         is_narrower.then_some(Operation { within, side_of, is_member, ..operation })
     }
@@ -341,7 +342,7 @@ impl Reader {
 
 /// Whether a Yul operand is not computed: an identifier, a literal, or a read of the environment or storage.
 fn is_plain(word: Tree<'_>) -> bool {
-    !matches!(word.syntax(), Syntax::YulCall { name, .. } if !TOLD.contains(&name))
+    !matches!(word.syntax(), Syntax::YulCall { name, .. } if !READS.contains(&name))
 }
 
 /// Whether a call is one of another contract, by its type.
@@ -407,8 +408,8 @@ fn is_negation(node: Tree<'_>) -> bool {
 }
 
 /// Whether it flips an accumulator of which only differences count: `outside = global - outside`.
-fn is_of_a_counter(node: Tree<'_>, around: &Around<'_>) -> bool {
-    node.operator() == "-" && around.turned.is_some_and(|target| is_same(sides(node)[1], target))
+fn flips_accumulator(node: Tree<'_>, context: &Context<'_>) -> bool {
+    node.operator() == "-" && context.assigned_to.is_some_and(|target| is_same(sides(node)[1], target))
 }
 
 /// Whether two expressions name the same variable.

@@ -7,15 +7,15 @@ use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
 
 /// The first release that emits `storageLayout`.
-const TOLD_SINCE: Version = Version::new(0, 5, 13);
+const EMITTED_SINCE: Version = Version::new(0, 5, 13);
 /// Bytes of a slot.
 const SLOT: u128 = 32;
 /// The maximum nesting of types. A heuristic.
 const MAX_DEPTH: usize = 64;
 
 /// Whether this release emits storage layouts.
-pub(crate) fn is_told_by(solc: &Version) -> bool {
-    (solc.major, solc.minor, solc.patch) >= (TOLD_SINCE.major, TOLD_SINCE.minor, TOLD_SINCE.patch)
+pub(crate) fn is_emitted_by(solc: &Version) -> bool {
+    (solc.major, solc.minor, solc.patch) >= (EMITTED_SINCE.major, EMITTED_SINCE.minor, EMITTED_SINCE.patch)
 }
 
 /// Adds `storageLayout` to each contract in solc's output, which must have the ASTs of all sources. A contract with an
@@ -109,10 +109,10 @@ impl<'a> Definitions<'a> {
             [" storage ref", " storage pointer"].iter().find_map(|end| label.strip_suffix(end)).unwrap_or(label);
         let identifier = plain(name.type_identifier());
         let inside = |name: Tree<'a>, types: &mut Types| self.sized(name, types, depth + 1);
-        let mut told = json!({ "label": label });
+        let mut entry = json!({ "label": label });
         let (bytes, is_packed) = match name.syntax() {
             Syntax::ElementaryType if matches!(label, "string" | "bytes") => {
-                told["encoding"] = json!("bytes");
+                entry["encoding"] = json!("bytes");
                 (SLOT, false)
             }
             Syntax::ElementaryType => (value_bytes(label)?.into(), true),
@@ -120,17 +120,17 @@ impl<'a> Definitions<'a> {
             Syntax::MappingType { key, value } => {
                 let key = inside(key, types)?;
                 let value = inside(value, types)?;
-                told["encoding"] = json!("mapping");
-                told["key"] = json!(key.identifier);
-                told["value"] = json!(value.identifier);
+                entry["encoding"] = json!("mapping");
+                entry["key"] = json!(key.identifier);
+                entry["value"] = json!(value.identifier);
                 (SLOT, false)
             }
             Syntax::ArrayType { element } => {
                 let base = inside(element, types)?;
-                told["base"] = json!(base.identifier);
+                entry["base"] = json!(base.identifier);
                 let length = label.strip_suffix(']')?.rsplit_once('[')?.1;
                 if length.is_empty() {
-                    told["encoding"] = json!("dynamic_array");
+                    entry["encoding"] = json!("dynamic_array");
                     (SLOT, false)
                 } else {
                     let length: u128 = length.parse().ok()?;
@@ -154,7 +154,7 @@ impl<'a> Definitions<'a> {
                         }
                         types.insert(identifier.clone(), Value::Null);
                         let (members, slots) = self.place(members.iter(), types, depth + 1)?;
-                        told["members"] = json!(members);
+                        entry["members"] = json!(members);
                         (slots.checked_mul(SLOT)?, false)
                     }
                     _ => return None,
@@ -162,11 +162,11 @@ impl<'a> Definitions<'a> {
             }
             _ => return None,
         };
-        told["numberOfBytes"] = json!(bytes.to_string());
-        if told.get("encoding").is_none() {
-            told["encoding"] = json!("inplace");
+        entry["numberOfBytes"] = json!(bytes.to_string());
+        if entry.get("encoding").is_none() {
+            entry["encoding"] = json!("inplace");
         }
-        types.insert(identifier.clone(), told);
+        types.insert(identifier.clone(), entry);
         Some(Measured { identifier, bytes, is_packed })
     }
 }
@@ -229,8 +229,8 @@ mod tests {
 
     #[test]
     fn solc_emits_layouts_since_0_5_13() {
-        for (release, told) in [("0.4.26", false), ("0.5.12", false), ("0.5.13", true), ("0.8.37", true)] {
-            assert_eq!(is_told_by(&Version::parse(release).unwrap()), told, "{release}");
+        for (release, expected) in [("0.4.26", false), ("0.5.12", false), ("0.5.13", true), ("0.8.37", true)] {
+            assert_eq!(is_emitted_by(&Version::parse(release).unwrap()), expected, "{release}");
         }
     }
 }

@@ -354,12 +354,12 @@ impl IncrementalCompiler {
             }
         }
         let broken: Vec<FileId> = compilation.failed.iter().filter_map(|name| graph.closures.id(name)).collect();
-        let is_broken = |id: FileId| broken.iter().any(|file| graph.takes_in(id, *file));
+        let is_broken = |id: FileId| broken.iter().any(|file| graph.depends_on(id, *file));
         backlog.production.retain(|file| !is_broken(file.id));
         backlog.tests.retain(|file| !is_broken(file.id));
         for &id in deferred {
             let mut lacking = backlog.production.iter().chain(&backlog.tests);
-            let waits = !is_broken(id) && lacking.any(|file| graph.takes_in(id, file.id));
+            let waits = !is_broken(id) && lacking.any(|file| graph.depends_on(id, file.id));
             if waits {
                 compilation.later.insert(name(id));
             }

@@ -194,7 +194,7 @@ fn every_setting_of_the_table_reaches_the_config() {
 #[test]
 fn an_invalid_ignore_entry_is_dropped_with_a_warning() {
     let rule = |lines: &str| toml(&format!("[[ignore]]\nfile = \"src\"\n{lines}"));
-    for (lines, told) in [
+    for (lines, warning) in [
         (
             "oracle = \"assertion\"",
             "1: an `ignore` entry has no reason: write `reason = \"...\"` that says why these findings are intended; until then they are shown",
@@ -212,29 +212,32 @@ fn an_invalid_ignore_entry_is_dropped_with_a_warning() {
     ] {
         assert_eq!(
             rule(lines),
-            (Config { ignore: Some(vec![]), ..Config::default() }, vec![told.to_owned()]),
+            (Config { ignore: Some(vec![]), ..Config::default() }, vec![warning.to_owned()]),
             "{lines}"
         );
     }
-    let told = toml("[[ignore]]\noracle = \"assertion\"\nreason = \"r\"").1;
+    let warnings = toml("[[ignore]]\noracle = \"assertion\"\nreason = \"r\"").1;
     assert_eq!(
-        told,
+        warnings,
         [
             "1: an `ignore` entry names no file: write `file = \"src/Vault.sol\"` or another glob pattern; the entry is ignored"
         ]
     );
-    let told = toml("[[ignore]]\noracle = \"assertion\"\nreason = \"r\"\nfile = \"src/[\"").1;
-    assert!(told[0].starts_with("1: `ignore`: \"src/[\" is not a glob pattern: ") && told.len() == 1, "{told:?}");
-    let told = toml("ignore = [\"assertion\"]").1;
+    let warnings = toml("[[ignore]]\noracle = \"assertion\"\nreason = \"r\"\nfile = \"src/[\"").1;
+    assert!(
+        warnings[0].starts_with("1: `ignore`: \"src/[\" is not a glob pattern: ") && warnings.len() == 1,
+        "{warnings:?}"
+    );
+    let warnings = toml("ignore = [\"assertion\"]").1;
     assert_eq!(
-        told,
+        warnings,
         ["1: `ignore` must be a list of tables, each with `oracle`, `file` and `reason`, not a list; it is ignored"]
     );
 }
 
 #[test]
 fn a_levels_entry_needs_a_location_and_a_level() {
-    for (text, told) in [
+    for (text, warning) in [
         (
             "oracles.assertion = \"off\"",
             "1: a `levels` entry names no location: name a `file`, `contract` or `function`, or use `[oracles]` for the whole project; the entry is ignored",
@@ -244,12 +247,12 @@ fn a_levels_entry_needs_a_location_and_a_level() {
             "1: a `levels` entry sets no level: write `oracles.assertion = \"hint\"` or the like; the entry is ignored",
         ),
     ] {
-        assert_eq!(toml(&format!("[[levels]]\n{text}")).1, [told], "{text}");
+        assert_eq!(toml(&format!("[[levels]]\n{text}")).1, [warning], "{text}");
     }
-    let told =
+    let warnings =
         toml("[[levels]]\nfile = \"src\"\noracles.assertion = \"hint\"\noracles.checked-arithmetic = \"loud\"").1;
     assert_eq!(
-        told,
+        warnings,
         [
             "4: `levels.oracles.checked-arithmetic` must be one of `error`, `warning`, `information`, `hint`, `off`, not \"loud\"; it is ignored"
         ]

@@ -111,9 +111,9 @@ impl<'a> Pass<'a> {
                 if kind == ContractKind::Library {
                     return invalid("a library has no state and no calls of its own; annotate its functions");
                 }
-                let heirs = (0..self.hosts.len())
-                    .filter(|it| if is_contract { *it == host } else { self.is_first_heir(*it, host) });
-                all(Vec::from_iter(heirs).into_iter().map(|heir| self.on_contract(heir, annotation)).collect())
+                let targets = (0..self.hosts.len())
+                    .filter(|it| if is_contract { *it == host } else { self.is_first_implementer(*it, host) });
+                all(Vec::from_iter(targets).into_iter().map(|derived| self.on_contract(derived, annotation)).collect())
                     .map(drop)
             }
             (Target::Function(node), Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_)) => {
@@ -137,9 +137,9 @@ impl<'a> Pass<'a> {
     }
 
     /// Whether a contract implements an interface, and none of its bases does.
-    fn is_first_heir(&self, heir: usize, interface: usize) -> bool {
+    fn is_first_implementer(&self, derived: usize, interface: usize) -> bool {
         let implements = |it: &Host<'_>| it.kind != ContractKind::Interface && it.is(&self.hosts[interface]);
-        implements(&self.hosts[heir]) && self.bases(heir).all(|(at, base)| at == heir || !implements(base))
+        implements(&self.hosts[derived]) && self.bases(derived).all(|(at, base)| at == derived || !implements(base))
     }
 
     /// A contract and its bases, the most basic first.
@@ -299,7 +299,7 @@ impl<'a> Pass<'a> {
         let shared =
             (hosts[host].kind != ContractKind::Interface).then(|| self.function_routine(host, host, annotation, node));
         let mut results = Vec::from_iter(shared.iter().map(|it| it.clone().map(drop)));
-        for (heir, contract) in
+        for (derived, contract) in
             hosts.iter().enumerate().filter(|(at, it)| *at == host || it.is(&hosts[host]) && !base.is_constructor())
         {
             for member in contract.node.definitions().filter(|it| it.body().exists()) {
@@ -307,13 +307,13 @@ impl<'a> Pass<'a> {
                 if !functions::has_signature_of(function, base) {
                     continue;
                 }
-                let routine = shared.clone().unwrap_or_else(|| self.function_routine(heir, host, annotation, node));
+                let routine = shared.clone().unwrap_or_else(|| self.function_routine(derived, host, annotation, node));
                 results.push(routine.map(|routine| {
                     let around =
-                        self.statements(heir, &routine, &functions::names(function), member.mutability() == "pure");
+                        self.statements(derived, &routine, &functions::names(function), member.mutability() == "pure");
                     let span = member.span().unwrap_or_default();
                     self.edits[contract.file].sites.push((span, annotation.id));
-                    self.added[heir]
+                    self.added[derived]
                         .functions
                         .entry(span.start)
                         .or_insert_with(|| (member, Around::default()))
@@ -422,9 +422,9 @@ impl<'a> Pass<'a> {
     fn on_variable(&mut self, host: usize, annotation: &'a Annotation, variable: Tree<'a>) -> Result<()> {
         let path = if let Kind::IfAssigned(path, _) = &annotation.kind { Some(path) } else { None };
         let mut sites = Vec::new();
-        for (heir, contract) in self.hosts.iter().enumerate().filter(|(_, it)| it.is(&self.hosts[host])) {
+        for (derived, contract) in self.hosts.iter().enumerate().filter(|(_, it)| it.is(&self.hosts[host])) {
             let indexed = |write: Write<'a>| {
-                Some((heir, path.map_or(Some(Vec::new()), |path| write.indices(path))?, write.visit))
+                Some((derived, path.map_or(Some(Vec::new()), |path| write.indices(path))?, write.visit))
             };
             sites.extend(writes(contract, variable)?.into_iter().filter_map(indexed));
         }
@@ -439,15 +439,15 @@ impl<'a> Pass<'a> {
             scope.variables.push(Variable::alias(name, saved));
         }
         let routine = self.routine(host, annotation, writer, &scope, Operation::AfterWrite)?;
-        for (heir, indices, visit) in sites {
+        for (derived, indices, visit) in sites {
             let values = Vec::from_iter(
-                indices.iter().map(|(it, _)| it.span().unwrap_or_default().text(self.hosts[heir].text).to_owned()),
+                indices.iter().map(|(it, _)| it.span().unwrap_or_default().text(self.hosts[derived].text).to_owned()),
             );
             match visit.clone().parent() {
                 statement if statement.node().is_expression_statement() && !statement.is_in_loop_head() => {
-                    self.around_statement(heir, &routine, &statement, &values)?;
+                    self.around_statement(derived, &routine, &statement, &values)?;
                 }
-                _ => self.around_expression(heir, &routine, &visit, &values)?,
+                _ => self.around_expression(derived, &routine, &visit, &values)?,
             }
         }
         Ok(())

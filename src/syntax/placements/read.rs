@@ -13,7 +13,7 @@ use crate::syntax::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The suffixes that name a variable's slot in assembly: since 0.7, and before.
-const SLOT_OF: [&str; 2] = [".slot", "_slot"];
+const SLOT_SUFFIXES: [&str; 2] = [".slot", "_slot"];
 
 impl Placements {
     /// Reads the compact JSON tree.
@@ -60,8 +60,8 @@ impl Reader {
                 self.declare(node);
                 let parameters = function.parameters().iter().map(|it| it.name().to_owned());
                 self.function = (node.name().to_owned(), parameters.collect());
-                self.note_getter(node, function);
-                node.descendants().for_each(|inner| self.note(inner));
+                self.record_getter(node, function);
+                node.descendants().for_each(|inner| self.record(inner));
                 self.locals.clear();
                 if let Some(function) = node.span() {
                     let used = std::mem::take(&mut self.used).into_iter();
@@ -69,7 +69,7 @@ impl Reader {
                 }
             }
             _ => {
-                self.note(node);
+                self.record(node);
                 node.children().for_each(|child| self.visit(child));
             }
         }
@@ -141,20 +141,20 @@ impl Reader {
         local.and_then(|local| local.value.as_ref()?.1).or_else(|| node.span())
     }
 
-    fn note(&mut self, node: Tree<'_>) {
-        node.written().into_iter().for_each(|target| self.note_write(node, target));
+    fn record(&mut self, node: Tree<'_>) {
+        node.written().into_iter().for_each(|target| self.record_write(node, target));
         let Some(span) = node.span() else { return };
         match node.syntax() {
             Syntax::Variable(variable) if variable.is_constant() => {
                 self.add_constant(node.name().to_owned(), node, self.expression(variable.value()))
             }
-            Syntax::Assembly(assembly) if assembly.yul().exists() => self.note_assembly(assembly, span),
-            Syntax::Assembly(assembly) => self.note_text(assembly.text(), span),
+            Syntax::Assembly(assembly) if assembly.yul().exists() => self.record_assembly(assembly, span),
+            Syntax::Assembly(assembly) => self.record_text(assembly.text(), span),
             Syntax::Call(call) if call.kind == CallKind::Function => {
                 if matches!(call.callee.name(), "keccak256" | "sha3") {
                     self.found.hashes.push(WrittenHash { span, is_block: false });
                 }
-                self.note_call(call, span);
+                self.record_call(call, span);
             }
             Syntax::Member { base, .. } => self.used.extend(structure(base.ty()).map(str::to_owned)),
             _ => {}
@@ -172,7 +172,7 @@ impl Reader {
     }
 
     /// Records a function without parameters that only returns an expression.
-    fn note_getter(&mut self, node: Tree<'_>, function: Function<'_>) {
+    fn record_getter(&mut self, node: Tree<'_>, function: Function<'_>) {
         if function.parameters().count() == 0
             && matches!(function.returns().only().map(Tree::ty), Some("bytes32" | "uint256"))
             && let Some(Syntax::Return(value)) = function.statements().only().map(Tree::syntax)
@@ -182,7 +182,7 @@ impl Reader {
     }
 
     /// Records the struct and member of a write through a storage pointer.
-    fn note_write(&mut self, node: Tree<'_>, target: Tree<'_>) {
+    fn record_write(&mut self, node: Tree<'_>, target: Tree<'_>) {
         let member = target.access_path().find_map(|part| Some((structure(part.receiver().ty())?, part.last_name())));
         let root = target.access_path().last().unwrap_or(target);
         let is_variable = matches!(root.syntax(), Syntax::Identifier(_)) && root.ty().ends_with(" storage ref");
@@ -195,7 +195,7 @@ impl Reader {
     }
 
     /// Records a call that passes a constant which may be a slot.
-    fn note_call(&mut self, call: Call<'_>, span: Span) {
+    fn record_call(&mut self, call: Call<'_>, span: Span) {
         let function = call.callee.last_name();
         let bound = Some(call.callee.receiver()).filter(|bound| bound.exists() && !bound.ty().starts_with("type("));
         let slot = |it: Tree<'_>| if it.ty() == "bytes32" { self.expression(it) } else { SlotExpression::Unknown };
@@ -206,7 +206,7 @@ impl Reader {
     }
 
     /// Records that a parameter is used as a slot, if `name` is one.
-    fn note_parameter(&mut self, name: &str, stores: bool, is_transient: bool) {
+    fn record_parameter(&mut self, name: &str, stores: bool, is_transient: bool) {
         let (function, parameters) = &self.function;
         let varies = self.locals.get(name).is_none_or(|local| local.varies);
         let Some(index) = parameters.iter().position(|parameter| parameter == name).filter(|_| !varies) else { return };
@@ -218,32 +218,32 @@ impl Reader {
     }
 
     /// Records the storage accesses and hashes of an assembly block.
-    fn note_assembly(&mut self, assembly: Assembly<'_>, block: Span) {
-        self.note_yul(assembly.yul(), assembly, block);
+    fn record_assembly(&mut self, assembly: Assembly<'_>, block: Span) {
+        self.record_yul(assembly.yul(), assembly, block);
         if assembly.yul().descendants().any(|node| matches!(node.syntax(), Syntax::YulCall { name: "keccak256", .. })) {
             self.found.hashes.push(WrittenHash { span: block, is_block: true });
         }
     }
 
-    fn note_yul(&mut self, node: Tree<'_>, assembly: Assembly<'_>, block: Span) {
+    fn record_yul(&mut self, node: Tree<'_>, assembly: Assembly<'_>, block: Span) {
         match node.syntax() {
             Syntax::YulAssignment { variables, value } if variables.only().is_some_and(|it| assembly.is_slot(it)) => {
-                self.note_parameter(value.name(), true, false);
-                self.note_pointer(variables.get(0).name(), node.span(), self.assembly(value));
-                return self.note_yul(value, assembly, block);
+                self.record_parameter(value.name(), true, false);
+                self.record_pointer(variables.get(0).name(), node.span(), self.assembly(value));
+                return self.record_yul(value, assembly, block);
             }
-            Syntax::YulIdentifier(name) if assembly.is_slot(node) => self.note_mention(name, node.span()),
+            Syntax::YulIdentifier(name) if assembly.is_slot(node) => self.record_mention(name, node.span()),
             Syntax::YulCall { name: name @ ("sstore" | "tstore" | "sload" | "tload"), arguments } => {
                 let (slot, stores, is_transient) = (arguments.get(0), name.ends_with("store"), name.starts_with('t'));
                 if let (Some(span), Some(written), false) = (node.span(), self.written(slot), assembly.is_slot(slot)) {
-                    self.note_parameter(slot.name(), stores, is_transient);
+                    self.record_parameter(slot.name(), stores, is_transient);
                     let slot = self.assembly(slot);
                     self.found.accesses.push(RawAccess { span, block, slot, written, stores, is_transient });
                 }
             }
             _ => {}
         }
-        node.children().for_each(|child| self.note_yul(child, assembly, block));
+        node.children().for_each(|child| self.record_yul(child, assembly, block));
     }
 
     fn assembly(&self, node: Tree<'_>) -> SlotExpression {
@@ -251,8 +251,8 @@ impl Reader {
     }
 
     /// The same for assembly before 0.6, which the AST has as text.
-    fn note_text(&mut self, operations: &str, block: Span) {
-        let is_slot = |reader: &Self, word: &str| word.ends_with(SLOT_OF[1]) && !reader.locals.contains_key(word);
+    fn record_text(&mut self, operations: &str, block: Span) {
+        let is_slot = |reader: &Self, word: &str| word.ends_with(SLOT_SUFFIXES[1]) && !reader.locals.contains_key(word);
         for (called, stores) in [("sstore(", true), ("sload(", false)] {
             for at in operations.match_indices(called).map(|(at, _)| at) {
                 let inside = enclosed(&operations[at + called.len()..]);
@@ -260,7 +260,7 @@ impl Reader {
                 if is_slot(self, slot) {
                     continue;
                 }
-                self.note_parameter(slot, stores, false);
+                self.record_parameter(slot, stores, false);
                 let slot = SlotExpression::of_text(slot, &|name| self.local(name));
                 let (span, written, is_transient) = (block, block, false);
                 self.found.accesses.push(RawAccess { span, block, slot, written, stores, is_transient });
@@ -268,7 +268,7 @@ impl Reader {
         }
         for word in operations.split(|letter: char| !is_letter(letter)) {
             if is_slot(self, word) {
-                self.note_mention(word, Some(block));
+                self.record_mention(word, Some(block));
             }
         }
         if operations.contains("keccak256(") || operations.contains("sha3(") {
@@ -276,15 +276,15 @@ impl Reader {
         }
     }
 
-    fn note_pointer(&mut self, name: &str, span: Option<Span>, slot: SlotExpression) {
-        let structure = self.locals.get(without_end(name)).and_then(|local| local.structure.clone());
+    fn record_pointer(&mut self, name: &str, span: Option<Span>, slot: SlotExpression) {
+        let structure = self.locals.get(strip_slot_suffix(name)).and_then(|local| local.structure.clone());
         if let (Some(span), Some(structure)) = (span, structure) {
             self.found.pointers.push(PointerPlacement { structure, slot, span });
         }
     }
 
-    fn note_mention(&mut self, name: &str, span: Option<Span>) {
-        let name = without_end(name);
+    fn record_mention(&mut self, name: &str, span: Option<Span>) {
+        let name = strip_slot_suffix(name);
         let variable = (!self.locals.contains_key(name)).then(|| name.to_owned());
         self.found.mentions.extend(span.map(|span| SlotMention { span, variable }));
     }
@@ -340,8 +340,8 @@ fn enclosed(written: &str) -> &str {
 }
 
 /// Strips `.slot` or `_slot`.
-fn without_end(name: &str) -> &str {
-    SLOT_OF.iter().find_map(|end| name.strip_suffix(end)).unwrap_or(name)
+fn strip_slot_suffix(name: &str) -> &str {
+    SLOT_SUFFIXES.iter().find_map(|end| name.strip_suffix(end)).unwrap_or(name)
 }
 
 /// The struct that a local variable points to.
