@@ -24,7 +24,7 @@ pub(super) struct Condition {
     pub(super) edit: EditId,
     pub(super) in_baseline: bool,
     pub(super) line: u32,
-    /// Tells it from the others on its line.
+    /// Distinguishes the conditions on one line.
     span: Span,
 }
 

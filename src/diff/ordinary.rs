@@ -1,4 +1,4 @@
-//! Tells the examples that a user would write from those that only a fuzzer would.
+//! Distinguishes realistic examples from those that only a fuzzer would write.
 
 use crate::input::{Transaction, Value};
 

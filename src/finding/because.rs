@@ -1,4 +1,4 @@
-//! Why a finding is one, in a sentence: what its oracle found out when it ran the last call otherwise.
+//! Explains a finding from the results of its oracle's counterfactual replays.
 
 use super::{
     compared::{Comparison, side},
@@ -17,7 +17,7 @@ use crate::{
 };
 use alloy_primitives::Address;
 
-/// One sentence, or two; The values of the comparison that failed are told before it, where they are known.
+/// The explanation. Reports put the values of the failed comparison before it, if they are known.
 pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Comparison) -> String {
     // The other grounds state the values themselves.
     let proof = witness
@@ -114,7 +114,7 @@ Grounds::Tricked { taken, tricked } => {
     }
 }
 
-/// What somebody who calls back leaves or is told.
+/// Describes the state that a reentrant call leaves, or the stale value that it reads.
 fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
     match found {
         OutOfOrder::Left { account, slot, left, in_turn, preimages } => {
@@ -151,7 +151,7 @@ fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
     }
 }
 
-/// How a property says that it does not hold.
+/// Describes how a property failed.
 fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
     match (&ended.status, expected) {
         (Status::Success, Expected::Success) => "It records a failed assertion.".to_owned(),
@@ -162,7 +162,7 @@ fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
     }
 }
 
-/// The name of somebody who sends transactions; the address of anybody else.
+/// An actor's name, or else the address.
 fn who(harness: &Harness, account: Address) -> String {
     match World::account(account, &harness.calls) {
         Account::Actor(actor) => actor.name.to_owned(),
@@ -170,7 +170,7 @@ fn who(harness: &Harness, account: Address) -> String {
     }
 }
 
-/// Who is paid in the one block, and not in the other.
+/// Describes a payout that depends on the block.
 fn told_moved(harness: &Harness, mover: Mover, moved: &Moved) -> String {
     let Moved { by, who, is_paid, token, .. } = *moved;
     let who = self::who(harness, who);

@@ -38,7 +38,7 @@ fn is_dependency(source: &Source) -> bool {
     !source.is_test && is_installed(source)
 }
 
-/// Whether a file belongs to a package, be it a test library.
+/// Whether a file belongs to an installed package, including a test library.
 pub(super) fn is_installed(source: &Source) -> bool {
     source.foreign && source.name.split('/').any(|folder| DEPENDENCIES.contains(&folder))
 }

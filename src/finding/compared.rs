@@ -18,7 +18,7 @@ use std::cmp::Ordering;
 pub struct ComparedValue {
     /// Its text in the source.
     pub expression: String,
-    /// Its value when the comparison was made, for people.
+    /// Its value at the comparison, formatted for display.
     pub value: String,
 }
 
@@ -27,12 +27,13 @@ pub struct ComparedValue {
 pub struct Comparison {
     /// Its sides, the left one first; empty if none is known.
     pub values: Vec<ComparedValue>,
-    /// What stands between them; none where a function compares.
+    /// The operator; `None` if a function such as `assertEq` compares.
     pub operator: Option<&'static str>,
 }
 
 impl Comparison {
-    /// The comparison with its values, and what each is: `` `0 >= 1`: `total` is 0, `sum()` is 1 ``. None if none is known.
+    /// Describes the comparison and its operands: `` `0 >= 1`: `total` is 0, `sum()` is 1 ``. `None` if they are
+    /// unknown.
     pub fn told(&self) -> Option<String> {
         let Self { values, operator } = self;
         let shorts: Vec<String> = values.iter().map(|side| short(&side.value)).collect();
@@ -47,7 +48,7 @@ impl Comparison {
     }
 }
 
-/// The comparison with its sides; none if the grounds are others, or if it is not certain which side is which.
+/// The failed comparison; empty if the grounds have none, or if the order of its operands is uncertain.
 pub(super) fn compared(harness: &Harness, violation: &Violation, grounds: &Grounds) -> Comparison {
     match grounds {
         Grounds::Compared(one, other) | Grounds::RefusesSender { sides: [one, other], .. } => {
@@ -77,17 +78,18 @@ fn stated(harness: &Harness, stated: &StatedComparison) -> Comparison {
     }
 }
 
-/// What a condition compared that is one comparison.
+/// The operands of a condition that is a single comparison.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Compared {
-    /// The left side and the right one, and what stands between them.
+    /// The left and right operands, and the operator.
     Sides([ComparedValue; 2], &'static str),
-    /// The two words; which is which is not certain.
+    /// The two values, in unknown order.
     Words([String; 2]),
 }
 
 impl Compared {
-    /// Of the condition that decided a branch. `None` if it is not one comparison, or if the branch compared something else.
+    /// The operands of a branch's condition. `None` if it is not a single comparison, or if the branch compared other
+    /// values.
     pub(crate) fn of_branch(harness: &Harness, condition: SourceRange, branch: &Branch, holds: bool) -> Option<Self> {
         let words = operands(&harness.build, condition, branch.operator, [branch.left, branch.right], holds)?;
         let contract = harness.build.contract(harness.programs.get(branch.program).contract);
@@ -116,7 +118,7 @@ impl Compared {
     }
 }
 
-/// The comparison in a condition that holds or does not, where it is certain which word is which.
+/// The comparison in a condition with the result `holds`; empty if the order of its operands is uncertain.
 fn sides_of(harness: &Harness, condition: SourceRange, words: [ComparedWord; 2], holds: bool) -> Comparison {
     let may_be_swapped = || contracts_with_code_of(harness, condition.0).any(may_swap_operands);
     match Compared::of(harness, condition, words, holds, may_be_swapped) {
@@ -136,7 +138,7 @@ fn contracts_with_code_of(harness: &Harness, source: SourceId) -> impl Iterator<
         .filter(move |it| it.runtime.map.iter().chain(&it.creation.map).any(|element| element.source == Some(source)))
 }
 
-/// Whether an expression is an account whatever the contract declares; what is compared with it is one, too.
+/// Whether an expression is an address by its syntax alone. The other operand is then one too.
 fn is_account(expression: &str) -> bool {
     let is_converted = || {
         let inner = expression.strip_prefix("address(").and_then(|rest| rest.strip_suffix(')'));
@@ -155,7 +157,7 @@ fn account(harness: &Harness, side: ComparedWord) -> String {
 pub(super) fn side(side: ComparedWord) -> String {
     match side.signed {
         true => I256::from_raw(side.word).to_string(),
-        // The largest numbers are no hashes.
+        // Numbers near the maximum are not hashes.
         false if side.word.bit_len() > 200 && (!side.word).bit_len() > 200 => format!("{:#x}", side.word),
         false => side.word.to_string(),
     }
@@ -199,7 +201,7 @@ mod tests {
     use alloy_primitives::U256;
 
     #[test]
-    fn a_comparison_is_told_with_its_values_and_what_they_are() {
+    fn a_comparison_shows_its_operands_and_values() {
         let side = |(expression, value): (&str, &str)| ComparedValue {
             expression: expression.to_owned(),
             value: value.to_owned(),
@@ -223,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn accounts_are_known_by_their_text() {
+    fn address_expressions_are_recognised_by_syntax() {
         for (expression, expected) in [
             ("msg.sender", true),
             ("tx.origin", true),
@@ -237,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_given_to_sides_only_where_that_is_certain() {
+    fn operands_are_assigned_only_if_their_order_is_certain() {
         let word = |word: i64| ComparedWord { word: I256::try_from(word).unwrap().into_raw(), signed: word < 0 };
         let of = |(left, operator, right)| BinaryComparison { left, operator, right };
         let told = |sides, [one, other]: [i64; 2], optimized: bool| {

@@ -40,8 +40,8 @@ pub fn shows(
     last_violations(harness, executor, oracles, sequence).contains(violation)
 }
 
-/// Like [`shows`], but asks `goes_on` after each transaction, with the gas that it took, whether to continue. What the sequence
-/// begins with like the last one that was tried with these checkpoints is not run again.
+/// Like [`shows`], but `goes_on` receives the gas of each transaction and may stop the replay. Skips the prefix that
+/// the sequence shares with the last one run with these checkpoints.
 pub fn shows_while(
     harness: &Harness,
     executor: &mut Executor,
@@ -68,7 +68,7 @@ pub fn last_violations(
     judge_last(harness, executor, oracles, &mut checkpoints, sequence, goes_on).unwrap_or_default()
 }
 
-/// The violations of the last step; none if `goes_on` broke the replay off.
+/// The violations of the last step; `None` if `goes_on` stopped the replay.
 fn judge_last(
     harness: &Harness,
     executor: &mut Executor,
@@ -92,23 +92,23 @@ fn judge_last(
     (is_void || end.is_continue()).then_some(last)
 }
 
-/// Why no finding is made of a violation.
+/// Why a violation does not become a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unproven {
-    /// The replay from a clean world does not show it.
+    /// It does not reproduce from a clean world.
     NotShown,
-    /// Its oracle claims nothing, given how other runs end. Another sequence may prove it.
+    /// Its oracle rejects it after counterfactual replays. Another sequence may prove it.
     NotClaimed,
 }
 
-/// Attacks that are looked at at most, each of which shows the one before best; chosen by hand.
+/// How often a sequence is replaced by the better attack in its witness, at most. Heuristic.
 const MAX_ATTACKS: usize = 4;
 
-/// Replays a sequence from a clean world and, if it shows `violation`, makes a finding of it, without shrinking it.
+/// Replays a sequence from a clean world and, if `violation` reproduces, makes a finding of it without shrinking.
 ///
 /// # Errors
 ///
-/// Why it makes none.
+/// If the violation does not reproduce, or its oracle rejects it.
 pub fn describe(
     harness: &Arc<Harness>,
     oracles: &mut OracleSet,
@@ -129,12 +129,12 @@ pub fn describe(
             break;
         };
         let shown_by = Sequence { transactions, ..finding.sequence.clone() };
-        // In the world of this sequence it may not succeed.
+        // The attack may fail after this sequence's setup.
         let Ok(attacked) = describe_as_it_is(harness, oracles, shown_by, violation, level, discovery) else { break };
         finding = attacked;
     }
     if finding.witness.blame.is_some() {
-        // Its explanation and its law are about the attack, and about no other sequence.
+        // Its explanation and its assertion apply only to the attack's own sequence.
         return if finding.witness.sequence.as_ref() == Some(&finding.sequence.transactions) {
             Ok(finding)
         } else {
@@ -246,7 +246,7 @@ fn lines_of(harness: &Harness, blocks: &[BlockVisit]) -> Vec<Line> {
     all.into_iter().collect()
 }
 
-/// What is wrong, in words, as they follow "this ...", or with the names of variables.
+/// The title for a cause. That of a collision names both variables.
 fn told_cause(harness: &Harness, cause: Cause) -> String {
     let Cause::Collision(own, written) = cause else { return cause.describe().to_owned() };
     format!("{} is written as {}", owner(harness, own), owner(harness, written))
@@ -260,7 +260,7 @@ pub(super) fn text_range(harness: &Harness, source: SourceId, span: Span) -> Tex
     TextRange { line, column, end_line, end_column }
 }
 
-/// The functions of test contracts that make the state of a finding, as they stand before its calls.
+/// The test functions that build a finding's state, as a prefix for its list of calls.
 fn told_setup(harness: &Harness, setup: &Setup) -> String {
     let Some(suite) = harness.suite() else { return String::new() };
     let whole = setup.steps().iter().filter_map(|step| match step {

@@ -1,4 +1,4 @@
-//! What a branch of the source decided in one run: its condition, what that was, and what was compared.
+//! A source-level branch in one run: its condition, result and operands.
 
 use super::compared::Compared;
 use crate::{
@@ -13,12 +13,13 @@ pub(super) struct Decided<'a> {
     pub(super) decision: &'a Decision,
     /// Whether the condition was true.
     pub(super) holds: bool,
-    /// What was compared, if the condition is one comparison.
+    /// The operands, if the condition is a single comparison.
     pub(super) compared: Option<Compared>,
 }
 
 impl<'a> Decided<'a> {
-    /// Of a branch that ran as the code of `original`; none if it is not one of the source, or if it is not certain what its condition was.
+    /// Resolves a branch that ran as the code of `original`. `None` if the compiler generated it, or if its result is
+    /// uncertain.
     pub(super) fn of(
         harness: &'a Harness,
         branch: &Branch,

@@ -1,4 +1,4 @@
-//! Distinct findings: a defect found through several contracts, such as children of one base, is reported once.
+//! Distinct findings: a bug found through several contracts, such as children of one base, is reported once.
 
 use super::model::Finding;
 use crate::{
@@ -9,11 +9,11 @@ use crate::{
 };
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
-/// One finding for each place and oracle, ordered by file and line, without those that are switched off.
+/// One finding for each location and oracle, ordered by file and line, without those that are switched off.
 ///
-/// Of several for one place, the most serious is kept; of equals the finding of the contract that declares the line, or else that of the contract whose
-/// file and name come first; of one contract, that in its own world. A finding located only by its function, as the optimizer may leave it, is dropped if another
-/// contract has one for the expression in it that fails in the same way.
+/// The most severe duplicate is kept. Ties go to the contract that declares the line, then to the first by file and
+/// name, then to its own world. A finding that the optimizer left located only by its function is dropped if another
+/// contract has one with the same cause at an expression in that function.
 pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec<&'a Arc<Finding>> {
     let mut places: BTreeMap<_, Vec<&Arc<Finding>>> = BTreeMap::new();
     for finding in findings.into_iter().filter(|finding| finding.level != Level::Off) {

@@ -1,4 +1,4 @@
-//! Who is at fault for a finding, and how such a bug is usually fixed.
+//! The contract at fault for a finding, and the usual fix.
 
 use super::model::Finding;
 

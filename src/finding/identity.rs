@@ -14,7 +14,7 @@ pub(crate) fn id(harness: &Harness, violation: &Violation) -> String {
     let before = source.text.get(..violation.place.span.start as usize).unwrap_or("");
     let nth = if text.is_empty() { 0 } else { before.matches(text).count() };
     let fuzzed = harness.compiled().name.as_str();
-    // In the world of a test contract it is another finding, which is fixed by itself.
+    // A finding in a test contract's world has its own id, since it can be fixed separately.
     let suite = harness.suite().map(|suite| suite.name.as_str());
     let nth = nth.to_string();
     let parts = [violation.oracle, &source.name, contract, function, text, &nth, fuzzed];

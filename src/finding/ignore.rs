@@ -1,8 +1,9 @@
-//! An ignore says that findings of an oracle are meant, and why: a comment beside the code (`// bellwether-ignore assertion: …`),
-//! or an entry of `[[ignore]]` in the settings. An ignored finding is still found and proved; it is only told elsewhere.
+//! Suppressions. A comment (`// bellwether-ignore assertion: …`) or an `[[ignore]]` entry in the settings marks an
+//! oracle's findings as intended, with a reason. A suppressed finding is still found and confirmed, but is reported
+//! separately.
 //!
-//! A comment counts for the line that it stands on. One on lines of its own counts for the line of code that follows, or for all
-//! of the contract, function or modifier that is declared there. Which oracles find anything there is not known here.
+//! A trailing comment covers its own line. One on lines of its own covers the next line of code, or the whole contract,
+//! function or modifier declared there. This module does not know whether a suppression is used.
 
 use crate::{
     compile::{Build, Comments, LineIndex, NodeKind, Source, SourceId, Span},
@@ -12,21 +13,21 @@ use crate::{
 };
 use std::ops::RangeInclusive;
 
-/// What a comment begins with.
+/// The prefix of a suppression comment.
 const MARK: &str = "bellwether-ignore";
-/// The comment as it is written, for messages.
+/// An example comment, for messages.
 const EXAMPLE: &str = "`// bellwether-ignore assertion: why this is intended`";
 
 /// Why a finding is ignored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ignored {
-    /// The reason that a person gave.
+    /// The user's reason.
     pub reason: String,
-    /// Where they did.
+    /// The suppression that applies.
     pub by: IgnoredBy,
 }
 
-/// Where a person says that findings are ignored.
+/// The location of a suppression.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IgnoredBy {
     /// A comment.
@@ -46,7 +47,7 @@ pub enum IgnoredBy {
 }
 
 impl Ignored {
-    /// The file that says so, relative to the root, and the line in it, from 1; none for an editor's settings.
+    /// The suppression's file, relative to the root, and its line, from 1. `None` for an editor's settings.
     pub fn place(&self) -> Option<(&str, u32)> {
         match &self.by {
             IgnoredBy::Comment { file, line } => Some((file, *line)),
@@ -62,12 +63,12 @@ pub struct IgnoreComment {
     pub line: u32,
     /// The oracles that it names.
     pub oracles: Vec<&'static str>,
-    /// Why their findings are meant.
+    /// Why the behaviour is intended.
     pub reason: String,
     scope: CommentScope,
 }
 
-/// A comment that ignores nothing, because something is wrong with it.
+/// A malformed suppression comment, which has no effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IgnoreMistake {
     /// Its line, from 1.
@@ -76,19 +77,19 @@ pub struct IgnoreMistake {
     pub message: String,
 }
 
-/// The code that a comment is about.
+/// The code that a comment covers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum CommentScope {
-    /// Whatever stands on this line.
+    /// Any span that includes this line.
     On(u32),
-    /// What begins on this line.
+    /// Any span that starts on this line.
     From(u32),
     /// A declaration.
     Declaration(Span),
 }
 
 impl IgnoreComment {
-    /// The lines that it is about.
+    /// The lines that it covers.
     pub fn lines(&self, source: &Source) -> RangeInclusive<u32> {
         match self.scope {
             CommentScope::On(line) | CommentScope::From(line) => line..=line,
@@ -129,7 +130,7 @@ pub(super) fn ignored(build: &Build, violation: &Violation, rules: &[IgnoreRule]
     Some(Ignored { reason: reason.clone(), by: IgnoredBy::Rule { index, line: *line } })
 }
 
-/// Stands in an ignore comment, in place of an oracle, for the warnings of the behaviour diff.
+/// The name that suppresses the warnings of the behaviour diff, in place of an oracle id.
 pub const BEHAVIOUR: &str = "behaviour";
 
 /// The same for the hint about a rule that every function but one keeps.
@@ -154,7 +155,7 @@ pub fn ignore_mistakes(build: &Build) -> Vec<(SourceId, IgnoreMistake)> {
     sources.flat_map(|(id, source)| ignore_comments(source).1.into_iter().map(move |mistake| (id, mistake))).collect()
 }
 
-/// The comments of a source that ignore findings, and those that would if there were no mistake in them.
+/// The valid and the malformed suppression comments of a source.
 pub fn ignore_comments(source: &Source) -> (Vec<IgnoreComment>, Vec<IgnoreMistake>) {
     let (mut found, mut mistakes) = (Vec::new(), Vec::new());
     let text = &*source.text;
@@ -231,7 +232,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
     let mut oracles = Vec::new();
     for name in names.split([',', ' ', '\t']).filter(|name| !name.is_empty()) {
         let Some(id) = OracleMeta::ids().chain([BEHAVIOUR, HINT]).find(|id| *id == name) else {
-            // Words before a colon that is missing are none of oracles.
+            // Without a colon, the remaining words are probably the reason and not oracle ids.
             if !oracles.is_empty() && !written.contains(':') {
                 break;
             }
@@ -254,7 +255,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
     }
 }
 
-/// The code that a comment is about; `None` if there is none.
+/// The code that a comment covers; `None` if no code follows it.
 fn scope(source: &Source, comments: &Comments, comment: Span) -> Option<CommentScope> {
     let text = &*source.text;
     if follows_code(text, comments, comment) {

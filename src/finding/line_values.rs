@@ -1,4 +1,5 @@
-//! The values on the lines that the last call of a sequence ran: what conditions compared, and what was written, by its name.
+//! The values on the lines that the last call of a sequence ran: the operands of conditions, and storage writes by
+//! variable name.
 
 use super::{
     compared::Compared,
@@ -16,7 +17,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeMap;
 
-/// Values of one line that are told, the last ones; chosen by hand.
+/// The most values shown for one line; the last ones are kept. Heuristic.
 const MAX_VALUES: usize = 4;
 
 /// The values on one line.
@@ -26,11 +27,11 @@ pub struct LineValues {
     pub source: SourceId,
     /// The line, from 1.
     pub line: u32,
-    /// What is to be told, in order: `97 <= 100`, `total: 0 → 5`.
+    /// The formatted values, in order: `97 <= 100`, `total: 0 → 5`.
     pub values: Vec<String>,
 }
 
-/// The values on the lines that the last call of a sequence ran, which is run again for that.
+/// Replays a sequence and collects the values on the lines that its last call ran.
 pub(super) fn line_values(harness: &Harness, sequence: &Sequence) -> Vec<LineValues> {
     let mut executor = harness.executor();
     executor.set_detailed(true);
@@ -40,7 +41,7 @@ pub(super) fn line_values(harness: &Harness, sequence: &Sequence) -> Vec<LineVal
         created.note(harness, step.after);
         if step.left == 0 {
             let written = written(harness, step.executor, step.before, &preimages, &created);
-            // A write comes after so many branches, and before the next one.
+            // Interleave writes and branches: each write records how many branches preceded it.
             let mut written = written.into_iter().peekable();
             let observation = step.executor.observation();
             let (traced, mut merged) = (TracedFrames::of(harness, observation), MergedCode::default());
@@ -60,7 +61,7 @@ pub(super) fn line_values(harness: &Harness, sequence: &Sequence) -> Vec<LineVal
     lines.told()
 }
 
-/// A write, as it is told.
+/// A storage write, formatted for display.
 struct Written {
     branches: u32,
     source: SourceId,
@@ -69,7 +70,7 @@ struct Written {
     changes: Vec<(String, String, String)>,
 }
 
-/// What the last run wrote, in order.
+/// The storage writes of the last run, in order.
 fn written(
     harness: &Harness,
     executor: &Executor,
@@ -93,11 +94,11 @@ fn written(
     found
 }
 
-/// What is told of each line. Of one condition or variable the last value counts.
+/// The values of each line. A condition or variable keeps only its last value.
 #[derive(Default)]
 struct Lines(BTreeMap<(SourceId, u32), Vec<(Subject, String)>>);
 
-/// What a value is of.
+/// The condition or variable that a value belongs to.
 #[derive(PartialEq)]
 enum Subject {
     Condition(Span),

@@ -86,7 +86,7 @@ fn is_helper(harness: &Harness, products: &Products, call: &Transaction) -> bool
             && declared.any(|it| Some(it.selector().0) == function.selector)
     };
     let Some(callee) = harness.contract_of(call.call.target).filter(|_| call.call.target != InstanceId::MAIN) else {
-        // The price setter of the built-in feed. A stand-in's signatures end with what it returns.
+        // The price setter of the built-in feed. A stub's signatures end with what it returns.
         return call.call.target != InstanceId::MAIN && function.signature == "setPrice(uint48)";
     };
     let is_declared_by_mock = || {

@@ -1,6 +1,6 @@
-//! A [`Finding`] is a defect with its proof: a violation, a sequence that shows it, and the story of that sequence. It
-//! exists only after it was replayed from a clean world on the build that it is shown for. Its sequence is the first one
-//! found, and is replaced by a shorter one once that is known.
+//! A [`Finding`] is a confirmed bug: a violation, a sequence that reproduces it, and a readable form of that sequence.
+//! It exists only after a replay from a clean world on the build that it is shown for. It starts with the first
+//! sequence found, which a shrunk one later replaces.
 
 mod annotation;
 mod because;

@@ -36,21 +36,21 @@ pub struct TextRange {
     pub end_column: u32,
 }
 
-/// The time and place in the session at which a finding was found.
+/// When in a session a finding was found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Discovery {
     /// The session's seed.
     pub seed: u64,
     /// Transactions executed in the session until then.
     pub executions: u64,
-    /// Time from the session's start, compile time excluded; none if it was found in another process.
+    /// Time from the session's start, compile time excluded; `None` if it was found in another process.
     pub elapsed: Option<Duration>,
 }
 
-/// A defect with its proof.
+/// A bug with its proof.
 #[derive(Debug, Clone)]
 pub struct Finding {
-    /// An id short enough to be typed, the same for the same defect of the same source.
+    /// An id short enough to be typed, the same for the same bug of the same source.
     pub id: String,
     /// The violated property and its place.
     pub violation: Violation,
@@ -58,9 +58,9 @@ pub struct Finding {
     pub level: Level,
     /// The highest severity that its proof allows.
     pub most: Level,
-    /// Why it is not told like others, if a person said that it is meant.
+    /// The suppression that applies to it, if any.
     pub ignored: Option<Ignored>,
-    /// Why it is a defect, or only worth knowing, in a sentence.
+    /// The explanation of the bug and its severity.
     pub because: String,
     /// The comparison that failed.
     pub comparison: Comparison,
@@ -74,23 +74,23 @@ pub struct Finding {
     pub span: Span,
     /// The same in lines and columns.
     pub lines: TextRange,
-    /// What is wrong, in words, without the calls.
+    /// The title, without the calls.
     pub what: String,
     /// One line with the calls.
     pub message: String,
     /// When and how it was found.
     pub discovery: Discovery,
-    /// The sequence that shows the defect.
+    /// The sequence that shows the bug.
     pub sequence: Sequence,
     /// The lines that its last call ran, in order.
     pub passed: Vec<Line>,
     /// The blocks that its calls entered; without calls, those of the failing step of its setup.
     pub(crate) blocks: BlockSet,
-    /// The values on the lines that it ran, once somebody asked for them.
+    /// The values on the lines that it ran, computed on first use.
     pub(crate) line_values: Arc<OnceLock<Vec<LineValues>>>,
     /// Whether shrinking has finished: until then a shorter sequence may follow, under the same id.
     pub shrunk: bool,
-    /// The events of the sequence.
+    /// The sequence in readable form.
     pub story: Story,
     /// The short form of the story.
     pub(crate) summary: Story,
@@ -98,9 +98,9 @@ pub struct Finding {
     pub(crate) call_site: Option<Place>,
     /// Why the sequence shows a bug.
     pub(crate) witness: Arc<Witness>,
-    /// Where it began to be false, if it is a property of every state.
+    /// For an invariant, the call that broke it.
     pub turning_point: Option<TurningPoint>,
-    /// What a test stores before the last call, where an older build wrote what is read.
+    /// For a layout change, the old build's storage that a test must write before the last call.
     pub stored: Option<StoredRead>,
     /// The harness that it was replayed on.
     pub harness: Arc<Harness>,
@@ -112,7 +112,7 @@ impl Finding {
         self.call_site.unwrap_or(self.violation.place)
     }
 
-    /// The place that tells it apart from others: the function at fault, or else that of its violation.
+    /// The location by which it is deduplicated: the function at fault, or else that of its violation.
     pub(super) fn own_place(&self) -> Place {
         self.call_site.filter(|_| self.witness.blame.is_some()).unwrap_or(self.violation.place)
     }
@@ -170,13 +170,14 @@ impl Finding {
         )
     }
 
-    /// The same finding at a place in support code, which this name tells: a folder, a file or a contract of tests, mocks or examples.
+    /// Lowers a finding in a test, mock or example to information. `support` is the folder, file or contract name that
+    /// marks it as one.
     #[must_use]
     pub(crate) fn of_support(self, support: &str) -> Self {
         self.for_information(&format!("since `{support}` says that this is a test, a mock or an example"))
     }
 
-    /// The same finding of code that is no support, but that only calls of functions of such a contract show.
+    /// Lowers a finding in production code to information if it needs calls of a test, mock or example.
     #[must_use]
     pub(crate) fn shown_by_support(self, support: &str) -> Self {
         let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
@@ -195,7 +196,7 @@ impl Finding {
         Self { most: self.most.max(Level::Information), because, ..self }
     }
 
-    /// The values on the lines that its last call ran. The first time, its calls are run again for that.
+    /// The values on the lines that its last call ran. The first use replays the sequence.
     pub fn line_values(&self) -> &[LineValues] {
         self.line_values.get_or_init(|| match self.sequence.transactions.is_empty() {
             true => Vec::new(),
@@ -203,15 +204,15 @@ impl Finding {
         })
     }
 
-    /// What is wrong, and the calls that show it.
+    /// The title and the calls that reproduce it.
     pub fn told(&self, separator: &str) -> String {
-        // What is seen without a call is told without one.
+        // A layout change without a proving call lists no calls.
         let is_shown = !self.sequence.transactions.is_empty() || !is_layout_change(&self.violation);
         let calls = if is_shown { format!(": {}", self.summary.calls(separator)) } else { String::new() };
         format!("{}{calls}", self.what)
     }
 
-    /// Whether its level is warning or above, and nobody said that it is meant: what a build fails for.
+    /// Whether it fails a build: it is a warning or an error, and not suppressed.
     pub fn is_serious(&self) -> bool {
         self.level <= Level::Warning && self.ignored.is_none()
     }

@@ -1,4 +1,4 @@
-//! Variables that are written as others, in words.
+//! Explains a storage collision: a write to one variable that overwrites another.
 
 use super::{
     slots::{Slots, number},
@@ -12,7 +12,7 @@ use crate::{
 };
 use alloy_primitives::{Address, B256, I256, U256};
 
-/// What has a slot: `owner` of Vault, slot `POSITION`, or slot `0`.
+/// Names the owner of a slot: `owner` of Vault, slot `POSITION`, or slot `0`.
 pub(super) fn owner(harness: &Harness, (source, span): SourceRange) -> String {
     let is_constant = is_constant(harness, (source, span));
     let source = harness.build.source(source);
@@ -26,14 +26,14 @@ pub(super) fn owner(harness: &Harness, (source, span): SourceRange) -> String {
     }
 }
 
-/// One sentence.
+/// Explains the overwrite in one sentence.
 pub(super) fn because(harness: &Harness, overwriting: &Overwriting) -> String {
     let Overwriting { variable: (declaration, part), written, write, words: [before, after], preimages } = overwriting;
     let name = |address: Address| name(harness, address);
     let source = harness.build.source(declaration.0);
     let is_constant = is_constant(harness, *declaration);
     let (variable, of) = source.ast.declared(declaration.1).unwrap_or((&part.name, ""));
-    // The key of a mapping is known where the compiler tells the layout.
+    // Naming a mapping's key needs the compiler's storage layout.
     let id = harness.calls.at(write.account);
     let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref()).filter(|_| !write.is_transient);
     let is_named = |told: &(String, String, String)| {
@@ -72,12 +72,12 @@ fn is_constant(harness: &Harness, (source, span): SourceRange) -> bool {
     constants.iter().any(|constant| constant.span == span)
 }
 
-/// Whether it is no variable and no member of a struct.
+/// Whether it is neither a state variable nor a struct member.
 fn is_constant_or_slot(harness: &Harness, range: SourceRange) -> bool {
     is_constant(harness, range) || harness.build.source(range.0).ast.declared(range.1).is_none()
 }
 
-/// What a variable holds, given the word in its slot.
+/// The value of a variable, given the word in its slot.
 fn value(part: &Part, word: U256, name: &dyn Fn(Address) -> Option<String>) -> String {
     let word = (word & part.mask) >> part.mask.trailing_zeros();
     let address = || {
@@ -93,7 +93,7 @@ fn value(part: &Part, word: U256, name: &dyn Fn(Address) -> Option<String>) -> S
             I256::from_raw(word << unused).asr(unused).to_string()
         }
         StorageType::Array(_, None) => format!("{} long", number(word)),
-        // What assembly keeps has no type.
+        // A slot that assembly uses is untyped, and may hold an address.
         StorageType::Value(ty, _) if ty == "bytes32" && word.bit_len() <= 160 => {
             name(Address::from_word(B256::from(word))).unwrap_or_else(|| number(word))
         }

@@ -1,6 +1,6 @@
-//! A [`Pattern`] is one defect that was copied: findings of one oracle and one cause in functions of the same name of several
-//! contracts, at the same text. What is only for information is one wherever the text is the same. It is told once, with its places. That
-//! the copies mean the same is not known: each is proved by its own finding.
+//! A [`Pattern`] groups the copies of one bug: findings in several contracts with the same oracle, cause, function name
+//! and source text. Informational findings are grouped across function names too. A pattern is reported once, with all
+//! its locations. The grouping is textual; each copy is confirmed by its own finding.
 
 use super::model::Finding;
 use crate::{compile::NodeKind, oracle::Cause, project::Level};
@@ -9,14 +9,14 @@ use std::{collections::BTreeMap, sync::Arc};
 /// A finding, and those of the same code in other contracts.
 #[derive(Debug, Clone)]
 pub struct Pattern<'a> {
-    /// The most serious of them, and the first of equals.
+    /// The most severe finding; the first one on a tie.
     pub finding: &'a Arc<Finding>,
     /// The others, in the order of files and lines.
     pub copies: Vec<&'a Arc<Finding>>,
 }
 
 impl<'a> Pattern<'a> {
-    /// The pattern as each file with one of its places tells it: by the first finding there, with all others as its copies.
+    /// One view of the pattern for each file: its first finding there, with all others as copies.
     pub fn in_each_file(&self) -> Vec<Self> {
         let all = || std::iter::once(&self.finding).chain(&self.copies).copied();
         let mut files: Vec<Self> = Vec::new();
@@ -29,13 +29,14 @@ impl<'a> Pattern<'a> {
     }
 }
 
-/// What copies have in common: oracle, cause, function, text without white space, and of equal places in one contract the number.
+/// The grouping key: oracle, cause, function, text without whitespace, and the index among identical locations in one
+/// contract.
 type Key = (&'static str, Cause, String, String, usize);
 
-/// Findings, each with its place in the order of all.
+/// Findings, each with its index in the input.
 type Group<'a> = Vec<(usize, &'a Arc<Finding>)>;
 
-/// Groups distinct findings, in the order of those that are told.
+/// Groups distinct findings, in the order of each group's main finding.
 pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec<Pattern<'a>> {
     let mut groups: BTreeMap<Key, Group<'_>> = BTreeMap::new();
     let mut seen: BTreeMap<_, usize> = BTreeMap::new();
@@ -50,8 +51,7 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
             String::new()
         };
         let text = format!("{}{}{attack}", place.expression, comment(finding)).split_whitespace().collect::<String>();
-        // Outside of functions nothing says that equal texts are copies.
-        // Neither are two tests copies because they have one name.
+        // Equal text outside functions does not indicate a copy, and neither do two tests with the same name.
         let function =
             if is_in_function(finding) && !(crate::oracle::is_stated(oracle) && place.expression == place.function) {
                 place.function.to_owned()
@@ -69,7 +69,7 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     patterns.into_iter().map(|(_, pattern)| pattern).collect()
 }
 
-/// The groups, those together that are for information and have oracle, cause and text in common.
+/// Merges the informational groups that share oracle, cause and text.
 fn of_one_text(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'_>> {
     let mut together: BTreeMap<_, Group<'_>> = BTreeMap::new();
     for ((oracle, cause, function, text, number), group) in groups {

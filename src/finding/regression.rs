@@ -1,4 +1,4 @@
-//! A [`RegressionTest`] is a finding as a Solidity test: it runs under `forge test` as it is, fails while the defect
+//! A [`RegressionTest`] is a finding as a Solidity test: it runs under `forge test` as it is, fails while the bug
 //! exists, and passes once it is gone. Changes to the test file are returned; no file is written.
 
 mod abi;
@@ -102,7 +102,7 @@ pub(crate) fn test_path(harness: &Harness, project: &Project) -> PathBuf {
 ///
 /// # Errors
 ///
-/// If a test cannot see the defect, the file cannot take the test, or the file is outside of the workspace.
+/// If a test cannot see the bug, the file cannot take the test, or the file is outside of the workspace.
 pub fn regression_test(
     finding: &Finding,
     project: &Project,

@@ -53,9 +53,10 @@ pub struct Saved {
     pub contract: String,
     /// The source that holds that contract, relative to the root.
     pub contract_file: String,
-    /// The source and the name of the test contract whose `setUp()` makes the world; none for the contract's own world.
+    /// The source and the name of the test contract whose `setUp()` makes the world; `None` for the contract's own
+    /// world.
     pub suite: Option<(String, String)>,
-    /// What it says. Empty in a fleet's record, which holds no source code.
+    /// Its message. Empty in a fleet's record, which holds no source code.
     pub message: String,
     /// The source of the failing expression.
     pub file: String,
@@ -183,7 +184,7 @@ impl Saved {
         find(build, &self.contract_file, &self.contract)
     }
 
-    /// The test contract whose `setUp()` makes the world, in a build; none for the contract's own world.
+    /// The test contract whose `setUp()` makes the world, in a build; `None` for the contract's own world.
     ///
     /// # Errors
     ///
@@ -192,7 +193,7 @@ impl Saved {
         self.suite.as_ref().map(|(file, name)| find(build, file, name)).transpose()
     }
 
-    /// The harness of its contract in the world of its test contract; none if that no longer creates the contract.
+    /// The harness of its contract in the world of its test contract; `None` if that no longer creates the contract.
     #[doc(hidden)]
     pub fn harness_in(&self, suite: &Harness, contract: ContractId) -> Option<Harness> {
         let created = self.sequence.as_array().into_iter().flatten().filter_map(|call| match call.get("address") {
@@ -211,8 +212,8 @@ impl Saved {
         Ok(calls.conform(Sequence::from_json(&self.sequence, calls)?))
     }
 
-    /// The violations that may be the saved one, the likeliest first: of the same oracle in the same file, by the distance of their
-    /// lines, and those first that say the same.
+    /// The violations that may be the saved one: those of the same oracle in the same file. The nearest line comes
+    /// first, and a matching cause breaks ties.
     pub fn recognise(&self, build: &Build, violations: &[Violation]) -> Vec<Violation> {
         let (file, saved_line) = self.dependency.clone().unwrap_or_else(|| (self.file.clone(), self.line));
         let alike = |violation: &&Violation| {

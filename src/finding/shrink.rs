@@ -1,10 +1,10 @@
-//! A [`Shrinker`] makes a failing sequence short, then simple: first calls are removed, then what people do who are called, then people
-//! and words that belong together are replaced together, then every word is moved toward zero, and senders, ether and time toward their
-//! defaults. What makes no difference gets one form, so that a defect has one story whoever finds it. A candidate is kept only if it still shows the very same
-//! violation, so shrinking cannot drift to another bug.
+//! A [`Shrinker`] minimises a failing sequence. It removes calls and callbacks, replaces related accounts and values
+//! together, then moves each argument toward zero and senders, ether and delays toward their defaults. Irrelevant
+//! choices get a canonical form, so that different runs report the same counterexample. A candidate is kept only if it
+//! shows the same violation, so shrinking cannot drift to another bug.
 //!
-//! It can be interrupted at any transaction and continued later. It works in steps, and remembers the answers of the
-//! interrupted step, so that it gets back to the same candidate without running anything twice.
+//! It can be interrupted at any transaction and resumed. It works in steps and caches the results of the interrupted
+//! step, so it returns to the same candidate without running anything twice.
 
 mod accounts;
 mod attempt;

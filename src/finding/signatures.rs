@@ -1,5 +1,5 @@
-//! The functions, events and errors of a build by what stands for them in calldata, logs and reverts, and the text of what they carry.
-//! Whoever is called does not matter: a selector has the same types everywhere.
+//! Decodes calldata, logs and revert data by the selectors and topics of a build. The callee does not matter: a
+//! selector has the same types everywhere.
 
 use crate::{
     compile::Build,
@@ -14,7 +14,7 @@ use alloy_json_abi::{EventParam, Param};
 use alloy_primitives::{B256, Bytes, LogData, U256, hex};
 use std::collections::HashMap;
 
-/// Bytes of calldata and of results that nobody knows which are shown; chosen by hand.
+/// The most bytes shown of calldata or return data that cannot be decoded. Heuristic.
 const MAX_BYTES: usize = 36;
 
 /// A function or an error.
@@ -31,7 +31,7 @@ struct Event {
     parameters: Vec<(Parameter, bool)>,
 }
 
-/// What is known by its hash.
+/// Functions and errors by selector, and events by topic.
 pub(crate) struct Signatures {
     functions: HashMap<[u8; 4], Signature>,
     errors: HashMap<[u8; 4], Signature>,
@@ -78,7 +78,7 @@ impl Signatures {
         }
     }
 
-    /// What a call returned; none where it returns nothing.
+    /// The decoded return values of a call, if any.
     pub(crate) fn result(&self, data: &[u8], output: &[u8], names: Names<'_>) -> Option<String> {
         let function = data.first_chunk::<4>().and_then(|selector| self.functions.get(selector));
         match function {
@@ -88,7 +88,7 @@ impl Signatures {
         }
     }
 
-    /// The error that a call reverted with, with what it carries; none if it is not one of the build.
+    /// A custom error with its arguments; `None` if the build does not declare it.
     pub(crate) fn error(&self, output: &[u8], names: Names<'_>) -> Option<String> {
         let (selector, rest) = output.split_first_chunk::<4>()?;
         let error = self.errors.get(selector)?;
@@ -137,7 +137,7 @@ fn values(parameters: &[Parameter], data: &[u8], names: Names<'_>) -> Vec<String
     values.iter().zip(parameters).map(|(value, parameter)| brief(value, &parameter.ty, names)).collect()
 }
 
-/// Bytes of which nobody knows what they mean: a word as a number, others by their beginning.
+/// Formats undecoded bytes: one word as a number, anything else as truncated hex.
 fn bytes(data: &[u8]) -> String {
     match data.len() {
         32 => short(&U256::from_be_slice(data).to_string()),

@@ -7,9 +7,9 @@ use foundry_compilers::artifacts::{Storage, StorageLayout, StorageType};
 use serde_json::Value;
 use std::collections::HashSet;
 
-/// The largest distance, in slots, of an element from the start of its mapping's or array's value; chosen by hand.
+/// The largest distance, in slots, of an element from the start of its mapping's or array's value. Heuristic.
 const MAX_SPREAD: u64 = 1 << 20;
-/// The deepest nesting of mappings, arrays and structs; chosen by hand.
+/// The deepest nesting of mappings, arrays and structs. Heuristic.
 const MAX_DEPTH: usize = 32;
 
 /// A layout, and the hashes that a run computed.
@@ -56,7 +56,7 @@ impl Slots<'_> {
         if held.is_empty() { vec![(format!("slot {slot:#x}"), short(&number(word)))] } else { held }
     }
 
-    /// Each variable in a slot, with its exact value and its value in words.
+    /// Each variable in a slot, with its raw and its formatted value.
     pub(crate) fn values(&self, slot: U256, word: U256) -> Vec<(String, (U256, String))> {
         let value = |variable: Variable| {
             let mask = U256::MAX >> (256 - 8 * self.bytes_of(&variable.ty).min(32));
@@ -221,7 +221,7 @@ fn short_bytes(is_text: bool, word: U256) -> String {
     }
 }
 
-/// A number, or what looks like a hash in hexadecimal digits.
+/// A word in decimal, or in hex from 10^9 on.
 pub(super) fn number(word: U256) -> String {
     if word < U256::from(1_000_000_000_u64) { word.to_string() } else { format!("{word:#x}") }
 }

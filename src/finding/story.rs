@@ -47,9 +47,9 @@ pub struct Step {
     pub changes: Vec<Change>,
     /// The result: `ok`, `panic 0x01`, `revert Unauthorized()`.
     pub result: String,
-    /// The result for people: `panic 0x01: assertion failed`.
+    /// The result for display: `panic 0x01: assertion failed`.
     pub ending: String,
-    /// Whether it failed, so that nothing of what it changed stays.
+    /// Whether it failed, which rolls its changes back.
     pub failed: bool,
     /// The definition of the function.
     pub definition: Option<(SourceId, Span)>,
@@ -71,7 +71,7 @@ impl Step {
         self.changes.iter().map(told)
     }
 
-    /// What stands in front of a change that does not stay.
+    /// The prefix for a change that was rolled back.
     fn until(&self) -> &'static str {
         if self.failed { "before the revert, " } else { "" }
     }
@@ -123,8 +123,8 @@ impl Story {
     }
 }
 
-/// The calls of a world's setup, one line each, without what stand-ins answer at first. Who sends one is told where it is not the
-/// deployer.
+/// The calls of a world's setup, one line each, except those that set stubs' return values. A sender other than the
+/// deployer is named.
 pub fn told_setup_calls(harness: &Harness) -> Vec<String> {
     let name = |address: Address| name(harness, address);
     let calls = harness.setup.steps().iter().filter_map(|step| match step {
@@ -141,7 +141,7 @@ pub fn told_setup_calls(harness: &Harness) -> Vec<String> {
     calls.map(told).collect()
 }
 
-/// A call as a story tells it.
+/// Formats a call as in a counterexample.
 pub(crate) fn told_call(harness: &Harness, transaction: &Transaction) -> String {
     call(harness, transaction, &|address| name(harness, address))
 }
@@ -201,8 +201,8 @@ fn changed_slots(step: &harness::Step<'_>) -> Vec<SlotChange> {
     changes.filter(|(_, _, before, after)| before != after).collect()
 }
 
-/// The changes of a step: slots by the names of their variables, each in the layout of the instance that owns the storage,
-/// then the balances of instances. What a failed call created has no name, and is left out.
+/// The changes of a step: storage by variable name, in the layout of the instance that owns it, then the balances of
+/// instances. Contracts that a failed call created have no names, and are left out.
 fn changes(
     harness: &Harness,
     preimages: &[Preimage],
@@ -238,9 +238,9 @@ fn changes(
     changes
 }
 
-/// A storage that is told.
+/// The storage of an account whose changes are shown.
 pub(super) struct ToldStorage<'a> {
-    /// Whose it is; none for an account that the world does not know.
+    /// Its instance; `None` for an account that the world does not know.
     pub(super) kind: Option<InstanceId>,
     /// The layout, where it is known.
     pub(super) layout: Option<&'a StorageLayout>,
@@ -284,7 +284,8 @@ impl CreatedNames {
         name(harness, address).or_else(|| self.name(address))
     }
 
-    /// The storage of an account, if it is told: the script of an attacker and the answers of a stand-in are told by the call.
+    /// The storage of an account; `None` for an attacker or a stub, whose script or return values the call already
+    /// shows.
     pub(super) fn storage<'a>(&self, harness: &'a Harness, address: Address) -> Option<ToldStorage<'a>> {
         let calls = &harness.calls;
         let kind = calls.at(address).or_else(|| self.kind(address));
@@ -313,12 +314,12 @@ fn result(harness: &Harness, outcome: &Outcome) -> String {
     outcome.told(|selector| harness.build.error_name(selector).map(str::to_owned))
 }
 
-/// The result of a call for people: what a panic means stands beside it.
+/// The result of a call for display, with the meaning of a panic code.
 pub(crate) fn ending(harness: &Harness, outcome: &Outcome) -> String {
     outcome.told_in_words(|_| decoded_error(&harness.build, &outcome.output, &|address| name(harness, address)))
 }
 
-/// How a step ended. A property says that it is broken by what it returns.
+/// The result of a step for display. A boolean property fails by returning false.
 pub(super) fn step_ending(harness: &Harness, step: &harness::Step<'_>) -> String {
     let is_property = step.action.transaction().is_some_and(|call| {
         let returns_bool = matches!(&harness.calls.function(call.call).outputs[..], [only] if only.ty == Type::Bool);
@@ -330,12 +331,12 @@ pub(super) fn step_ending(harness: &Harness, step: &harness::Step<'_>) -> String
     }
 }
 
-/// A call, and what somebody does who is called during it.
+/// Formats a call with its callback.
 pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> String {
     let told = plain_call(harness, call, name);
     let Some(reaction) = &call.reaction else { return told };
     let who = sender(name, reaction.account);
-    // Whoever reacts may be called first of all, with whatever data.
+    // The attacker's contract may be the transaction's target, in which case the calldata is irrelevant.
     let told = if call.at == Some(reaction.account) { format!("a call of {who}") } else { told };
     let deed = match &reaction.deed {
         Deed::Refuse => "reverts".to_owned(),
@@ -354,8 +355,8 @@ pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address)
     format!("{told} ({who} {deed}{answer})")
 }
 
-/// A call, with the name of its target where that is not the main instance: `token.mint(alice, 5)`, or `feed.price() returns 7`
-/// where it says what a stand-in answers from then on.
+/// Formats a call, naming any target but the main instance: `token.mint(alice, 5)`. Setting a stub's return value reads
+/// `feed.price() returns 7`.
 fn plain_call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> String {
     let instance = harness.calls.instance(call.call.target);
     let function = harness.calls.function(call.call);
@@ -374,8 +375,7 @@ fn plain_call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> O
     }
 }
 
-/// A call of a fallback with the data of a function that another contract of the world has, as a proxy is called: that function, with
-/// its arguments.
+/// Formats a fallback call as the function of the world that its calldata encodes, as for a proxy.
 fn called_through(harness: &Harness, call: &Transaction, name: &dyn Fn(Address) -> Option<String>) -> Option<String> {
     let calls = &harness.calls;
     if calls.function(call.call).kind != FunctionKind::Fallback {

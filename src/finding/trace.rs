@@ -1,5 +1,5 @@
-//! The trace of a sequence or a finding: every call with the calls inside of it, what each returned, emitted, read and wrote, and the branch that
-//! decided how the last one ended. It is text, since people read it; what it tells is found out by running the sequence once more.
+//! The text trace of a sequence or a finding: each call with its inner calls, return values, events and storage
+//! accesses, and the branch that decided a failure. It is produced by replaying the sequence.
 
 use super::{
     compared::Compared,
@@ -28,11 +28,11 @@ use std::{
     fmt::Write,
 };
 
-/// Lines of one call of the sequence that are shown; chosen by hand: more than anybody reads.
+/// The most lines shown for one transaction. Heuristic: a longer trace is unreadable.
 const MAX_LINES: usize = 1000;
 
 impl Finding {
-    /// What it is, the trace of its calls, which are run again for that, and why it is one.
+    /// The title, the trace and the explanation. Replays the sequence.
     pub fn trace(&self) -> String {
         let Self { what, file, lines, violation, id, harness, sequence, because, .. } = self;
         let mut text = format!(
@@ -92,7 +92,7 @@ fn account(harness: &Harness, created: &CreatedNames, address: Address) -> Optio
     of_tests.or_else(|| created.account(harness, address))
 }
 
-/// Who does what, and how it ends.
+/// The sender, call and result of a step.
 fn headline(harness: &Harness, step: &Step<'_>, names: Names<'_>) -> String {
     let call = match step.action {
         Action::Deploy(deployment) => creation(harness, deployment, names),
@@ -114,7 +114,7 @@ fn headline(harness: &Harness, step: &Step<'_>, names: Names<'_>) -> String {
     format!("{wait}{}: {call} → {ending}{}", sender(names, step.action.sender()), place.unwrap_or_default())
 }
 
-/// The last branch of the source before a call failed: its condition, what that was, and where it stands.
+/// The last source-level branch before a call failed: its condition, result and location.
 fn decided(harness: &Harness, observation: &Observation) -> Option<String> {
     let (index, branch) = observation.branches.iter().enumerate().rfind(|(_, branch)| branch.in_source)?;
     let original = || TracedFrames::of(harness, observation).range_of_branch(&mut MergedCode::default(), index);
@@ -131,7 +131,7 @@ fn decided(harness: &Harness, observation: &Observation) -> Option<String> {
     Some(format!("decided at {}:{line}: `{condition}` was {holds}{compared}", file.name))
 }
 
-/// Tells the calls of one transaction.
+/// Formats the call tree of one transaction.
 struct Teller<'a> {
     harness: &'a Harness,
     signatures: &'a Signatures,
@@ -140,7 +140,7 @@ struct Teller<'a> {
     names: Names<'a>,
 }
 
-/// The words of slots as they are at one moment of a transaction, with those before each change.
+/// The storage at one point of a transaction, with a journal for undoing reverted writes.
 struct Words<'a> {
     before: &'a Snapshot,
     now: BTreeMap<(Address, U256), U256>,
@@ -152,7 +152,7 @@ impl Words<'_> {
         self.now.get(&(account, slot)).copied().unwrap_or_else(|| self.before.slot(account, slot))
     }
 
-    /// Returns the word before.
+    /// Returns the previous value.
     fn set(&mut self, account: Address, slot: U256, word: U256) -> U256 {
         let before = self.get(account, slot);
         self.changed.push(((account, slot), before));
@@ -160,7 +160,7 @@ impl Words<'_> {
         before
     }
 
-    /// Takes back all changes but the first so many.
+    /// Undoes all writes but the first `kept`.
     fn undo(&mut self, kept: usize) {
         while self.changed.len() > kept
             && let Some((at, before)) = self.changed.pop()
@@ -171,7 +171,7 @@ impl Words<'_> {
 }
 
 impl Teller<'_> {
-    /// What happens inside of the transaction, a line each, indented by how deep it is.
+    /// One line for each event of the transaction, indented by call depth.
     fn told(&self, calls: &CallTree, before: &Snapshot) -> Vec<String> {
         let mut lines = Vec::new();
         if !calls.nodes().is_empty() {
@@ -259,7 +259,7 @@ impl Teller<'_> {
         ending(self.harness, &outcome)
     }
 
-    /// A slot that is written; nothing for the scripts of attackers and stand-ins, which the call tells.
+    /// Formats a storage write. Empty for attackers and stubs, whose scripts the call already shows.
     fn written(&self, node: &CallNode, slot: U256, before: U256, after: U256) -> Vec<String> {
         let Some((owner, slots)) = self.slots(node) else { return Vec::new() };
         if before == after {
@@ -281,7 +281,7 @@ impl Teller<'_> {
         vec![format!("reads {}", held.join(", "))]
     }
 
-    /// The slots of the account that a call works on, and how it is named where that is not whose code runs.
+    /// The storage that a call runs on, with a prefix that names its account in a delegatecall.
     fn slots(&self, node: &CallNode) -> Option<(String, Slots<'_>)> {
         let layout = self.created.storage(self.harness, node.target)?.layout;
         let owner = match node.code == node.target {

@@ -1,4 +1,4 @@
-//! The [`TurningPoint`] of a property that does not hold: the call after which it holds no longer, and the write by which it changed.
+//! The [`TurningPoint`] of a broken invariant: the call and the storage write that broke it.
 
 use crate::{
     compile::SourceRange,
@@ -9,20 +9,21 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// Where a property began to be false.
+/// The point at which an invariant broke.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TurningPoint {
     /// The call after which it does not hold, as an index into the steps of the story.
     pub step: usize,
-    /// The write without which it would hold, or else the last one of those that it reads; none if no code of the build made it.
+    /// The write without which it would hold, or else the last write to a slot that it reads. `None` if that is not in
+    /// the build's code.
     pub write: Option<SourceRange>,
 }
 
-/// A call of a sequence, with the states before and after it.
+/// The states before and after a step, and its writes.
 pub(super) type Passed = (Snapshot, Snapshot, Vec<SlotWrite>);
 
-/// The turning point of a property that the last call of a sequence asks; `passed` are all of its steps. None if nothing was called
-/// before, the property states nothing about every state, or it did not hold right after the setup.
+/// The turning point of the invariant that the last call checks; `passed` has all steps of the sequence. `None` if that
+/// call is not an invariant, or if there is no earlier call before which it held.
 pub(super) fn turning_point(
     harness: &Harness,
     executor: &mut Executor,
@@ -36,7 +37,7 @@ pub(super) fn turning_point(
     let mut asked = Asked { harness, executor, oracles, property, violation };
     let step = (setup..setup + before.len()).rev().find(|step| asked.holds_in(&passed[*step].0))?;
     let (was, is, writes) = &passed[step];
-    // Asked once more, as the words that it reads are those of this state.
+    // Run it again to record the slots that it reads in this state.
     if asked.holds_in(is) {
         return None;
     }
@@ -51,13 +52,13 @@ pub(super) fn turning_point(
     let deciding = changing.iter().copied().find(|SlotWrite { address, slot, .. }| {
         asked.holds_in(&is.with_slot(*address, *slot, was.slot(*address, *slot)))
     });
-    // Where sums are compared, no word decides by itself.
+    // When sums are compared, undoing a single write may not restore it.
     let write = deciding.or(changing.first().copied());
     let write = write.and_then(|write| write.at).and_then(|(program, pc)| harness.programs.get(program).range(pc));
     Some(TurningPoint { step, write })
 }
 
-/// A property, asked in several states.
+/// Checks a property in several states.
 struct Asked<'a> {
     harness: &'a Harness,
     executor: &'a mut Executor,

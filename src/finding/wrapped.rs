@@ -1,4 +1,4 @@
-//! Arithmetic that went around, in words: what was computed, and what the exact result changes.
+//! Explains an overflow: the operation, and the effect of its wrong result.
 
 use super::divergence::variable;
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
 };
 use alloy_primitives::U512;
 
-/// Two sentences.
+/// Explains the overflow in two sentences.
 pub(super) fn because(harness: &Harness, difference: &Difference) -> String {
     let Difference { wrap, arrival, .. } = difference;
     let ty = type_name(wrap.ty);
@@ -49,7 +49,7 @@ fn computed(wrap: &Wrap) -> String {
     format!("{} {sign} {} is {exact}, which wraps to {result} in {ty}.", enclosed(left), enclosed(right))
 }
 
-/// A number that can stand beside an operator.
+/// Parenthesises a negative or compound number.
 fn enclosed(number: String) -> String {
     if number.contains(['-', ' ']) { format!("({number})") } else { number }
 }
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_computed_is_told_in_numbers() {
+    fn an_overflow_shows_its_operands_and_both_results() {
         use OperationKind::{Add, Multiply, Narrow, Power, Subtract};
         let word = U256::from::<u64>;
         let half = word(1) << 255;

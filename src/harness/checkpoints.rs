@@ -14,8 +14,8 @@ pub struct Checkpoints {
 }
 
 impl Checkpoints {
-    /// How many of these steps the run began with, all but the last at most, and the state after them: that of the world at the
-    /// `genesis` if there are none. The last step is always run.
+    /// The length of the common prefix and the state after it, or `genesis` if it is empty. The prefix excludes the
+    /// last step, which always runs.
     pub(super) fn resume(&self, genesis: &Snapshot, steps: &[Action<'_>]) -> (usize, Snapshot) {
         let common = self.common(steps).min(steps.len().saturating_sub(1));
         self.state(common).map_or_else(|| (0, genesis.clone()), |state| (common, state.clone()))
@@ -28,7 +28,7 @@ impl Checkpoints {
         self.state(steps.len()).filter(|_| is_known).cloned()
     }
 
-    /// How many of these steps the run began with.
+    /// The length of the prefix that these steps share with the run.
     fn common(&self, steps: &[Action<'_>]) -> usize {
         self.steps.iter().zip(steps).take_while(|((known, _), step)| Action::of(known) == **step).count()
     }
@@ -43,7 +43,7 @@ impl Checkpoints {
         self.steps.truncate(steps);
     }
 
-    /// Adds the step that follows, unless the run ends with it.
+    /// Appends a step, unless it is a failed deployment.
     pub(super) fn push(&mut self, step: &Step<'_>) {
         let known = match step.action {
             Action::Deploy(_) if step.outcome.status != Status::Success => return,

@@ -1,5 +1,4 @@
-//! The members of a world, as they are told to people and to programs: which instances there are, of which contracts, and with
-//! which arguments the setup makes them.
+//! Describes the instances of a world for text and JSON output: their names, contracts and constructor arguments.
 
 use crate::{
     input::{CallTable, Deployment, InstanceId, Origin, Setup, SetupStep, print::display},
@@ -7,7 +6,7 @@ use crate::{
 };
 use alloy_primitives::Address;
 
-/// What a proxy is called that is of no contract of the build.
+/// The display name of the built-in proxy.
 const PLAIN_PROXY: &str = "ERC1967Proxy";
 
 /// An instance of a world.
@@ -45,7 +44,7 @@ impl Member {
         self.proxy.as_ref().unwrap_or(&self.contract)
     }
 
-    /// What stands behind a proxy.
+    /// The suffix that names a proxy's implementation.
     fn behind(&self) -> String {
         self.proxy.as_ref().map(|_| format!(", a proxy of {}", self.contract)).unwrap_or_default()
     }
@@ -63,7 +62,7 @@ pub(super) fn told(calls: &CallTable, main: &Member) -> String {
     format!("{}({}){}", main.deployed(), arguments.join(", "), main.behind())
 }
 
-/// An instance of the world that a setup makes, and the name of the contract that is deployed for it, if that is of the build.
+/// Describes an instance. `deployed` names the contract that is deployed for it, if that is in the build.
 pub(super) fn member(calls: &CallTable, setup: &Setup, id: InstanceId, deployed: Option<&str>) -> Member {
     let instance = calls.instance(id);
     let deployment = setup.deployments().find(|it| it.instance == id);

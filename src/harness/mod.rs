@@ -52,27 +52,27 @@ pub struct Harness {
     pub world: World,
     /// The functions that can be called.
     pub calls: Arc<CallTable>,
-    /// A setup that makes this world, as far as one was found: every other setup is a variation of it.
+    /// The planned setup. Every other setup is a variation of it.
     pub setup: Setup,
-    /// How many calls at the end of it a person asked for: they belong to every variation as they are.
+    /// The number of calls at its end that the user wrote. Every variation keeps them unchanged.
     pub configured_calls: usize,
     /// The origin of each instance.
     blueprints: Vec<Blueprint>,
     code: BTreeSet<ProgramId>,
-    /// Whether some of the code asks who sent the transaction.
+    /// Whether any of the code reads `tx.origin`.
     reads_origin: bool,
     kind: HarnessKind,
     crytic: Option<Arc<CryticConfig>>,
     /// The steps of its setup with the calls inside, once a test was replayed. All sessions that it seeds share it.
     pub(crate) recorded_setup: OnceLock<Option<Vec<RecordedRun>>>,
-    /// The test contract whose `setUp()` makes the world, where the contract itself is none.
+    /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
     suite: Option<ContractId>,
 }
 
-/// What a session is about.
+/// The kind of contract that a session fuzzes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HarnessKind {
-    /// A contract in a world that was made for it.
+    /// A production contract.
     Contract,
     /// A test contract of Foundry, in the world that its `setUp()` makes.
     Test,
@@ -81,7 +81,7 @@ pub enum HarnessKind {
 }
 
 impl HarnessKind {
-    /// What a session of a contract is about.
+    /// Classifies a contract.
     pub fn of(build: &Build, contract: ContractId) -> Self {
         if config_of(build, contract).is_some() {
             Self::Properties
@@ -102,15 +102,16 @@ impl HarnessKind {
     }
 }
 
-/// The identity of a fuzzed contract in one of its worlds over builds and days, as long as it keeps its name and its file. Sessions,
-/// files on disk and findings are looked up by it. Of the worlds of one contract, its own one comes first.
+/// Identifies a fuzzed contract in one of its worlds across builds, while its name and file stay the same. It keys
+/// sessions, stored files and findings. A contract's own world sorts before its others.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key {
     /// The name of its source.
     pub file: String,
     /// Its name.
     pub name: String,
-    /// The source and the name of the test contract whose `setUp()` makes the world; none for the contract's own world.
+    /// The source and the name of the test contract whose `setUp()` makes the world; `None` for the contract's own
+    /// world.
     pub suite: Option<(String, String)>,
 }
 
@@ -138,12 +139,11 @@ impl Harness {
         Self::planned_by(&Plans::default(), build, programs, contract, config)
     }
 
-    /// Prepares the contract, in the world that a configuration asks for and that was planned for it before, as far as it still is
-    /// what it was.
+    /// Prepares the contract in its configured world, reusing the cached plans that are still valid.
     ///
     /// # Errors
     ///
-    /// If a library that it is linked to cannot be deployed, or its world cannot be as it is configured.
+    /// If a linked library cannot be deployed, or the configuration cannot be honoured.
     pub fn planned_by(
         plans: &Plans,
         build: Arc<Build>,
@@ -185,7 +185,7 @@ impl Harness {
         })
     }
 
-    /// The test contract whose `setUp()` makes the world of a contract that is none itself.
+    /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
     pub fn suite(&self) -> Option<&Arc<Contract>> {
         self.suite.map(|suite| self.build.contract(suite))
     }
@@ -195,22 +195,22 @@ impl Harness {
         self.suite.is_some() && self.contract_of(call.target) == self.suite
     }
 
-    /// Whether there is one setup and no variation of it: a person wrote it.
+    /// Whether the user wrote the setup, so that it is never mutated.
     pub fn has_fixed_setup(&self) -> bool {
         self.world.has_cheatcodes()
     }
 
-    /// Whether some of its code asks who sent the transaction (`tx.origin`).
+    /// Whether any of its code reads `tx.origin`.
     pub fn reads_origin(&self) -> bool {
         self.reads_origin
     }
 
-    /// What the session is about.
+    /// The kind of contract that is fuzzed.
     pub fn kind(&self) -> HarnessKind {
         self.kind
     }
 
-    /// Who makes the calls: whom people name, or everybody.
+    /// The configured senders, or else all actors.
     pub fn senders(&self) -> Vec<Address> {
         let said = &self.calls.rules().senders;
         if said.is_empty() { World::senders() } else { said.clone() }
@@ -270,7 +270,7 @@ impl Harness {
         self.build.contract(self.contract)
     }
 
-    /// The contract of an instance; none for a stand-in.
+    /// The contract of an instance; `None` for a stub.
     pub fn contract_of(&self, instance: InstanceId) -> Option<ContractId> {
         self.blueprints[usize::from(instance.0)].contract()
     }
@@ -280,7 +280,7 @@ impl Harness {
         &self.blueprints[usize::from(instance.0)]
     }
 
-    /// The contract whose creation code deploys an instance; none if that is not of the build.
+    /// The contract whose creation code deploys an instance; `None` if that is not of the build.
     pub fn deployed_contract(&self, instance: InstanceId) -> Option<ContractId> {
         self.blueprints[usize::from(instance.0)].deployed()
     }
@@ -343,7 +343,7 @@ impl Harness {
         members::member(&self.calls, &self.setup, id, deployed)
     }
 
-    /// The instance that stands for created contracts with this code; none if the world expects none of it.
+    /// The instance that represents created contracts with this code; `None` if the world expects none.
     pub fn created_kind(&self, code: &Bytes) -> Option<InstanceId> {
         let contracts: Vec<ContractId> = match implementation_of(code) {
             Some(implementation) => {
@@ -438,8 +438,8 @@ impl Harness {
         (last.expect("a setup deploys the main instance"), state)
     }
 
-    /// The state after a setup, which is run only if it is not known from the last run with these checkpoints; none if a deployment
-    /// failed.
+    /// The state after a setup, which is run only if it is not known from the last run with these checkpoints; `None`
+    /// if a deployment failed.
     pub fn state_after(
         &self,
         executor: &mut Executor,
@@ -492,8 +492,8 @@ impl Harness {
         });
     }
 
-    /// Like [`run`](Self::run), for as long as `each` continues, and without the steps that the sequence has in common with the
-    /// last one that was run with these checkpoints. Returns whether it was broken off.
+    /// Like [`run`](Self::run), while `each` continues. Skips the prefix that the sequence shares with the last one run
+    /// with these checkpoints. Returns whether `each` stopped it.
     pub fn run_while(
         &self,
         executor: &mut Executor,

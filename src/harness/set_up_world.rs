@@ -26,8 +26,7 @@ impl Harness {
         SetUpWorld { world: &self.world, calls: &self.calls, setup: &self.setup, blueprints: &self.blueprints }
     }
 
-    /// The same world with one of the contracts that are made in it as the subject: that of a test contract, as its `setUp()` makes it.
-    /// `None` if the contract is not made there.
+    /// The harness for `contract` in the world that the `setUp()` of `suite` builds. `None` if that does not deploy it.
     pub fn made_in(suite: &Self, contract: ContractId) -> Option<Self> {
         Self::made_with(suite, suite.as_set_up_world(), contract, &[])
     }
@@ -68,7 +67,7 @@ impl Harness {
         let Self { build, programs, .. } = suite;
         let Plan { world, calls, setup, configured_calls, blueprints } =
             set_up.with_main_and_kinds(contract, kinds, build, programs)?;
-        // Words of the tests are no words of the contracts, and neither are lines of tests to be reached.
+        // Leave test code out of the dictionary and the coverage targets.
         let called = calls.calls().iter().map(|call| usize::from(call.target.0));
         let called: BTreeSet<usize> = called.chain([usize::from(InstanceId::MAIN.0)]).collect();
         let contracts: Vec<ContractId> = called.into_iter().flat_map(|at| blueprints[at].code()).collect();

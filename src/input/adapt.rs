@@ -97,7 +97,7 @@ impl Adaptation {
         let mut arguments = way.arguments(arguments);
         if !self.moved.is_empty() {
             for address in arguments.iter_mut().flat_map(addresses_mut) {
-                // That of an instance that moved.
+                // Follow an instance to its new address.
                 *address = self.moved.get(address).copied().unwrap_or(*address);
             }
         }
@@ -118,7 +118,7 @@ struct InterfaceAdaptation {
 struct FunctionAdaptation {
     to: FunctionId,
     arguments: Vec<(Parameter, ArgumentOrigin)>,
-    /// Whether the new function refuses ether that the old one took.
+    /// Whether the function was payable and no longer is.
     refuses: bool,
 }
 
@@ -142,12 +142,12 @@ impl InterfaceAdaptation {
             .collect();
         let is_fresh = |is: &&Function| is.kind == FunctionKind::Function && from.by_signature(&is.signature).is_none();
         let fresh: Vec<&Function> = to.functions.iter().filter(is_fresh).collect();
-        // Other parameters: the one of the same name that keeps the most.
+        // Changed parameters: pick the overload that keeps the most arguments.
         for (was, way) in from.functions.iter().zip(&mut functions).filter(|(_, way)| way.is_none()) {
             let ways = fresh.iter().filter(|is| is.name == was.name).map(|is| FunctionAdaptation::of(was, is));
             *way = ways.max_by_key(|way| (way.kept(), std::cmp::Reverse(way.to)));
         }
-        // Another name: the only one that takes the same parameters, and before it was the only one.
+        // Renamed: exactly one removed and one added function have these parameters.
         let mut renamed: BTreeMap<&str, (Vec<&Function>, Vec<&Function>)> = BTreeMap::new();
         let gone = from
             .functions
@@ -257,7 +257,7 @@ mod tests {
         CallTable::sample(items)
     }
 
-    /// Numbers and addresses for the parameters of a function, each another one.
+    /// A call with a distinct number or address for each parameter.
     fn call(table: &CallTable, name: &str) -> Transaction {
         let function = table.main().interface.functions.iter().find(|function| function.name == name).expect(name);
         let arguments = (7..).zip(&function.inputs).map(|(number, parameter)| match parameter.ty {
@@ -278,7 +278,7 @@ mod tests {
         }
     }
 
-    /// What a call becomes, as text; nothing if its function is gone.
+    /// The adapted call as text; empty if its function is gone.
     fn becomes(from: &[&str], name: &str, to: &[&str]) -> String {
         let (from, to) = (table(from), table(to));
         let Some(call) = Adaptation::between(&from, &to).transaction(&call(&from, name)) else { return String::new() };
@@ -303,7 +303,7 @@ mod tests {
         let put = "function put(uint256 amount, address who)";
         for (to, expected) in [
             (&[put, "function add()"][..], "put(7, @8)"),
-            // Other parameters: by name, then by type, and what is new is zero.
+            // Parameters match by name, then by type. New ones get zero.
             (&["function put(address who, uint256 amount)"], "put(@8, 7)"),
             (&["function put(uint256 a, address b)"], "put(7, @8)"),
             (&["function put(uint128 amount, address who)"], "put(7, @8)"),
@@ -311,9 +311,9 @@ mod tests {
             (&["function put(uint256 fee, uint256 amount, address who)"], "put(0, 7, @8)"),
             (&["function put(uint256 fee, uint256 tip)"], "put(7, 0)"),
             (&["function put()"], "put()"),
-            // Of several, the one that keeps the most.
+            // The overload that keeps the most arguments wins.
             (&["function put(address who, uint8 n)", "function put(uint256 a, uint8 n, address who)"], "put(7, 0, @8)"),
-            // Another name.
+            // Renamed functions.
             (&["function store(uint256 amount, address who)"], "store(7, @8)"),
             (&["function store(uint256 a, address b)", "function keep(uint256 a, address b)"], ""),
             (&["function store(uint256 amount, address who) view"], ""),
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn a_constructor_with_other_parameters_keeps_what_it_can() {
+    fn a_changed_constructor_keeps_matching_arguments() {
         let from = table(&["constructor(address owner, uint256 cap)", "function put()", "function take()"]);
         let to = table(&["constructor(uint256 cap, address owner, bool open)", "function put()"]);
         let number = |word: u64| Value::Uint(U256::from(word), 256);

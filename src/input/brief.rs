@@ -1,24 +1,22 @@
-//! The short form of what is long, for people: `1e18`, `2^256 − 1`, `0x1234…abcd`. It is not read back, and nothing that has to be exact
-//! is written in it.
+//! Abbreviates long values for display: `1e18`, `2^256 − 1`, `0x1234…abcd`. The result is lossy and is never parsed.
 
 use alloy_primitives::U512;
 
-/// Digits of a number up to which it is written out. Chosen by hand: all of 18 decimals and some millions.
+/// The most digits that are printed in full. Heuristic: amounts below a million with 18 decimals.
 const MAX_DIGITS: usize = 24;
-/// Zeros at the end of a number from which on they are counted. Chosen by hand.
+/// The fewest trailing zeros for scientific notation. Heuristic.
 const MANY_ZEROS: usize = 9;
-/// Digits in front of such zeros at most. Chosen by hand.
+/// The most significant digits in scientific notation. Heuristic.
 const MAX_FRONT: usize = 4;
-/// Letters of a hexadecimal word up to which it is written out: those of eight bytes.
+/// The longest hex string that is printed in full: `0x` and eight bytes.
 const MAX_HEX: usize = 18;
-/// The address that nobody has.
 const NOBODY: &str = "0x0000000000000000000000000000000000000000";
-/// Letters from which on the bytes of a word are taken for text. Chosen by hand: three bytes are seldom letters by chance.
+/// The shortest string that is recognised in a word. Heuristic: three bytes are seldom printable by chance.
 const MIN_TEXT: usize = 3;
-/// Bits of a distance up to which a number is near a power of two. Chosen by hand.
+/// A number is printed relative to a power of two if the distance fits in this many bits. Heuristic.
 const NEAR: usize = 40;
 
-/// The short form of a printed number or hexadecimal word, which a unit may follow; other text is as it was.
+/// Abbreviates a decimal or hex number, optionally followed by a unit. Other text is unchanged.
 #[must_use]
 pub fn short(text: &str) -> String {
     if text == NOBODY {
@@ -44,7 +42,7 @@ pub fn short(text: &str) -> String {
     }
 }
 
-/// The text that a word holds from its first byte on, if it is some letters of ASCII, and zeros behind them: `"PriceFeed"`.
+/// The quoted string in a word of printable ASCII with zero padding: `"PriceFeed"`.
 fn padded_text(hex: &str) -> Option<String> {
     let bytes = alloy_primitives::hex::decode(hex).ok().filter(|bytes| bytes.len() == 32)?;
     let text = std::str::from_utf8(&bytes).ok()?.trim_end_matches('\0');
@@ -65,14 +63,14 @@ fn short_number(sign: &str, digits: &str) -> Option<String> {
     Some(near_power(sign, magnitude).unwrap_or_else(about))
 }
 
-/// A number of this many digits that begins with these: `1.5e18`.
+/// Scientific notation for a number with these leading digits and this length: `1.5e18`.
 fn scientific(front: &str, digits: usize) -> String {
     let (first, rest) = front.split_at(1);
     let point = if rest.is_empty() { "" } else { "." };
     format!("{first}{point}{rest}e{}", digits - 1)
 }
 
-/// A number by the power of two that it is near to, if there is one: `2^255`, `2^256 − 1`, `-2^255 + 3`.
+/// A number relative to a nearby power of two, if any: `2^255`, `2^256 − 1`, `-2^255 + 3`.
 fn near_power(sign: &str, magnitude: U512) -> Option<String> {
     let bits = magnitude.bit_len();
     let [lower, upper] = [bits - 1, bits].map(|bits| U512::from(1).checked_shl(bits).unwrap_or(U512::MAX));
@@ -92,7 +90,7 @@ mod tests {
     use alloy_primitives::U256;
 
     #[test]
-    fn what_is_long_has_a_short_form() {
+    fn long_values_are_abbreviated() {
         let half: U256 = U256::from(1) << 255;
         for (whole, expected) in [
             ("0".to_owned(), "0"),

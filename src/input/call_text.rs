@@ -1,6 +1,6 @@
-//! Calls as people write them in `bellwether.toml`: `alice: pool.deposit{value: 1e18}(token, [1, 2])`. Accounts are named, numbers may
-//! have underscores and a power of ten, and everything else is as in the `text` of values. What a stand-in answers from then on is
-//! written as `feed.price() returns 7`.
+//! Parses the calls in `bellwether.toml`: `alice: pool.deposit{value: 1e18}(token, [1, 2])`. Accounts are named,
+//! numbers may have underscores and an exponent, and other values follow the `text` module. `feed.price() returns 7`
+//! sets a stub's return value.
 
 use super::calls::{CallId, CallTable, InstanceId};
 use super::env::EnvStep;
@@ -12,12 +12,12 @@ use super::value::Value;
 use alloy_primitives::{Address, U256};
 
 impl Transaction {
-    /// The call that a text describes, sent by `sender` unless the text names another one. Without an instance before the
-    /// function it is a call of the main instance. `account` tells the address of whoever is named.
+    /// Parses a call. The sender defaults to `sender`, and the target to the main instance. `account` resolves a name
+    /// to its address.
     ///
     /// # Errors
     ///
-    /// A description of the mistake and of what was expected, without the place.
+    /// A description of the mistake and of what was expected, without a location.
     pub fn from_text(
         text: &str,
         calls: &CallTable,
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_are_read_as_people_write_them() {
+    fn configured_calls_are_parsed() {
         let alice = ALICE.to_string();
         for (text, expected) in [
             ("start()", "owner 0 start() 0 ".to_owned()),

@@ -41,7 +41,7 @@ impl CallId {
 /// A deployed contract of a world.
 #[derive(Clone, Debug)]
 pub struct Instance {
-    /// Its name in stories, tests and JSON, unique in its world. The main instance is named like its contract.
+    /// Its name in counterexamples, tests and JSON, unique in its world. The main instance has its contract's name.
     pub name: String,
     /// The name of its contract.
     pub contract: String,
@@ -51,26 +51,27 @@ pub struct Instance {
     pub interface: Arc<Interface>,
     /// The layout of its storage, where the compiler gives one.
     pub layout: Option<Arc<StorageLayout>>,
-    /// How it came to be.
+    /// How it is created.
     pub origin: Origin,
 }
 
-/// How an instance came to be.
+/// How an instance is created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
     /// A contract of the build, or a built-in mock, was deployed.
     Deployed,
-    /// It answers for a contract that the build does not have.
+    /// A stub for a contract that the build does not have.
     StandIn,
     /// A proxy was deployed that delegates to this instance.
     Proxy(InstanceId),
-    /// Another contract of the world creates it. There can be none of it, and several: a transaction says which one it calls.
+    /// Another contract of the world creates it, any number of times. A transaction gives the address of the copy that
+    /// it calls.
     Created,
     /// The `setUp()` of a test contract creates it, always at the same address.
     SetUp,
 }
 
-/// The most that may pass before a call.
+/// The maximum delay before a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Delays {
     /// Seconds.
@@ -79,33 +80,33 @@ pub struct Delays {
     pub blocks: u64,
 }
 
-/// A function that states something about a world.
+/// A test, invariant or other property function.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Property {
     /// The function.
     pub call: CallId,
-    /// What it states, and when.
+    /// What it asserts, and in which states.
     pub kind: PropertyKind,
 }
 
-/// What people say about the calls of a world beyond what its interfaces tell.
+/// The properties of a world and the configured limits on its calls.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CallRules {
-    /// The functions that state something.
+    /// The property functions.
     pub properties: Vec<Property>,
-    /// The calls that may be made between the setup and a property; all that may change state if nobody says.
+    /// The calls allowed between the setup and a property; `None` allows all that may change state.
     pub allowed: Option<BTreeSet<CallId>>,
-    /// Who calls properties.
+    /// The sender of property calls.
     pub caller: Option<Address>,
-    /// Who makes the other calls; empty for all actors.
+    /// The senders of other calls; empty for all actors.
     pub senders: Vec<Address>,
-    /// Whether calls come without ether, and without time passing beyond this, as those of Foundry's invariants do.
+    /// If set, calls send no ether and have at most these delays, as in Foundry's invariant tests.
     pub bare: Option<Delays>,
-    /// The most that may pass before a call, where somebody says so.
+    /// The maximum seconds and blocks before a call, if configured.
     pub max_delay: (Option<u64>, Option<u64>),
-    /// The wei that a call sends at most, where somebody says so.
+    /// The maximum call value in wei, if configured.
     pub max_value: Option<u64>,
-    /// The calls of a sequence, where somebody says so.
+    /// The maximum number of calls in a sequence, if configured.
     pub max_calls: Option<usize>,
     /// Whether a call that reverts breaks every property.
     pub fail_on_revert: bool,
@@ -114,7 +115,7 @@ pub struct CallRules {
 /// The calls of a world.
 #[derive(Clone, Debug)]
 pub struct CallTable {
-    /// The words of a block that the code reads. Others are not chosen.
+    /// The block fields that the code reads. Others are not fuzzed.
     pub block_reads: BlockReads,
     instances: Vec<Instance>,
     calls: Vec<CallId>,
@@ -132,12 +133,12 @@ pub struct CallTable {
 }
 
 impl CallTable {
-    /// The calls of a world with these instances, the main one first, of which some fit contract types. The code reads these
-    /// words of a block.
+    /// A table for these instances, the main one first. `fitting` lists the instances of each contract type, and
+    /// `block_reads` the block fields that the code reads.
     ///
     /// # Panics
     ///
-    /// Without an instance: a world is made for one.
+    /// If `instances` is empty.
     #[must_use]
     pub fn new(instances: Vec<Instance>, fitting: Fitting, block_reads: BlockReads) -> Self {
         assert!(!instances.is_empty(), "a world has a main instance");
@@ -190,8 +191,7 @@ impl CallTable {
         (0..).map(InstanceId).zip(&self.instances).filter(|(id, _)| self.is_used(*id) && !self.is_created(*id))
     }
 
-    /// The same calls by these rules: of the functions that state something, those that are not about every state are no calls that can
-    /// precede others, and those that take nothing are not drawn.
+    /// Applies the rules. Only allowed calls and fuzz tests are drawn, and a property never precedes another call.
     #[must_use]
     pub fn with_rules(self, rules: CallRules) -> Self {
         let kind = |call: &CallId| rules.properties.iter().find(|property| property.call == *call).map(|it| it.kind);
@@ -217,25 +217,25 @@ impl CallTable {
         self.test_rules().is_some_and(|rules| rules.has_handlers)
     }
 
-    /// What people say about the calls.
+    /// The properties and the configured limits.
     #[must_use]
     pub const fn rules(&self) -> &CallRules {
         &self.rules
     }
 
-    /// What a function states; none if it is no property.
+    /// The kind of property that a call is, if any.
     #[must_use]
     pub fn property(&self, call: CallId) -> Option<PropertyKind> {
         self.rules.properties.iter().find(|property| property.call == call).map(|property| property.kind)
     }
 
-    /// Whether a call may change state for the calls after it: properties are only looked at.
+    /// Whether a call may change state for later calls. A property never does.
     #[must_use]
     pub fn can_change_state(&self, call: CallId) -> bool {
         self.function(call).can_change_state() && self.property(call).is_none()
     }
 
-    /// The same calls, for code that reads these words of a block.
+    /// The same table, for code that reads these block fields.
     #[must_use]
     pub fn with_block_reads(self, block_reads: BlockReads) -> Self {
         Self { block_reads, ..self }
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_are_of_all_instances_the_main_one_first() {
+    fn lists_calls_of_all_instances_main_first() {
         let table = CallTable::new(
             vec![
                 instance("Bank", 1, &["function pay()", "function total() view"]),
@@ -397,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn an_instance_elsewhere_takes_other_calls() {
+    fn a_moved_instance_makes_tables_incompatible() {
         let table = |address| {
             CallTable::new(vec![instance("Bank", address, &["function pay()"])], Fitting::new(), BlockReads::default())
         };

@@ -1,4 +1,4 @@
-//! People who change places in a sequence: each sends what the other sent, and is passed where the other was.
+//! A mutation that swaps two accounts throughout a sequence, as senders and as arguments.
 
 use alloy_primitives::{Address, U256};
 use rand::seq::IndexedRandom;
@@ -8,7 +8,7 @@ use super::generate::Generator;
 use super::transaction::Transaction;
 
 impl Generator {
-    /// Lets one of the senders of a sequence change places with somebody else who is there. Returns whether there is anybody else.
+    /// Swaps one sender of a sequence with another sender of the world. Returns whether it did.
     pub fn change_places<R: Rng + ?Sized>(&self, rng: &mut R, transactions: &mut [Transaction]) -> bool {
         if transactions.is_empty() || self.calls.rules().bare.is_some() {
             return false;
@@ -22,8 +22,7 @@ impl Generator {
         true
     }
 
-    /// Puts each of two accounts where the other one was: as the sender, as who reacts, and in the arguments, also of a call that is made
-    /// back.
+    /// Swaps two accounts as sender, as callback account and in the arguments, including those of reentrant calls.
     fn swap(&self, transaction: &mut Transaction, one: Address, other: Address) {
         let swapped = |account: Address| match account {
             account if account == one => other,
@@ -60,7 +59,7 @@ mod tests {
     const BOB: Address = Address::repeat_byte(2);
     const CAROL: Address = Address::repeat_byte(3);
 
-    /// Who sends which words after people changed places, where alice pays bob, bob pays carol, and these are there.
+    /// Swaps among these senders in "alice pays bob, bob pays carol", and returns each sender and recipient.
     fn paid(people: &[Address]) -> (bool, Vec<(Address, U256)>) {
         let calls = CallTable::sample(&["function pay(address to)"]);
         let generator = Generator::new(Arc::new(calls), people.to_vec(), people.to_vec());
@@ -79,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn two_people_change_places() {
+    fn swaps_senders_and_arguments() {
         let word = |account: Address| U256::from_be_bytes(account.into_word().0);
         let (changed, paid) = paid(&[ALICE, BOB]);
         assert!(changed);
@@ -87,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_alone_changes_places_with_nobody() {
+    fn no_swap_without_another_sender() {
         let (changed, _) = paid(&[]);
         assert!(!changed);
     }

@@ -9,13 +9,13 @@ use rand::{Rng, RngExt};
 
 use super::nudge::nudge;
 
-/// Words that are kept in all; chosen by hand. Constants are kept even beyond it. A learned word replaces the oldest one.
+/// The most words in a dictionary. Heuristic. Constants may exceed it; a learned word evicts the oldest one.
 pub const CAPACITY: usize = 4_096;
 
-/// Learned words that are kept even if constants alone fill the dictionary; chosen by hand.
+/// Learned words that are kept even if constants alone fill the dictionary. Heuristic.
 const LEAST_LEARNED: usize = 256;
 
-/// Strings that are kept, and byte strings, and addresses; chosen by hand.
+/// The capacity for each of strings, byte strings and addresses. Heuristic.
 const MAX_OTHERS: usize = 512;
 
 /// A set of special values. It does not depend on the order in which constants are added.
@@ -28,7 +28,7 @@ pub struct Dictionary {
     strings: Vec<String>,
     bytes: Vec<Vec<u8>>,
     addresses: Vec<Address>,
-    /// One of them that takes no part in the world: nothing is made with it.
+    /// The one address among them that is outside the world. Deployments never use it.
     stranger: Option<Address>,
 }
 
@@ -39,7 +39,7 @@ impl Dictionary {
         Self { constants: known.iter().copied().collect(), known, ..Self::default() }
     }
 
-    /// Adds a word learned at run time, such as the operand of a comparison; tells whether it is new. A full
+    /// Adds a word learned at run time, such as the operand of a comparison; returns whether it is new. A full
     /// dictionary forgets the word that was learned first.
     pub fn insert(&mut self, word: U256) -> bool {
         if !self.known.insert(word) {
@@ -56,17 +56,17 @@ impl Dictionary {
         true
     }
 
-    /// Adds a string literal; tells whether it is new and was kept.
+    /// Adds a string literal; returns whether it is new and was kept.
     pub fn insert_string(&mut self, string: impl Into<String>) -> bool {
         insert_sorted(&mut self.strings, string.into())
     }
 
-    /// Adds a byte string (a hex literal, calldata); tells whether it is new and was kept.
+    /// Adds a byte string (a hex literal, calldata); returns whether it is new and was kept.
     pub fn insert_bytes(&mut self, bytes: impl Into<Vec<u8>>) -> bool {
         insert_sorted(&mut self.bytes, bytes.into())
     }
 
-    /// Adds an address that the contract mentions; tells whether it is new and was kept.
+    /// Adds an address that the contract mentions; returns whether it is new and was kept.
     pub fn insert_address(&mut self, address: Address) -> bool {
         insert_sorted(&mut self.addresses, address)
     }
@@ -96,13 +96,13 @@ impl Dictionary {
         self.bytes.choose(rng).map(Vec::as_slice)
     }
 
-    /// Adds the address of somebody who takes no part in the world.
+    /// Adds the address of an account outside the world.
     pub fn insert_stranger(&mut self, address: Address) {
         self.insert_address(address);
         self.stranger = Some(address);
     }
 
-    /// An address; not that of the stranger for what is `strict`, as deployments are: a world made with them would be none.
+    /// An address. With `strict`, as for deployments, never the outside account, which would make the world useless.
     pub fn choose_address<R: Rng + ?Sized>(&self, rng: &mut R, strict: bool) -> Option<Address> {
         match self.stranger.filter(|_| strict) {
             None => self.addresses.choose(rng).copied(),
@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn constants_are_a_set_and_stay() {
+    fn constants_are_unique_and_never_evicted() {
         let mut dictionary = Dictionary::from_words([7, 3, 7].map(U256::from));
         assert!(!dictionary.insert(U256::from(3)));
         for word in 100..10_000u32 {
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_come_up() {
+    fn neighbours_are_drawn() {
         let dictionary = Dictionary::from_words([U256::from(100)]);
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let drawn: BTreeSet<_> = (0..100).filter_map(|_| dictionary.choose(&mut rng)).collect();

@@ -8,7 +8,7 @@ use super::number;
 use super::types::{Parameter, Type};
 use super::value::Value;
 
-/// Words that decoding produces at most from calldata that has fewer; chosen by hand. Offsets may overlap, so that short
+/// The most words that are decoded, unless the calldata itself is longer. Heuristic. Offsets may overlap, so short
 /// calldata can describe an enormous value.
 const MAX_DECODED: usize = 65_536;
 
@@ -100,7 +100,7 @@ fn encode_tail(value: &Value, out: &mut Vec<u8>) {
 
 struct Decoder<'a> {
     data: &'a [u8],
-    /// Words that may still be made.
+    /// The remaining budget, in words.
     left: usize,
 }
 
@@ -161,12 +161,12 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// An offset or a length: nothing is further than the end.
+    /// An offset or a length, clamped to the length of the data.
     fn length(&self, at: usize) -> usize {
         usize::try_from(self.word(at)).unwrap_or(usize::MAX).min(self.data.len())
     }
 
-    /// The bytes after their length.
+    /// The length-prefixed bytes at an offset.
     fn packed(&mut self, at: usize) -> &'a [u8] {
         let rest = self.data.get(at.saturating_add(32)..).unwrap_or_default();
         let length = self.length(at).min(rest.len()).min(self.left.saturating_mul(32));
@@ -175,7 +175,7 @@ impl<'a> Decoder<'a> {
     }
 }
 
-/// Whether a variable in memory starts with this value.
+/// Whether this is the default value of its type.
 pub(crate) fn is_default(value: &Value) -> bool {
     match value {
         Value::Tuple(items) | Value::FixedArray(items) => items.iter().all(is_default),
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_short_bomb_stays_small() {
+    fn overlapping_arrays_decode_to_a_bounded_size() {
         let mut ty = Type::Uint(256);
         for _ in 0..8 {
             ty = Type::Array(Box::new(ty));
@@ -230,8 +230,8 @@ mod tests {
     }
 
     #[test]
-    fn texts_that_overlap_stay_small() {
-        // A list of lists of texts, all of them the whole calldata.
+    fn overlapping_bytes_decode_to_a_bounded_size() {
+        // A `bytes[][]` whose elements all overlap.
         let ty = Type::Array(Box::new(Type::Array(Box::new(Type::Bytes))));
         let data: Vec<u8> = (0..2_048u64).flat_map(|_| U256::from(1_024).to_be_bytes::<32>()).collect();
         let mut out = Vec::new();

@@ -1,21 +1,22 @@
-//! An [`EnvStep`] is the change of the chain before a transaction: the time that passes, and the words of the next block.
+//! An [`EnvStep`] is the change of the block environment before a transaction: a delay, and the fields of the next
+//! block.
 
 use alloy_primitives::{Address, U256};
 
-/// The change of the chain before a transaction. On a chain seconds pass exactly when blocks do, and only a new block has other
-/// words. Every step that is made here keeps that. A sequence that an older version saved may not; it is read, and run, as it
-/// is.
+/// The change of the block environment before a transaction. Timestamp and number advance together, and other fields
+/// change only in a new block. The methods here keep that invariant. A sequence saved by an older version may break it,
+/// and is run unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct EnvStep {
     /// Seconds that `block.timestamp` grows by.
     pub seconds: u64,
     /// Blocks that `block.number` grows by.
     pub blocks: u64,
-    /// The words of the new block. Unset ones are those of the block before.
+    /// The fields of the new block. Unset ones keep their values.
     pub block: BlockWords,
 }
 
-/// Words of a block that its builder, or chance, chooses. `None` where a word stays as it was.
+/// The block fields that the builder or chance decides. `None` keeps the previous value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct BlockWords {
     /// `block.prevrandao`, which older compilers call `block.difficulty`.
@@ -26,7 +27,7 @@ pub struct BlockWords {
     pub coinbase: Option<Address>,
 }
 
-/// The words of a block that code reads.
+/// The block fields that code reads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BlockReads {
     /// Whether it reads `block.prevrandao`.
@@ -53,19 +54,19 @@ impl EnvStep {
         Self { seconds, blocks: blocks.max(1), ..Self::default() }.with_seconds(seconds)
     }
 
-    /// The same with other seconds. With none of them no block passes; with some at least one.
+    /// Sets the seconds. Zero clears the step; otherwise at least one block passes.
     #[must_use]
     pub fn with_seconds(self, seconds: u64) -> Self {
         if seconds == 0 { Self::default() } else { Self { seconds, blocks: self.blocks.max(1), ..self } }
     }
 
-    /// The same with other blocks. With none of them no second passes; with some at least one.
+    /// Sets the blocks. Zero clears the step; otherwise at least one second passes.
     #[must_use]
     pub fn with_blocks(self, blocks: u64) -> Self {
         if blocks == 0 { Self::default() } else { Self { seconds: self.seconds.max(1), blocks, ..self } }
     }
 
-    /// The same with a block of other words, which a block has to pass for.
+    /// Sets the block fields. At least one block and one second pass.
     #[must_use]
     pub fn with_block(self, block: BlockWords) -> Self {
         Self { seconds: self.seconds.max(1), blocks: self.blocks.max(1), block }
@@ -117,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_with_other_words_is_a_new_one() {
+    fn changing_a_block_field_advances_the_block() {
         let block = BlockWords { base_fee: Some(7), ..BlockWords::default() };
         assert_eq!(step(0, 0).with_block(block), EnvStep { block, ..step(1, 1) });
         assert_eq!(step(24, 2).with_block(block), EnvStep { block, ..step(24, 2) });

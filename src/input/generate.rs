@@ -26,7 +26,7 @@ const MAX_CALLBACK_CALLS: usize = 4;
 /// One ether in wei.
 const ETHER: u128 = 1_000_000_000_000_000_000;
 
-/// The longest time that passes in one step, in seconds: ten years, chosen by hand.
+/// The longest time that passes in one step, in seconds: ten years. Heuristic.
 pub const MAX_SECONDS: u64 = 10 * 365 * 86_400;
 
 /// The blocks of [`MAX_SECONDS`].
@@ -52,7 +52,7 @@ pub struct Generator {
     pub max_value: U256,
 }
 
-/// The time before a call that comes without anything else: none, half of the time.
+/// The delay before a call of an invariant test: zero half of the time.
 fn bare_step<R: Rng + ?Sized>(rng: &mut R, most: Delays) -> EnvStep {
     if most == Delays::default() || rng.random() {
         return EnvStep::default();
@@ -75,7 +75,7 @@ impl Generator {
         Self { calls, senders, accounts, fitting, dictionary: Dictionary::default(), max_value }
     }
 
-    /// Notes that a run created a contract like this instance, so that arguments name it.
+    /// Records that a run created a copy of this instance, so that arguments can use its address.
     pub fn know_created(&mut self, id: InstanceId, address: Address) {
         if self.accounts.contains(&address) {
             return;
@@ -165,7 +165,7 @@ impl Generator {
         arguments
     }
 
-    /// Half of the time, makes a call of another instance concern the main one: tokens are sent to it, and approved for it.
+    /// Half of the time, passes the main instance's address to another instance, as the recipient or spender of tokens.
     fn concern_main<R: Rng + ?Sized>(&self, rng: &mut R, function: &Function, arguments: &mut [Value]) {
         let addresses: Vec<usize> =
             (0..arguments.len()).filter(|at| function.inputs[*at].ty == Type::Address).collect();
@@ -182,7 +182,7 @@ impl Generator {
         Some(self.transaction(rng, call))
     }
 
-    /// One of `calls`: of a world of several instances, half of the time one of the main instance.
+    /// One of `calls`. With several instances, half of the draws are restricted to the main one.
     fn call_of<R: Rng + ?Sized>(&self, rng: &mut R, calls: &[CallId]) -> Option<CallId> {
         if self.calls.instances().len() == 1 {
             return calls.choose(rng).copied();
@@ -198,10 +198,10 @@ impl Generator {
         Some(self.transaction(rng, call))
     }
 
-    /// Changes exactly one parameter of a call, and tells which: a leaf or a length of an argument, the sender, the
-    /// ether, or the seconds or blocks before it, which begin and end together. Time can always be changed, so something always is, except
-    /// in a property without arguments, and where calls are bare. Where somebody reacts who is called, what they do is changed now and then
-    /// instead, which is no field of the call.
+    /// Mutates one field of a call and returns it: a leaf or length of an argument, the sender, the value, or the
+    /// delay, whose seconds and blocks are both zero or both nonzero. The delay can always change, so the call does,
+    /// unless it is a property without arguments or belongs to an invariant test. Returns `None` if it mutated the
+    /// attacker's callback instead.
     pub fn mutate_transaction<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> Option<Field> {
         if self.mutate_reaction(rng, transaction) {
             return None;
@@ -209,8 +209,7 @@ impl Generator {
         Some(self.mutate_call(rng, transaction))
     }
 
-    /// Changes what somebody does who is called, in a third of the calls in which somebody does something that can be changed: a word of
-    /// the call that they make, the whole call, or the word that they answer with.
+    /// A third of the time, mutates the attacker's callback: one word of its call, the whole call, or its return value.
     fn mutate_reaction<R: Rng + ?Sized>(&self, rng: &mut R, transaction: &mut Transaction) -> bool {
         if transaction.reaction.is_none() || rng.random_range(0..3u32) > 0 {
             return false;
@@ -294,8 +293,8 @@ impl Generator {
         self.mutate_env(rng, &mut transaction.env)
     }
 
-    /// Sets the word of a field, within what this world allows: an existing sender, no more ether than there is and
-    /// none where it is refused, ten years. `false`, with nothing changed, otherwise.
+    /// Sets a field within the world's limits: an existing sender, an affordable value and only for a payable function,
+    /// a delay of at most ten years. Otherwise returns `false` and changes nothing.
     pub fn set_word(&self, transaction: &mut Transaction, field: &Field, word: U256) -> bool {
         let function = self.calls.function(transaction.call);
         let is_property = self.calls.property(transaction.call).is_some();
@@ -316,7 +315,7 @@ impl Generator {
         allowed && transaction.set_word(function, field, word)
     }
 
-    /// Whether this world has the ether and the time of a call.
+    /// Whether the value and the delay of a call are within the world's limits.
     pub fn allows(&self, transaction: &Transaction) -> bool {
         let Transaction { value, env, .. } = transaction;
         *value <= self.max_value && env.seconds <= MAX_SECONDS && env.blocks <= MAX_BLOCKS
@@ -445,7 +444,7 @@ impl Generator {
         Some(Field::Sender)
     }
 
-    /// Changes a word of the block, half of the time, if the code reads any. Otherwise no random number is drawn.
+    /// Half of the time, mutates a block field that the code reads. If it reads none, no random number is drawn.
     fn mutate_block<R: Rng + ?Sized>(&self, rng: &mut R, env: &mut EnvStep) -> Option<Field> {
         let fields: Vec<Field> = self.calls.block_reads.fields().collect();
         let field = fields.choose(rng)?.clone();
@@ -462,8 +461,8 @@ impl Generator {
         Some(field)
     }
 
-    /// Changes the seconds or the blocks, not both, as long as some of both pass: predictions learn from one parameter at a
-    /// time.
+    /// Mutates the seconds or the blocks, and both only to or from zero: input prediction learns from one parameter at
+    /// a time.
     fn mutate_env<R: Rng + ?Sized>(&self, rng: &mut R, env: &mut EnvStep) -> Field {
         if let Some(field) = self.mutate_block(rng, env) {
             return field;
@@ -515,7 +514,7 @@ mod tests {
     }
 
     #[test]
-    fn ether_goes_where_it_is_taken() {
+    fn ether_is_mostly_sent_to_payable_functions() {
         let (bank, mut rng) = (bank(), ChaCha8Rng::seed_from_u64(1));
         let mut paid = |signature| {
             let function = bank.calls.main().interface.by_signature(signature).expect("a function").id;
@@ -527,7 +526,7 @@ mod tests {
     }
 
     #[test]
-    fn time_mostly_stands_still_but_reaches_what_the_code_waits_for() {
+    fn delays_are_mostly_zero_and_include_code_constants() {
         let (mut bank, mut rng) = (bank(), ChaCha8Rng::seed_from_u64(1));
         bank.dictionary = Dictionary::from_words([U256::from(1_234_567), U256::MAX]);
         let delays: Vec<_> = (0..2_000).filter_map(|_| bank.any_transaction(&mut rng)).map(|t| t.env).collect();
@@ -548,7 +547,7 @@ mod tests {
             let mut changed = before.words(&bank.calls);
             changed.retain(|(field, word)| after.word(field) != Some(*word));
             let is_time = |field: &Field| matches!(field, Field::Seconds | Field::Blocks);
-            // Seconds and blocks begin and end together.
+            // Seconds and blocks are both zero or both nonzero.
             let together =
                 |other: &Field| is_time(other) && is_time(&field) && before.env.blocks.min(after.env.blocks) == 0;
             assert!(changed.iter().any(|(changed, _)| *changed == field), "{before:?} {after:?}");
@@ -572,7 +571,7 @@ mod tests {
     }
 
     #[test]
-    fn words_stay_within_the_world() {
+    fn set_word_respects_the_limits_of_the_world() {
         let (bank, mut rng) = (bank(), ChaCha8Rng::seed_from_u64(1));
         let deposit = CallId::main(bank.calls.main().interface.by_signature("deposit()").expect("a function").id);
         let mut call = bank.transaction(&mut rng, deposit);
@@ -589,7 +588,7 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_does_who_is_called_is_changed_now_and_then() {
+    fn callbacks_are_sometimes_mutated() {
         let calls = CallTable::sample(&["function lend()", "function settle(uint256 code) payable"]);
         let bank = Generator::new(Arc::new(calls), vec![Address::repeat_byte(1), Address::repeat_byte(2)], vec![]);
         let [lend, settle] = [0, 1].map(|index| CallId::main(bank.calls.main().interface.functions[index].id));

@@ -1,6 +1,6 @@
-//! Inner calls: what is handed on as calldata is often a call of another contract, as in `execute(target, value, data)`, in
-//! `multicall(data)`, or in a struct with a target and its data. Lists that belong together, such as targets and their data, are
-//! equally long.
+//! Generates nested calls. A `bytes` argument is often calldata, as in `execute(target, value, data)`,
+//! `multicall(data)`, or a struct with a target and its data. Parallel arrays, such as targets and their data, get
+//! equal lengths.
 
 use super::{
     calls::CallId,
@@ -15,11 +15,11 @@ use crate::names;
 use alloy_primitives::Address;
 use rand::{Rng, RngExt, seq::IndexedRandom};
 
-/// Of so many calls with bytes, one hands on a call; chosen by hand.
+/// One in this many calls with `bytes` gets a nested call. Heuristic.
 const HANDED_ON: u32 = 4;
-/// Of so many calls with several lists, one has lists of equal lengths; chosen by hand.
+/// One in this many calls with several arrays gets equal lengths. Heuristic.
 const EQUALLY_LONG: u32 = 2;
-/// Of so many lists of calls, one has the same call several times; chosen by hand. What is paid once may count for each of them.
+/// One in this many batches repeats one call, to expose a reused `msg.value`. Heuristic.
 const REPEATED: u32 = 3;
 /// How deep inner calls are nested below the first. Heuristic.
 const MAX_DEPTH: usize = 1;
@@ -27,8 +27,8 @@ const MAX_DEPTH: usize = 1;
 const MAX_CALLS: usize = 8;
 
 impl Generator {
-    /// Now and then, makes lists among the values equally long, and makes bytes calldata for the address beside them. A call for
-    /// which no address is given is one of the instance at `own`.
+    /// Sometimes gives arrays equal lengths, and fills `bytes` with calldata for the preceding address argument.
+    /// Without such an argument, the nested call targets the instance at `own`.
     pub(super) fn hand_on<R: Rng + ?Sized>(
         &self,
         rng: &mut R,
@@ -60,7 +60,7 @@ impl Generator {
         if depth > MAX_DEPTH || depth == 0 && rng.random_range(0..HANDED_ON) > 0 {
             return;
         }
-        // The address that stands nearest before the data is called with it.
+        // The target is the nearest address before the data.
         let is_list = matches!(values[data], Value::Array(_));
         let is_target = |at: &usize| match &parameters[*at].ty {
             Type::Array(inner) => is_list && is_address(inner),
@@ -85,7 +85,8 @@ impl Generator {
         }
     }
 
-    /// A call of an instance, half of the time of the main one or of that `at` this address, as its address and calldata.
+    /// The target and calldata of a call. The target is `at` if given; otherwise half of the draws are restricted to
+    /// the main instance.
     fn inner_call<R: Rng + ?Sized>(
         &self,
         rng: &mut R,
@@ -131,7 +132,7 @@ impl Generator {
         changed.len() <= MAX_BYTES && std::mem::replace(bytes, changed) != *bytes
     }
 
-    /// Gives all lists the length of the shortest that is not empty: long lists have more words to be right.
+    /// Gives all arrays the shortest nonzero length: a longer array has more values to get right.
     fn make_equally_long<R: Rng + ?Sized>(&self, rng: &mut R, parameters: &[Parameter], values: &mut [Value]) {
         let lengths = values.iter().filter_map(|value| Some(value.as_array()?.len()));
         let Some(length) = lengths.filter(|length| *length > 0).min() else { return };
@@ -151,7 +152,7 @@ pub(crate) fn forwarding_parameters(parameters: &[Parameter]) -> Option<[usize; 
     Some([parameters[..data].iter().rposition(|it| is_address(&it.ty))?, data])
 }
 
-/// Whether bytes, or a list of them, may be calldata. A signature is none.
+/// Whether a parameter may hold calldata: `bytes` or `bytes[]`, unless it is named like a signature.
 fn is_data(parameter: &Parameter) -> bool {
     let is_bytes = match &parameter.ty {
         Type::Bytes => true,
@@ -187,7 +188,7 @@ mod tests {
     use super::*;
     use crate::input::{calls::CallTable, transaction::Transaction};
 
-    /// How many of a hundred drawn transactions are as wanted.
+    /// How many of 100 generated transactions satisfy `wanted`.
     fn share(signature: &str, wanted: fn(&Generator, &Transaction) -> bool) -> usize {
         let calls = CallTable::sample(&[signature, "function setDelay(uint256 delay)"]);
         let generator = Generator::new(Arc::new(calls), vec![Address::repeat_byte(1)], vec![Address::repeat_byte(1)]);
@@ -203,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_is_handed_on_to_the_target_beside_it() {
+    fn a_nested_call_matches_its_target_argument() {
         let handed_on =
             share("function execute(address target, uint256 value, bytes data)", |generator, transaction| {
                 let [Value::Address(target), _, data] = &transaction.arguments[..] else { return false };
@@ -231,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn structs_with_a_target_hand_on_calls() {
+    fn structs_with_a_target_get_nested_calls() {
         let signature = "function batch((address,uint256,bytes)[] calls)";
         let handed_on = share(signature, |generator, transaction| {
             let Some(items) = transaction.arguments[0].as_array() else { return false };
@@ -241,13 +242,13 @@ mod tests {
     }
 
     #[test]
-    fn a_signature_is_no_call() {
+    fn a_signature_is_not_filled_with_calldata() {
         let is_call = |generator: &Generator, transaction: &Transaction| is_call(generator, &transaction.arguments[0]);
         assert_eq!(share("function permit(bytes signature)", is_call), 0);
     }
 
     #[test]
-    fn lists_that_belong_together_are_equally_long() {
+    fn parallel_arrays_often_have_equal_lengths() {
         let equal = share("function pay(address[] to, uint256[] amounts, bool[] flags)", |_, transaction| {
             let mut lengths = transaction.arguments.iter().filter_map(|list| Some(list.as_array()?.len()));
             let first = lengths.next();

@@ -28,7 +28,7 @@ pub enum FunctionKind {
     Receive,
     /// `fallback`: its one hidden argument of type `bytes` is the calldata itself.
     Fallback,
-    /// What a stand-in answers from now on to calls of a function: its selector, then what it returns.
+    /// Sets the return value of a stub's function: the selector, then the return data.
     Answer,
 }
 
@@ -39,7 +39,7 @@ pub enum Mutability {
     Pure,
     /// Reads only.
     View,
-    /// Writes, and refuses ether.
+    /// Writes, and rejects ether.
     NonPayable,
     /// Writes, and takes ether.
     Payable,
@@ -67,7 +67,7 @@ pub struct Function {
 }
 
 impl Function {
-    /// Whether a call may change state, so that it can stand before the last call of a sequence.
+    /// Whether a call may change state, and so may precede the last call of a sequence.
     #[must_use]
     pub fn can_change_state(&self) -> bool {
         !matches!(self.mutability, Mutability::Pure | Mutability::View)
@@ -96,8 +96,8 @@ pub struct Interface {
 impl Interface {
     /// The interface that an ABI describes.
     ///
-    /// `enums` tells how many members an enum has (1 to 256), by its internal type such as `enum Vault.State`: the AST
-    /// knows, the ABI does not. Where it answers `None` the enum is a plain `uint8`.
+    /// `enums` returns how many members an enum has (1 to 256), by its internal type such as `enum Vault.State`: the
+    /// AST knows, the ABI does not. Where it answers `None` the enum is a plain `uint8`.
     pub fn new(abi: &JsonAbi, enums: &dyn Fn(&str) -> Option<u16>) -> Self {
         let parameters = |params: &[Param]| -> Option<Vec<Parameter>> {
             params.iter().map(|p| Some(Parameter { name: p.name.clone(), ty: Type::of(p, enums)? })).collect()
@@ -155,8 +155,7 @@ impl Interface {
         Self { functions, constructor, skipped, state_changing, selectors }
     }
 
-    /// The interface of a stand-in: for each function of an ABI that returns something, a function that takes what it is to
-    /// answer from then on.
+    /// The interface of a stub: a setter for the return values of each function in the ABI that has any.
     pub fn of_answers(abi: &JsonAbi, enums: &dyn Fn(&str) -> Option<u16>) -> Self {
         let asked = Self::new(abi, enums);
         let answers = asked.functions.into_iter().filter(|function| !function.outputs.is_empty()).map(|function| {
@@ -173,14 +172,13 @@ impl Interface {
         Self::of_functions(answers.collect(), plain_constructor(), Vec::new())
     }
 
-    /// The same interface with the constructor of another one, or with one that takes nothing.
+    /// The same interface with the constructor of `other`, or with one without parameters.
     #[must_use]
     pub fn with_constructor_of(self, other: Option<Self>) -> Self {
         Self { constructor: other.map_or_else(plain_constructor, |other| other.constructor), ..self }
     }
 
-    /// The same interface with the named functions of another one that it does not have itself, as a contract has them that passes on
-    /// whatever it does not know.
+    /// Adds the named functions of `other` that are missing here, as for a proxy that forwards unknown selectors.
     #[must_use]
     pub fn with_functions_of(self, other: &Self) -> Self {
         let is_new = |function: &&Function| {
@@ -192,8 +190,8 @@ impl Interface {
         Self::of_functions(functions, self.constructor, self.skipped)
     }
 
-    /// The same interface, in which addresses have the contract types that the source uses them as: `parameter` tells that of a
-    /// function's parameter by index, `member` that of a struct's member by name.
+    /// Gives addresses the contract types that the source casts them to. `parameter` returns the type of a function's
+    /// parameter by index, `member` that of a struct member by name.
     #[must_use]
     pub fn with_contract_types(
         mut self,
@@ -222,8 +220,8 @@ impl Interface {
         self
     }
 
-    /// The same interface, in which some addresses are those of contracts of the type that `told` gives, by the name of the
-    /// parameter or of the member of a struct, and the type that the address has.
+    /// Gives addresses the contract type that the callback returns. It receives the name of the parameter or struct
+    /// member, and its current type.
     #[must_use]
     pub fn with_types_of_parameters(mut self, told: &dyn Fn(&str, &Type) -> Option<String>) -> Self {
         for function in self.functions.iter_mut().chain([&mut self.constructor]) {
@@ -236,7 +234,7 @@ impl Interface {
         self
     }
 
-    /// An interface of which only signatures are known, as written in [`Function::signature`]. None if one is none.
+    /// An interface from signatures alone, written as in [`Function::signature`]. `None` if one does not parse.
     pub fn of_signatures<'a>(constructor: &str, functions: impl IntoIterator<Item = &'a &'a str>) -> Option<Self> {
         let functions: Vec<&str> = functions.into_iter().copied().collect();
         if functions.iter().any(|signature| signature.contains(") returns (")) {
@@ -302,13 +300,13 @@ impl Interface {
             && same(&self.constructor, &other.constructor)
     }
 
-    /// Whether it tells how many tokens an account has: `balanceOf(address)`, as in ERC-20 and ERC-721.
+    /// Whether it has `balanceOf(address)`, as ERC-20 and ERC-721 do.
     #[must_use]
     pub fn is_token(&self) -> bool {
         self.functions.iter().any(|function| function.signature == "balanceOf(address)" && function.outputs.len() == 1)
     }
 
-    /// The functions that may change state: those that can stand before the last call of a sequence.
+    /// The functions that may change state, and so may precede the last call of a sequence.
     #[must_use]
     pub fn state_changing(&self) -> &[FunctionId] {
         &self.state_changing

@@ -1,5 +1,5 @@
 //! The JSON form of deployments, transactions and sequences, as corpus entries and FINDING.json hold it. The text
-//! arguments are what is read back; `calldata` is there for people and for tools that cannot encode, and is read only
+//! arguments are what is read back; `calldata` is there for readers and for tools that cannot encode, and is read only
 //! where `args` is absent.
 
 use alloy_primitives::{Address, U256, hex};
@@ -56,7 +56,7 @@ impl Transaction {
 }
 
 impl Reaction {
-    /// The JSON form: whose account it is, what it does, its call if it makes one of its own, and its answer if that is chosen.
+    /// The JSON form: the account, its action, and its call and return value if it has them.
     fn to_json(&self, calls: &CallTable) -> Json {
         let deed = match &self.deed {
             Deed::Refuse => "refuse",
@@ -145,7 +145,7 @@ impl SetupStep {
         }
     }
 
-    /// The step that a JSON form describes; `None` if it is a transaction behind the setup.
+    /// Parses a setup step; `None` for a transaction after the setup.
     fn from_json(json: &Json, calls: &CallTable) -> Result<Option<Self>, InputError> {
         let is_call = !string(json, "function")?.starts_with("constructor(");
         Ok(match (is_call, json.get(SETUP)) {
@@ -187,8 +187,8 @@ impl Sequence {
     }
 }
 
-/// The instance that a call names; the main one where it names none. Where there is only one, that is it: its contract may have
-/// been renamed.
+/// The instance that a call names, by default the main one. With a single instance the name is ignored, since the
+/// contract may have been renamed.
 fn target(json: &Json, calls: &CallTable) -> Result<InstanceId, InputError> {
     if calls.instances().len() == 1 || object(json)?.get("contract").is_none() {
         return object(json).map(|_| InstanceId::MAIN);
@@ -256,7 +256,7 @@ fn count(json: &Json, field: &str) -> Result<u64, InputError> {
     }
 }
 
-/// The words of the block; none where the fields are absent.
+/// The optional block fields.
 fn block(json: &Json) -> Result<BlockWords, InputError> {
     Ok(BlockWords {
         prevrandao: optional(json, "prevrandao", any_word)?,
@@ -265,7 +265,7 @@ fn block(json: &Json) -> Result<BlockWords, InputError> {
     })
 }
 
-/// What is read from a field; none where it is absent.
+/// Reads a field if it is present.
 fn optional<T>(
     json: &Json,
     field: &str,
@@ -285,7 +285,7 @@ fn any_word(json: &Json, field: &str) -> Result<U256, InputError> {
     word(json, field, "a word")
 }
 
-/// A number, as a string or as JSON has numbers.
+/// A number, given as a string or a JSON number.
 fn word(json: &Json, field: &str, what: &str) -> Result<U256, InputError> {
     let text = match object(json)?.get(field) {
         Some(Json::Number(number)) => number.to_string(),
@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn calldata_serves_where_there_are_no_arguments() {
+    fn calldata_is_decoded_if_args_are_missing() {
         let (vault, mut json) = (vault(), entry());
         let sequence = Sequence::from_json(&json, &vault);
         for call in json.as_array_mut().expect("an array") {

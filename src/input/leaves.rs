@@ -1,4 +1,4 @@
-//! What is inside of a value at any depth: addresses, and texts.
+//! Access to the addresses, strings and bytes nested in a value.
 
 use super::value::Value;
 use alloy_primitives::Address;

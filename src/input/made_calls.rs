@@ -1,4 +1,4 @@
-//! [`MadeCalls`] are calls that led to new states, one of each function: words that such a call succeeds with.
+//! [`MadeCalls`] keeps one call per function that reached a new state, as a source of arguments that succeed.
 
 use super::calls::{CallId, CallTable};
 use super::transaction::Transaction;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 pub struct MadeCalls(BTreeMap<CallId, Transaction>);
 
 impl MadeCalls {
-    /// Notes a call that led to a new state. What a run created may not be there elsewhere.
+    /// Records a call that reached a new state. Skips instances that a run created, which other states may lack.
     pub fn note(&mut self, transaction: &Transaction, calls: &CallTable) {
         let call = transaction.call;
         let is_kept = transaction.reaction.is_none() && calls.can_change_state(call) && !calls.is_created(call.target);
@@ -35,7 +35,7 @@ mod tests {
     use alloy_primitives::{Address, U256};
 
     #[test]
-    fn the_latest_call_of_a_function_is_kept_if_it_can_change_state_and_nobody_reacts() {
+    fn keeps_the_latest_state_changing_call_without_a_callback() {
         let calls = CallTable::sample(&["function give(uint256 amount)", "function look(uint256 at) view"]);
         let sender = Address::repeat_byte(7);
         let call =

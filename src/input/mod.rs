@@ -1,6 +1,6 @@
-//! `input` is everything that the fuzzer can choose: typed ABI values, the transactions that carry them, and sequences of
-//! transactions. It generates them, mutates them by exactly one parameter, reads and writes them as 256-bit words, encodes them
-//! as calldata, and prints them as JSON, for people and as Solidity.
+//! `input` is everything that the fuzzer can choose: typed ABI values, the transactions that carry them, and sequences
+//! of transactions. It generates them, mutates them by exactly one parameter, reads and writes them as 256-bit words,
+//! encodes them as calldata, and prints them as JSON, for display and as Solidity.
 //!
 //! It does not execute anything, does not know what an execution covered, and does not decide which input is tried
 //! next or kept. It holds no clock and no random state: every choice is drawn from the generator that the caller hands

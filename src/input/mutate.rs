@@ -1,5 +1,6 @@
-//! Mutation of one value: exactly one leaf or one length changes, by the operators of sFuzz (table 1) or by drawing it anew,
-//! and the value keeps its type. The choice among the parameters of a transaction is [`super::Generator`]'s.
+//! Mutation of one value: exactly one leaf or one length changes, by the operators of sFuzz (table 1) or by
+//! regenerating it, and the value keeps its type. The choice among the parameters of a transaction is
+//! [`super::Generator`]'s.
 
 use alloy_primitives::U256;
 use rand::seq::IndexedRandom;
@@ -10,11 +11,11 @@ use super::types::Type;
 use super::value::{self, MAX_BYTES, Value, ValueSource, max_elements};
 use super::words::{Position, Shape, ValuePart, from_width, set_word, shape, to_width, word};
 
-/// Changes a value at exactly one place, and returns which. `None`, with nothing changed, only if the type has a single value
-/// or the value is not of the type.
+/// Mutates a value at exactly one position, and returns it. `None`, with nothing changed, only if the type has a single
+/// value or the value is not of the type.
 ///
-/// Where the answer's part is [`ValuePart::Word`], [`ValuePart::Length`] or [`ValuePart::Chunk`], this one word is all that changed,
-/// except that an array that grew has new elements, too.
+/// If the returned part is [`ValuePart::Word`], [`ValuePart::Length`] or [`ValuePart::Chunk`], only that word changed,
+/// apart from the new elements of an array that grew.
 pub fn mutate<R: Rng + ?Sized>(
     value: &mut Value,
     ty: &Type,
@@ -93,7 +94,7 @@ fn change_word<R: Rng + ?Sized>(old: U256, ty: &Type, shape: Shape, rng: &mut R,
         }
         Type::Enum { members, .. } => {
             let drawn = (0..4).map(|_| U256::from(value::member(rng, *members))).find(|new| *new != x);
-            // An enum of one member has nowhere else to go but out of its range.
+            // An enum with one member can only change to an invalid value.
             drawn.unwrap_or_else(|| (x + U256::ONE) % U256::from((*members).max(2)))
         }
         Type::Int(bits) => number::step(rng, x, *bits, dictionary, |rng| number::signed_number(rng, *bits, dictionary)),
@@ -279,7 +280,7 @@ fn change_string<R: Rng + ?Sized>(string: &mut String, rng: &mut R, source: &Val
     ValuePart::Length
 }
 
-/// One edit of a text, by characters, possibly without effect.
+/// One edit of a string, by characters, possibly without effect.
 fn edit_string<R: Rng + ?Sized>(string: &mut String, rng: &mut R, source: &ValueSource<'_>) {
     let operator = if string.is_empty() { rng.random_range(0..3u32) } else { rng.random_range(0..10u32) };
     match operator {
@@ -312,7 +313,7 @@ fn edit_string<R: Rng + ?Sized>(string: &mut String, rng: &mut R, source: &Value
     }
 }
 
-/// Where a random character of a text starts.
+/// A random character boundary.
 fn boundary<R: Rng + ?Sized>(string: &str, rng: &mut R) -> usize {
     string.floor_char_boundary(rng.random_range(0..string.len().max(1) as u32) as usize)
 }
@@ -340,7 +341,7 @@ mod tests {
     use crate::input::dictionary::Dictionary;
 
     #[test]
-    fn what_changed_is_told() {
+    fn difference_returns_the_changed_part() {
         let cases: [(&[u8], &[u8], ValuePart); 5] = [
             (&[1], &[1, 2], ValuePart::Length),
             (&[1, 2], &[2], ValuePart::Content),

@@ -1,4 +1,4 @@
-//! Numbers next to a number: comparisons are off by one more often than by anything else.
+//! Neighbours of a number, for comparisons that are off by one.
 
 use alloy_primitives::U256;
 use rand::{Rng, RngExt};

@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn widths_are_kept_and_steps_always_move() {
+    fn steps_change_the_value_within_its_width() {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let dictionary = Dictionary::from_words([U256::from(41)]);
         for bits in [1, 8, 24, 64, 96, 128, 160, 192, 248, 256] {
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_contracts_compare_with_is_common() {
+    fn interesting_values_are_drawn_often() {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let dictionary = Dictionary::from_words([U256::from(123_456_789)]);
         let ether = U256::from(1_000_000_000_000_000_000u128);

@@ -1,5 +1,5 @@
-//! The text of values, amounts and calls for people, and as Solidity expressions. It is not read back (that is `text`). Whole
-//! test files are written elsewhere.
+//! Formats values, amounts and calls for display and as Solidity expressions. The format that is parsed again is in
+//! `text`. Whole test files are written elsewhere.
 
 use super::raw_string;
 use crate::evm::signatures::{PLACEHOLDER_S, Signer, is_mirrored};
@@ -19,15 +19,15 @@ use super::value::Value;
 /// The name of an address, if it has one: `alice`, or in Solidity any expression of type `address`.
 pub type Names<'a> = &'a dyn Fn(Address) -> Option<String>;
 
-/// A value as a person reads it: decimal numbers, addresses by name, quoted strings, structs with their field names. Nothing is
-/// shortened.
+/// A value for display: decimal numbers, named addresses, quoted strings, structs with field names. Nothing is
+/// abbreviated.
 #[must_use]
 pub fn display(value: &Value, ty: &Type, names: Names<'_>) -> String {
     let word = |whole| if whole == U256::MAX.to_string() { "type(uint256).max".to_owned() } else { whole };
     displayed(value, ty, Form { names, word: &word, is_brief: false, calls: None })
 }
 
-/// The same with what is long in its [short form](short), and without the fields of a large struct that are zero.
+/// A value for display, with long words [abbreviated](short) and the zero fields of a large struct omitted.
 #[must_use]
 pub fn brief(value: &Value, ty: &Type, names: Names<'_>) -> String {
     displayed(value, ty, Form::brief(names))
@@ -42,7 +42,7 @@ struct Form<'a> {
     names: Names<'a>,
     word: &'a dyn Fn(String) -> String,
     is_brief: bool,
-    /// The functions that bytes may be a call of.
+    /// The functions by which `bytes` are decoded as calls.
     calls: Option<&'a CallTable>,
 }
 
@@ -115,7 +115,7 @@ fn displayed(value: &Value, ty: &Type, form: Form<'_>) -> String {
     }
 }
 
-/// A call as a person reads it: `deposit(1)`, `buy{value: 1 ether}(alice)`, with what is long in its [short form](short).
+/// A call for display, with long words [abbreviated](short): `deposit(1)`, `buy{value: 1 ether}(alice)`.
 #[must_use]
 pub fn display_call(transaction: &Transaction, calls: &CallTable, names: Names<'_>) -> String {
     let function = calls.function(transaction.call);
@@ -155,7 +155,7 @@ pub fn amount(wei: U256) -> String {
     }
 }
 
-/// A text on one line, its words apart by one space.
+/// Collapses each run of whitespace into one space.
 #[must_use]
 pub fn on_one_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -266,8 +266,8 @@ pub fn solidity_string(string: &str) -> String {
             '\r' => literal.push_str("\\r"),
             '\t' => literal.push_str("\\t"),
             ' '..='~' => literal.push(c),
-            // What ends a line, or turns the direction of text: solc refuses these as they are, some even escaped by
-            // an editor. Below U+0080 and in the first plane `\u` names every one of them.
+            // solc rejects raw line terminators and bidirectional controls. All are in the Basic Multilingual Plane, so
+            // `\u` can escape them.
             '\0'..='\u{a0}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}' => {
                 let _ = write!(literal, "\\u{:04x}", u32::from(c));
             }
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn values_for_people() {
+    fn values_for_display() {
         let alice = ALICE.to_string();
         let cases = [
             (Type::Uint(256), U256::MAX.to_string(), "type(uint256).max".to_owned()),

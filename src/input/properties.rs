@@ -1,5 +1,5 @@
-//! What holds for every type and value, checked on random ones: encoding agrees with alloy, calldata and JSON read
-//! back, a mutation changes one place, a word that was set is read.
+//! Property tests on random types and values: encoding agrees with alloy, calldata and JSON round-trip, a mutation
+//! changes one position, and a word reads back as it was set.
 
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, U256};
@@ -58,7 +58,7 @@ fn world() -> (Dictionary, [Address; 3]) {
     (dictionary, [0x11, 0x22, 0x33].map(Address::repeat_byte))
 }
 
-/// An interface of one function with these parameters, made by hand so that enums and names need no ABI.
+/// An interface of one function with these parameters, built directly so that enums and names need no ABI.
 fn interface(inputs: Vec<Parameter>) -> CallTable {
     let mut interface = Interface::sample(&["constructor()", "function f()"]);
     let types: Vec<_> = inputs.iter().map(|p| p.ty.to_string()).collect();
@@ -74,13 +74,13 @@ fn draw<R: Rng + RngExt>(types: &[Parameter], rng: &mut R) -> Vec<Value> {
     super::value::arguments(types, rng, &ValueSource::sample(&dictionary, &accounts))
 }
 
-/// The value with the place that a mutation names put back as it was before.
+/// Restores the position that a mutation reported.
 fn undone(mut after: Value, before: &Value, ty: &Type, at: &Position) -> Value {
     let mut before = before.clone();
     let (there, _) = locate(&mut before, ty, &at.path).expect("the path exists before");
     let (here, inner) = locate(&mut after, ty, &at.path).expect("the path exists after");
     match at.part {
-        // A length: the common elements are the same, which a cut shows.
+        // Restore only the length, so that a change in the common elements still shows.
         ValuePart::Length => match (&mut *here, &*there) {
             (Value::Array(new), Value::Array(old)) if new.len() > old.len() => new.truncate(old.len()),
             (Value::Array(new), Value::Array(old)) => new.extend_from_slice(&old[new.len()..]),
@@ -95,7 +95,7 @@ fn undone(mut after: Value, before: &Value, ty: &Type, at: &Position) -> Value {
             let old = word(there, &part).expect("a word");
             let new = word(here, &part).expect("a word");
             assert_ne!(old, new);
-            // Between two valid texts one chunk may not be set on its own bytes; replace it whole there.
+            // Setting one chunk of a string may give invalid UTF-8. Restore the whole value then.
             if !set_word(here, inner, &part, old) {
                 assert!(matches!(inner, Type::String | Type::Enum { .. }));
                 here.clone_from(there);
@@ -207,7 +207,7 @@ proptest! {
                     prop_assert_eq!(word(&changed, &at), Some(new));
                     prop_assert!(ty.accepts(&changed), "{changed:?}");
                     let same = words(&changed, &ty).into_iter().filter(|other| words(&value, &ty).contains(other));
-                    // A length brings or takes the words behind it; everything else is one word.
+                    // A new length adds or removes words; any other change affects one word.
                     if at.part != ValuePart::Length {
                         let expected = words(&value, &ty).len() - usize::from(new != old);
                         prop_assert_eq!(same.count(), expected);
@@ -221,14 +221,14 @@ proptest! {
     }
 
     #[test]
-    fn on_the_same_interface_a_sequence_stays_as_it_is(types in prop::collection::vec(any_type(), 0..4), seed: u64) {
+    fn adapting_to_the_same_interface_changes_nothing(types in prop::collection::vec(any_type(), 0..4), seed: u64) {
         let interface = interface(parameters(types));
         let sequence = any_sequence(&interface, seed);
         prop_assert_eq!(Adaptation::between(&interface, &interface).sequence(&sequence), sequence);
     }
 
     #[test]
-    fn what_is_adapted_fits_and_keeps_its_order(
+    fn adapted_calls_are_well_typed_and_in_order(
         before in prop::collection::vec(any_type(), 0..4),
         after in prop::collection::vec(any_type(), 0..4),
         names in prop::collection::vec(0..5_u32, 4),
@@ -254,7 +254,7 @@ proptest! {
     }
 }
 
-/// Words of a block, each there or not.
+/// Random block fields, each set or unset.
 fn any_block<R: Rng + RngExt>(rng: &mut R) -> BlockWords {
     BlockWords {
         prevrandao: rng.random::<bool>().then(|| U256::from_limbs(rng.random())),

@@ -1,15 +1,15 @@
-//! A [`PropertyKind`] is what a function states about a world, which is called to see whether it holds. People write such functions for
-//! Foundry, Echidna and Medusa; how each of these tools reads them is known here, and nothing is run.
+//! A [`PropertyKind`] classifies a test or property function by the conventions of Foundry, Echidna and Medusa. This
+//! module runs nothing.
 
 use super::{
     interface::{Function, Mutability},
     types::Type,
 };
 
-/// What a property states, and when.
+/// What a property asserts, and in which states.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PropertyKind {
-    /// It succeeds in every state that calls lead to: `invariant_*` and `statefulFuzz*` of a test contract.
+    /// It succeeds in every reachable state: `invariant_*` and `statefulFuzz*` of a test contract.
     Invariant,
     /// It succeeds after a whole run of an invariant: `afterInvariant()`.
     AfterInvariant,
@@ -22,13 +22,13 @@ pub enum PropertyKind {
     FailingFuzzTest,
     /// It fails right after `setUp()`: `testFail*` without parameters.
     FailingUnitTest,
-    /// It returns true in every state that calls lead to: `echidna_*`, and `property_*` where it returns a boolean.
+    /// It returns true in every reachable state: `echidna_*`, and `property_*` that returns a boolean.
     IsTrue,
-    /// It reverts in every state that calls lead to: `echidna_revert_*`.
+    /// It reverts in every reachable state: `echidna_revert_*`.
     Reverts,
-    /// It succeeds in every state that calls lead to, whoever calls it: `property_*` where it returns nothing.
+    /// It succeeds in every reachable state, for any caller: `property_*` that returns nothing.
     Succeeds,
-    /// It returns a number, the larger the worse: `optimize_*`.
+    /// It returns a number for the fuzzer to maximise: `optimize_*`.
     Maximised,
 }
 
@@ -38,7 +38,7 @@ const PROVED: [&str; 2] = ["check_", "prove_"];
 const FAILING: [&str; 2] = ["testFail", "proveFail"];
 
 impl PropertyKind {
-    /// What a function of a test contract of Foundry states; none if it is no property.
+    /// The kind of a function in a Foundry test contract; `None` if it is not a property.
     #[must_use]
     pub fn of_test(function: &Function) -> Option<Self> {
         let Function { name, inputs, .. } = function;
@@ -60,7 +60,8 @@ impl PropertyKind {
         Self::of_contract(function, &[])
     }
 
-    /// What a function of any contract states, where the names of properties may begin in these ways, too; none if it is no property.
+    /// The kind of a function in any contract; `None` if it is not a property. `prefixes` adds to the standard name
+    /// prefixes.
     #[must_use]
     pub fn of_contract(function: &Function, prefixes: &[String]) -> Option<Self> {
         let Function { name, inputs, outputs, .. } = function;
@@ -84,20 +85,20 @@ impl PropertyKind {
         (is_optimised && returns(&Type::Int(256))).then_some(Self::Maximised)
     }
 
-    /// Whether a function of this name is meant to be a property of a contract.
+    /// Whether a name has a property prefix of Echidna or Medusa.
     #[must_use]
     pub fn is_name_of_property(name: &str) -> bool {
         ["echidna_", "property_", "optimize_"].iter().any(|prefix| name.starts_with(prefix))
     }
 
-    /// Whether a function of this name makes a contract a test contract of Foundry, which calls such functions by itself.
+    /// Whether a function of this name makes its contract a Foundry test contract.
     #[must_use]
     pub fn is_name_of_test(name: &str) -> bool {
         let prefixes = ["test", "invariant", "statefulFuzz"].iter().chain(&PROVED).chain(&FAILING);
         prefixes.into_iter().any(|prefix| name.starts_with(prefix))
     }
 
-    /// Why a function that is named like a property is none, for people; none if it is one, or is not named like one.
+    /// Why a function that is named like a property is invalid; `None` if it is valid or not so named.
     #[must_use]
     pub fn mistake(function: &Function) -> Option<&'static str> {
         let Function { name, inputs, mutability, .. } = function;
@@ -117,25 +118,26 @@ impl PropertyKind {
         (named(&["invariant_"]) && !inputs.is_empty()).then_some("it must not take arguments")
     }
 
-    /// Whether it is about every state that calls lead to, and not only about the one right after the setup.
+    /// Whether it must hold in every reachable state, and not only right after the setup.
     #[must_use]
     pub fn holds_in_all_states(self) -> bool {
         !matches!(self, Self::FuzzTest | Self::UnitTest | Self::FailingFuzzTest | Self::FailingUnitTest)
     }
 
-    /// Whether it states only that its function does not revert, whatever that returns, as forge has it.
+    /// Whether it passes whenever it does not revert, whatever it returns, as in forge.
     #[must_use]
     pub fn holds_without_revert(self) -> bool {
         matches!(self, Self::Invariant | Self::UnitTest | Self::FuzzTest)
     }
 
-    /// Whether calls of it are drawn like any others. Those without arguments end the same until something else changes the state.
+    /// Whether it is fuzzed like other calls. A property without arguments gives the same result until the state
+    /// changes.
     #[must_use]
     pub fn is_drawn(self) -> bool {
         matches!(self, Self::FuzzTest | Self::FailingFuzzTest)
     }
 
-    /// Whether it states that its function fails.
+    /// Whether the function is expected to fail.
     #[must_use]
     pub fn is_of_failure(self) -> bool {
         matches!(self, Self::FailingFuzzTest | Self::FailingUnitTest | Self::Reverts)

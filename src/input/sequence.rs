@@ -7,7 +7,7 @@ use super::{setup::Setup, transaction};
 /// A setup and the transactions after it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sequence {
-    /// How the world came to be.
+    /// The steps that create the world.
     pub setup: Setup,
     /// The calls after it, in order.
     pub transactions: Vec<transaction::Transaction>,

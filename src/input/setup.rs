@@ -86,7 +86,7 @@ impl Setup {
         })
     }
 
-    /// Every deployment, in order, to be changed in all but its instance.
+    /// Every deployment, in order. The caller must not change its instance.
     pub fn deployments_mut(&mut self) -> impl Iterator<Item = &mut Deployment> {
         Arc::make_mut(&mut self.steps).iter_mut().filter_map(|step| match step {
             SetupStep::Deploy(deployment) => Some(deployment),
@@ -94,7 +94,7 @@ impl Setup {
         })
     }
 
-    /// The call at a step, to be changed in all but what it calls; none for a deployment.
+    /// The call at a step; `None` for a deployment. The caller must not change its target or function.
     pub fn call_mut(&mut self, at: usize) -> Option<&mut Transaction> {
         match Arc::make_mut(&mut self.steps).get_mut(at)? {
             SetupStep::Call(transaction) => Some(transaction),
@@ -102,7 +102,7 @@ impl Setup {
         }
     }
 
-    /// The call at a step; none for a deployment.
+    /// The call at a step; `None` for a deployment.
     #[must_use]
     pub fn call(&self, at: usize) -> Option<&Transaction> {
         match self.steps.get(at)? {
@@ -130,7 +130,7 @@ impl Setup {
         self.steps.iter().map(as_call).collect()
     }
 
-    /// The setup that these calls describe, in the form of [`as_calls`](Self::as_calls): the same steps with other words.
+    /// The same steps with the inputs of these calls: the inverse of [`as_calls`](Self::as_calls).
     #[must_use]
     pub fn with_words_of(&self, calls: &[Transaction]) -> Self {
         let with_words = |(step, call): (&SetupStep, &Transaction)| match step {
@@ -161,7 +161,7 @@ impl Setup {
         &self.steps
     }
 
-    /// The deployment of the main instance; none if a contract of the world creates it.
+    /// The deployment of the main instance; `None` if a contract of the world creates it.
     #[must_use]
     pub fn main(&self) -> Option<&Deployment> {
         match &self.steps[self.main?] {
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn the_words_of_every_step_can_be_set_as_those_of_a_call() {
+    fn steps_can_be_edited_as_calls() {
         let setup = Setup::new(vec![deploy(1), deploy(0)]).expect("one main instance");
         let mut calls = setup.as_calls();
         assert_eq!(setup.with_words_of(&calls), setup);

@@ -1,6 +1,6 @@
-//! The text of values in corpus files, which is read back: decimal integers, `0x` bytes and addresses, `true`, a string as
-//! itself, arrays as `[1, 2]`, structs as `(1, "a")`, strings inside those quoted as in JSON. Text for people, and Solidity, is
-//! in `print`.
+//! The text of values in corpus files, which is read back: decimal integers, `0x` bytes and addresses, `true`, a string
+//! as itself, arrays as `[1, 2]`, structs as `(1, "a")`, strings inside those quoted as in JSON. Text for display, and
+//! Solidity, is in `print`.
 
 use alloy_primitives::{Address, B256, Function, I256, U256, hex};
 
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_told() {
+    fn errors_name_the_expected_type() {
         let cases = [
             (Type::Uint(8), "256", "expected `uint8`, found `256`"),
             (Type::Uint(8), "", "expected `uint8`, found nothing"),

@@ -23,59 +23,59 @@ pub struct Transaction {
     pub sender: Address,
     /// The ether sent with it, in wei.
     pub value: U256,
-    /// The change of the chain before it.
+    /// The change of the block environment before it.
     pub env: EnvStep,
-    /// The address that is called, of an instance that a run creates; the address of the instance where it is none.
+    /// The target address, for an instance that a run creates. `None` means the instance's own address.
     pub at: Option<Address>,
-    /// What somebody does who is called during it.
+    /// The attacker's callback during the transaction.
     pub reaction: Option<Box<Reaction>>,
 }
 
-/// What the account of a person does when a contract calls it during a transaction: that person is a contract then.
+/// An attacker callback: an actor's account gets code, which runs when a contract calls it during the transaction.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reaction {
-    /// Whose account it is.
+    /// The account that gets code.
     pub account: Address,
-    /// What it does.
+    /// Its action.
     pub deed: Deed,
-    /// The word that it answers with; if none, the selector that it is called with, as the hooks of tokens want it.
+    /// Its return value. `None` returns the selector that it is called with, as token hooks require.
     pub answer: Option<U256>,
 }
 
 impl Reaction {
-    /// An account that does this, and answers with the selector that it is called with.
+    /// A callback with this action, which returns the selector that it is called with.
     #[must_use]
     pub fn new(account: Address, deed: Deed) -> Self {
         Self { account, deed, answer: None }
     }
 }
 
-/// What an account does when it is called.
+/// The action of an attacker callback.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Deed {
-    /// It reverts, each time.
+    /// Reverts on every call.
     Refuse,
-    /// It uses up the gas that it is called with, each time.
+    /// Consumes all gas of every call.
     BurnGas,
-    /// It returns as many bytes as the gas that it is called with can pay for, each time: a returndata bomb.
+    /// A returndata bomb: returns as many bytes as the gas of each call pays for.
     Bomb,
-    /// It accepts, each time.
+    /// Accepts every call.
     Answer,
-    /// It calls the contract in the way in which the transaction does, the first time.
+    /// Re-enters with the transaction's own call, the first time that it is called.
     Repeat,
-    /// It makes this call, the first time. Who sends it is the account, and no time passes before it. If that call has a
+    /// Makes this call from the account, without delay, the first time that it is called. If that call has a
     /// [callback](Transaction::call_back) of its own, the account makes that call next.
     Call(Box<Transaction>),
 }
 
-/// One word-sized thing that can be chosen in a transaction.
+/// A word-sized input of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Field {
-    /// A place in an argument.
+    /// A word in an argument.
     Argument {
-        /// Which argument.
+        /// The index of the argument.
         index: u16,
-        /// Where in it.
+        /// The position within it.
         position: Position,
     },
     /// The ether sent, in wei.
@@ -117,20 +117,20 @@ impl Transaction {
             .is_some_and(|data| Self::encoded_by(data, calls).is_some())
     }
 
-    /// A call with zeros for all that it passes, without ether, in the next block.
+    /// A call with zero arguments of each type, no ether and no delay.
     #[must_use]
     pub fn with_nothing(call: CallId, sender: Address, calls: &CallTable) -> Self {
         let arguments = calls.function(call).inputs.iter().map(|input| input.ty.zero()).collect();
         Self { call, arguments, sender, value: U256::ZERO, env: EnvStep::default(), at: None, reaction: None }
     }
 
-    /// Whether somebody who is called during it makes a call.
+    /// Whether its callback makes a reentrant call.
     #[must_use]
     pub fn calls_back(&self) -> bool {
         self.reaction.as_ref().is_some_and(|reaction| matches!(reaction.deed, Deed::Repeat | Deed::Call(_)))
     }
 
-    /// The call that somebody makes who is called during it, if it is another one.
+    /// The first call of its callback, unless the callback repeats the transaction.
     #[must_use]
     pub fn call_back(&self) -> Option<&Self> {
         match &self.reaction.as_ref()?.deed {
@@ -144,7 +144,7 @@ impl Transaction {
         std::iter::successors(self.call_back(), |call| call.call_back())
     }
 
-    /// The transaction whose callback makes these calls. Without any, the account only answers.
+    /// The transaction whose callback makes these calls. Without any, the callback only returns.
     pub(crate) fn with_callback_calls(&self, calls: impl DoubleEndedIterator<Item = Self>) -> Self {
         let Some(&Reaction { account, answer, .. }) = self.reaction.as_deref() else { return self.clone() };
         let reaction = calls.rfold(None, |reaction, call| {
@@ -208,8 +208,8 @@ impl Transaction {
         Ok(Self { call, arguments, sender, value, env, at: None, reaction: None })
     }
 
-    /// Every word that can be chosen: of the arguments, then the ether (where it is taken, or sent anyway), the sender, the time
-    /// that passes, and what of the block code looks at.
+    /// Every fuzzed word: the arguments, the value (if payable or nonzero), the sender, the delay, and the block fields
+    /// that the code reads.
     #[must_use]
     pub fn words(&self, calls: &CallTable) -> Vec<(Field, U256)> {
         let function = calls.function(self.call);
@@ -226,7 +226,7 @@ impl Transaction {
         all
     }
 
-    /// Whether its arguments, or those of a call that somebody makes during it, have the address of an account.
+    /// Whether an account occurs in its arguments, or in those of its callback's calls.
     pub fn names(&self, account: Address, calls: &CallTable) -> bool {
         let word: U256 = account.into_word().into();
         let mut arguments = self.arguments.iter().zip(&calls.function(self.call).inputs);
@@ -234,7 +234,7 @@ impl Transaction {
             || self.call_back().is_some_and(|call| call.names(account, calls))
     }
 
-    /// The word of a field, if there is such a field. Of a block that says nothing else it is what the first block says.
+    /// The word of a field, if the field exists. An unset block field reads as zero.
     #[must_use]
     pub fn word(&self, field: &Field) -> Option<U256> {
         match field {
@@ -249,7 +249,7 @@ impl Transaction {
         }
     }
 
-    /// Puts somebody else in the place of a person: as the sender, and wherever the arguments name them.
+    /// Replaces the account `of` with another, as the sender and in the arguments.
     pub fn put_in_place(&mut self, of: Address, person: Address, calls: &CallTable) {
         if self.sender == of {
             self.sender = person;
@@ -258,12 +258,12 @@ impl Transaction {
         self.replace_arguments(calls, |word| (word == of).then_some(person));
     }
 
-    /// Puts other words in the place of those of the arguments for which there is one. Returns whether any was replaced.
+    /// Replaces each argument word for which `other` returns a value. Returns whether any was replaced.
     pub fn replace_arguments(&mut self, calls: &CallTable, other: impl Fn(U256) -> Option<U256>) -> bool {
         self.replace_words(calls, |field, word| matches!(field, Field::Argument { .. }).then(|| other(word)).flatten())
     }
 
-    /// Puts other words in the place of those for which there is one. Returns whether any was replaced.
+    /// Replaces each word for which `other` returns a value. Returns whether any was replaced.
     pub fn replace_words(&mut self, calls: &CallTable, other: impl Fn(&Field, U256) -> Option<U256>) -> bool {
         let function = calls.function(self.call);
         let words = self.words(calls).into_iter();
@@ -271,9 +271,9 @@ impl Transaction {
         replaced.fold(false, |any, (field, other)| self.set_word(function, &field, other) | any)
     }
 
-    /// Sets the word of a field and nothing else, except that seconds and blocks pass together, and at least one for another word of
-    /// the block; `false`, with nothing changed, where it cannot hold the word.
-    /// Whether such a sender exists or can pay is [`super::Generator::set_word`]'s to know.
+    /// Sets one field. Seconds and blocks advance together, and a changed block field needs a new block. Returns
+    /// `false`, with nothing changed, if the field cannot hold the word. [`super::Generator::set_word`] also checks
+    /// that the sender exists and can pay.
     pub fn set_word(&mut self, function: &Function, field: &Field, word: U256) -> bool {
         match field {
             Field::Argument { index, position } => {
@@ -315,7 +315,7 @@ impl Transaction {
 }
 
 impl BlockReads {
-    /// The fields of a transaction that code looks at. Seconds and blocks pass for every transaction, whether it looks or not.
+    /// The block fields that the code reads. Seconds and blocks are not listed, since they are always fuzzed.
     pub(super) fn fields(self) -> impl Iterator<Item = Field> {
         let Self { prevrandao, base_fee, coinbase, .. } = self;
         let fields = [(Field::Prevrandao, prevrandao), (Field::BaseFee, base_fee), (Field::Coinbase, coinbase)];
@@ -324,7 +324,7 @@ impl BlockReads {
 }
 
 impl Field {
-    /// How the word of this field counts; `None` where the function has no such field.
+    /// The range of this field's word; `None` if the function has no such field.
     #[must_use]
     pub fn shape(&self, function: &Function) -> Option<Shape> {
         match self {
@@ -335,7 +335,7 @@ impl Field {
         }
     }
 
-    /// The type of the word in an argument; `None` for a length, for a part of a text, and for what is no argument of the function.
+    /// The type of an argument word; `None` for a length, a chunk of bytes or a string, and any other field.
     #[must_use]
     pub fn leaf<'a>(&self, function: &'a Function) -> Option<&'a Type> {
         let Self::Argument { index, position } = self else { return None };

@@ -1,6 +1,6 @@
-//! Type: the ABI type of a value, with what the ABI forgets: which `uint8` is an enum and how many members it has,
-//! the names of a struct and its fields, and which `address` is that of which contract. It does not know Solidity's other types (mappings, storage references):
-//! a function that takes one cannot be called from outside.
+//! ABI types, with details that signatures omit: an enum's member count, the names of a struct and its fields, and the
+//! contract type of an address. Mappings and storage references are not represented, since a transaction cannot pass
+//! them.
 
 use std::fmt;
 
@@ -10,8 +10,8 @@ use alloy_primitives::{Address, B256, Function, I256, U256};
 
 use super::number;
 
-/// Words in the static part of a parameter's type; chosen by hand. A function with a larger one is not called: one call would
-/// be half a megabyte.
+/// Words in the static part of a parameter's type. Heuristic. A function with a larger one is not called: one call
+/// would be half a megabyte.
 const MAX_WORDS: usize = 16_384;
 
 /// The type of a value that a transaction can carry.
@@ -25,7 +25,7 @@ pub enum Type {
     Contract {
         /// Its name, such as `IERC20`.
         name: String,
-        /// Whether it is declared so. Otherwise it is declared as an `address`, which the source uses as one.
+        /// Whether it is declared with this type. Otherwise it is an `address` that the source casts to it.
         is_declared: bool,
     },
     /// `uintN`, the width in bits.
@@ -60,7 +60,7 @@ pub enum Type {
     },
 }
 
-/// A named, typed place: a parameter of a function, a value that it returns, a field of a struct.
+/// A function parameter, return value or struct field.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parameter {
     /// The name in the source; empty if it has none.
@@ -73,7 +73,7 @@ impl Type {
     /// The type of an ABI parameter; `None` if no value of it can be sent (a mapping, a storage reference, a
     /// fixed-point number) or if it is absurdly large.
     ///
-    /// `enums` tells how many members an enum has, by its internal type without array suffixes (`enum Vault.State`).
+    /// `enums` returns how many members an enum has, by its internal type without array suffixes (`enum Vault.State`).
     pub fn of(param: &Param, enums: &dyn Fn(&str) -> Option<u16>) -> Option<Self> {
         let internal = param.internal_type.as_ref().map(ToString::to_string).unwrap_or_default();
         let base = internal.split('[').next().unwrap_or_default();
@@ -124,8 +124,8 @@ impl Type {
         })
     }
 
-    /// The same type with other types for addresses. `other` tells that of an address, or none if it stays: it gets the name of the
-    /// member where the address is in a struct, and the type that it has.
+    /// Replaces the types of addresses. `other` receives the name of the struct member, if any, and the current type.
+    /// It returns `None` to keep the type.
     #[must_use]
     pub(super) fn with_addresses(&self, other: &dyn Fn(Option<&str>, &Self) -> Option<Self>) -> Self {
         self.with_addresses_in(None, other)
@@ -147,8 +147,7 @@ impl Type {
         }
     }
 
-    /// The contract types of the addresses in a value of this type, each as often as it is needed to tell them apart: twice in
-    /// a list.
+    /// The contract types within this type, once for each distinct instance needed: twice for a dynamic array.
     #[must_use]
     pub fn contract_types(&self) -> Vec<&str> {
         match self {
@@ -160,7 +159,7 @@ impl Type {
         }
     }
 
-    /// Whether it is an address, of a contract or of anybody.
+    /// Whether it is `address` or a contract type.
     #[must_use]
     pub const fn is_address(&self) -> bool {
         matches!(self, Self::Address | Self::Contract { .. })
@@ -204,7 +203,8 @@ impl Type {
         }
     }
 
-    /// The words of the least value of this type and of everything in it: what one element more costs.
+    /// The size in words of a minimal value, with one element in each dynamic array: the cost of one more element of
+    /// this type.
     pub(super) fn element_words(&self) -> usize {
         match self {
             Self::Array(inner) => inner.element_words(),
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn abi_parameters_keep_what_the_abi_forgets() {
+    fn types_keep_enum_struct_and_contract_details() {
         let cases = [
             ("uint256", "uint256", "Uint(256)"),
             ("uint256", "Price", "Uint(256)"),
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_sent_is_no_type() {
+    fn oversized_and_storage_types_are_rejected() {
         for (ty, internal) in
             [("uint256[100000]", "uint256[100000]"), ("uint8[9999][9999]", ""), ("Lib.Set", "Lib.Set")]
         {

@@ -1,5 +1,5 @@
-//! A [`Value`] is a typed ABI value. This module draws fresh ones: numbers that contracts compare with, accounts that exist,
-//! short arrays, text that people write. It does not change values (that is `mutate`) and knows no calls.
+//! A [`Value`] is a typed ABI value. This module generates fresh ones: interesting numbers, existing accounts, short
+//! arrays and printable strings. It does not change values (that is `mutate`) and knows no calls.
 
 #[allow(deprecated)]
 pub use crate::compat::input::Source;
@@ -17,16 +17,16 @@ use super::types::{Parameter, Type};
 /// A typed ABI value. An enum is a `Uint(_, 8)`, a struct a `Tuple`.
 pub use alloy_dyn_abi::DynSolValue as Value;
 
-/// Elements that are generated into one array at most; chosen by hand.
+/// Elements that are generated into one array at most. Heuristic.
 pub const MAX_ELEMENTS: usize = 256;
 
-/// Bytes that are generated into one `bytes` or `string` at most; chosen by hand.
+/// Bytes that are generated into one `bytes` or `string` at most. Heuristic.
 pub const MAX_BYTES: usize = 4_096;
 
-/// Words that are generated into one array at most, over all levels; chosen by hand.
+/// Words that are generated into one array at most, over all levels. Heuristic.
 const MAX_ARRAY_WORDS: usize = 16_384;
 
-/// Lengths of byte strings that code takes apart: a selector, an address, a word, a signature, two words, a call.
+/// Lengths of commonly parsed byte strings: a selector, an address, a word, a signature, two words, a call.
 const BYTES_LENGTHS: [usize; 10] = [4, 20, 32, 33, 36, 64, 65, 68, 96, 100];
 
 /// Text of more than one byte a character: two, three and four bytes, a combining mark, right-to-left.
@@ -41,9 +41,9 @@ pub struct ValueSource<'a> {
     pub accounts: &'a [Address],
     /// The addresses of the contracts that fit each contract type.
     pub fitting: &'a Fitting,
-    /// Whether what is declared as a contract is always one that fits, where there is one.
+    /// Whether a declared contract type always gets a matching instance, if one exists.
     pub is_strict: bool,
-    /// Whether half of the numbers are any number of their type, all alike: for functions that bring what they take into a range.
+    /// Whether half of the unsigned numbers are uniformly random, which suits handlers that clamp their arguments.
     pub is_uniform: bool,
 }
 
@@ -110,13 +110,13 @@ pub(super) fn max_elements(inner: &Type) -> usize {
     (MAX_ARRAY_WORDS / inner.element_words().max(1)).clamp(1, MAX_ELEMENTS)
 }
 
-/// An address: mostly of an account, sometimes zero or one that the contract mentions, rarely anybody's.
+/// An address: mostly a known account, sometimes zero or a constant of the contract, rarely a random one.
 pub(super) fn address<R: Rng + ?Sized>(rng: &mut R, source: &ValueSource<'_>) -> Address {
     let known = match rng.random_range(0..100u32) {
         0..84 => source.accounts.choose(rng).copied(),
         84..89 => Some(Address::ZERO),
         89..94 => source.dictionary.choose_address(rng, source.is_strict),
-        // The precompiles: addresses that answer without having code.
+        // The precompiles, which return data without having code.
         94..96 => Some(Address::with_last_byte(rng.random_range(1..=10u8))),
         _ => None,
     };
@@ -146,7 +146,7 @@ pub(super) fn contract<R: Rng + ?Sized>(
     }
 }
 
-/// A member of an enum; rarely (2 %) a number that is none.
+/// A member of an enum; rarely (2 %) an out-of-range value.
 pub(super) fn member<R: Rng + ?Sized>(rng: &mut R, members: u16) -> u16 {
     if members < 256 && rng.random_range(0..50u32) == 0 {
         match rng.random_range(0..3u32) {
@@ -207,7 +207,7 @@ fn length<R: Rng + ?Sized>(rng: &mut R, depth: usize) -> usize {
     length.min(most)
 }
 
-/// A byte string: empty, a few bytes, of a length that code takes apart, or like calldata, made of words.
+/// A byte string: empty, short, of a commonly parsed length, or made of words like calldata.
 pub(super) fn bytes<R: Rng + ?Sized>(rng: &mut R, source: &ValueSource<'_>) -> Vec<u8> {
     let length = match rng.random_range(0..100u32) {
         0..15 => 0,

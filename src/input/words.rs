@@ -1,5 +1,5 @@
-//! Words: a view of a value as the 256-bit words that make it up, each with its position, so that a prediction or a shrinker
-//! can read one and set it without knowing types. Setting a word does exactly that, or refuses.
+//! A view of a value as 256-bit words with positions, so that input prediction and shrinking can read and set them
+//! without knowing types. A word is set exactly or not at all.
 
 #[allow(deprecated)]
 pub use crate::compat::input::Part;
@@ -97,8 +97,8 @@ pub fn set_word(value: &mut Value, ty: &Type, position: &Position, word: U256) -
     }
 }
 
-/// The shape of the word at a position; `None` where the type has no such position. It does not depend on a value: whether an
-/// array is that long, [`word`] tells.
+/// The shape of the word at a position; `None` if the type has no such position. Unlike [`word`], it does not check
+/// array bounds.
 #[must_use]
 pub fn shape(ty: &Type, position: &Position) -> Option<Shape> {
     let mut here = ty;
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn a_type_refuses_what_it_cannot_hold() {
+    fn set_word_rejects_out_of_range_values() {
         let minus_one = U256::MAX;
         let cases = [
             (Type::Uint(8), U256::from(255), true),

@@ -33,7 +33,7 @@ impl<'a> Action<'a> {
         }
     }
 
-    /// The transaction; none for a deployment.
+    /// The transaction; `None` for a deployment.
     pub fn transaction(self) -> Option<&'a Transaction> {
         match self {
             Self::Deploy(_) => None,
@@ -80,7 +80,7 @@ impl World {
     }
 }
 
-/// The moment after a step. Without a new block, the block's fields stay as they are.
+/// The block environment after a step. Without a new block, it is unchanged.
 fn later(now: Moment, env: EnvStep) -> Moment {
     let BlockWords { prevrandao, base_fee, coinbase } = env.block;
     Moment {

@@ -1,4 +1,4 @@
-//! The actors: everybody who sends transactions, each with a name, an address and a role.
+//! The actors: the accounts that send transactions, each with a name, an address and a role.
 
 use crate::evm::TEST_ADDRESS;
 use crate::evm::signatures::SIGNERS;
@@ -13,10 +13,10 @@ pub enum ActorRole {
     User,
 }
 
-/// Somebody who sends transactions.
+/// An account that sends transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Actor {
-    /// The name in stories and tests.
+    /// The name in counterexamples and tests.
     pub name: &'static str,
     /// The address: never zero, a precompile or a contract.
     pub address: Address,
@@ -32,8 +32,7 @@ pub const ACTORS: [Actor; 4] = [
     Actor { name: "carol", address: address!("0x00000000000000000000000000000000000ca401"), role: ActorRole::User },
 ];
 
-/// The contract of somebody who takes no part: it accepts every call, and does nothing. The code that a stranger tries to have run, and
-/// who is to be paid.
+/// An outside contract that accepts every call and does nothing. Attacks use it as a call target and as a recipient.
 pub const STRANGERS_CONTRACT: Address = address!("0x5712a49e72c0d8be41f6093bd52e7c18a0b3f9d4");
 
 /// Its code: `STOP`.
@@ -47,17 +46,17 @@ pub fn is_deployer(account: Address) -> bool {
         || ACTORS.iter().any(|actor| actor.role == ActorRole::Deployer && actor.address == account)
 }
 
-/// The accounts of people without a role.
+/// The unprivileged actors.
 pub fn users() -> impl DoubleEndedIterator<Item = Address> + Clone {
     ACTORS.iter().filter(|actor| actor.role == ActorRole::User).map(|actor| actor.address)
 }
 
-/// Whether this is the account of somebody who sends transactions.
+/// Whether an account is one of the actors.
 pub fn is_actor(account: Address) -> bool {
     ACTORS.iter().any(|actor| actor.address == account)
 }
 
-/// The balance of every named account at the start, in wei: a million ether, chosen by hand.
+/// The balance of every named account at the start, in wei: a million ether. Heuristic.
 pub const INITIAL_BALANCE: U256 = U256::from_limbs([0x1bce_cced_a100_0000, 0xd3c2, 0, 0]);
 
 #[cfg(test)]
@@ -65,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_zero_or_a_precompile_and_wealth_is_a_million_ether() {
+    fn actors_have_ordinary_addresses_and_a_million_ether() {
         for actor in ACTORS {
             assert!(U256::from_be_slice(actor.address.as_slice()) > U256::from(0x200), "{}", actor.name);
         }

@@ -1,5 +1,5 @@
-//! The attacker: the account of a person who is a contract, and reacts when it is called. Its code is compiled once and kept with its
-//! source, `attacker.sol`; a test compiles the source again.
+//! The attacker contract: code that is placed at an actor's address and runs a scripted callback. The bytecode is
+//! checked in beside its source, `attacker.sol`; a test recompiles it.
 
 use crate::{
     evm::{AccountCode, Scripted, Snapshot},
@@ -14,23 +14,23 @@ pub const SOURCE: &str = include_str!("attacker.sol");
 /// Its runtime code, as solc 0.8.30 makes it for Byzantium with 200 optimizer runs and without metadata.
 const CODE: &str = include_str!("attacker.hex");
 
-/// The code of an account that refuses every call: `revert(0, 0)`.
+/// Code that reverts on every call: `revert(0, 0)`.
 const REFUSE: [u8; 5] = hex!("60006000fd");
 
 /// The code of an account that uses up the gas of every call: `INVALID`.
 const BURN: [u8; 1] = hex!("fe");
 
-/// The code of an account that returns as many bytes as the gas of the call pays for, which its caller has no gas left to copy: it adds
-/// an eighth to their number, from 64 on, as long as there is more gas than such a memory costs, `bytes * bytes / 524288 + bytes / 8`.
+/// A returndata bomb, which leaves its caller no gas to copy the data. From 64 bytes, it grows the size by an eighth
+/// while the remaining gas exceeds the memory cost, `bytes * bytes / 524288 + bytes / 8`.
 const BOMB: [u8; 39] = hex!("60405b8060089004018080026208000090048160089004015a11600257600802600990046000f3");
 
 /// The slot that says whether the attacker's call succeeded.
 pub const SUCCESS_SLOT: U256 = U256::ZERO;
-/// What it holds before that call, and then once it succeeded.
+/// The values of that slot before the call, and after it succeeded.
 const READY: U256 = U256::ONE;
 pub(crate) const SUCCEEDED: U256 = U256::from_limbs([3, 0, 0, 0]);
 
-/// Its first slots where it makes no call.
+/// The first slots of a script without a call.
 const NO_CALL: [U256; 4] = [U256::ZERO; 4];
 
 static ATTACKER: LazyLock<AccountCode> = LazyLock::new(|| {
@@ -50,7 +50,7 @@ pub fn code() -> AccountCode {
     ATTACKER.clone()
 }
 
-/// The account of a reaction as a transaction finds it.
+/// The code and storage that make an account run a callback.
 pub fn script(reaction: &Reaction, transaction: &Transaction, calls: &CallTable) -> Scripted {
     let Reaction { account, deed, answer } = reaction;
     let made: Vec<&Transaction> = match deed {
@@ -79,7 +79,7 @@ fn coded(account: Address, code: &AccountCode) -> Scripted {
     Scripted { account, code: code.clone(), storage: Vec::new() }
 }
 
-/// An account that accepts every call, and answers with the selector that it is called with.
+/// An account that accepts every call, and returns the selector that it is called with.
 pub fn answering(account: Address) -> Scripted {
     scripted(account, NO_CALL, None, Vec::new())
 }
@@ -96,17 +96,17 @@ pub fn only_answers(scripted: &Scripted) -> bool {
     !lets_calls_fail(scripted) && scripted.storage.first().is_none_or(|(_, word)| *word != READY)
 }
 
-/// Whether an account makes calls of it fail: it refuses them, or leaves no gas.
+/// Whether an account makes calls to it fail, by reverting or by exhausting gas.
 pub fn lets_calls_fail(scripted: &Scripted) -> bool {
     [&REFUSING, &BURNING, &BOMBING].into_iter().any(|failing| **failing == scripted.code)
 }
 
-/// Whether the account of a person is an attacker whose call succeeded.
+/// Whether an account is an attacker contract whose reentrant call succeeded.
 pub fn has_succeeded(state: &Snapshot, account: Address) -> bool {
     tells_success(state.slot(account, SUCCESS_SLOT)) && state.has_code(account)
 }
 
-/// Whether the word that an attacker's account has at [`SUCCESS_SLOT`] says that its call succeeded.
+/// Whether this value of [`SUCCESS_SLOT`] means that the attacker's call succeeded.
 pub fn tells_success(word: U256) -> bool {
     word == SUCCEEDED
 }

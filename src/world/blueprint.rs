@@ -34,7 +34,7 @@ const PROXY_CREATION: [&[u8]; 2] = [
 pub enum Blueprint {
     /// A contract of the build.
     Contract(ContractId),
-    /// A stand-in for a contract of this type that the build does not have, or a built-in mock.
+    /// A stub for a contract of this type that the build does not have, or a built-in mock.
     StandIn(String),
     /// A proxy that delegates to an instance.
     Proxy {
@@ -42,10 +42,10 @@ pub enum Blueprint {
         implementation: InstanceId,
         /// The contract of that instance.
         contract: ContractId,
-        /// The contract of the build that delegates; none for a plain proxy (ERC-1967).
+        /// The contract of the build that delegates; `None` for a plain proxy (ERC-1967).
         by: Option<ContractId>,
     },
-    /// A contract of the build that runs the code of an instance in its own place.
+    /// A contract of the build that delegatecalls an instance.
     Delegator {
         /// The contract.
         contract: ContractId,
@@ -78,7 +78,7 @@ impl Blueprint {
         self.mock().map(Mock::contract)
     }
 
-    /// The contract that it is used as; none for a stand-in.
+    /// The contract that it is used as; `None` for a stub.
     pub fn contract(&self) -> Option<ContractId> {
         match self {
             Self::Contract(contract)
@@ -90,7 +90,7 @@ impl Blueprint {
         }
     }
 
-    /// The instance whose code it runs in its own place.
+    /// The instance that it delegates to.
     pub(super) fn implementation(&self) -> Option<InstanceId> {
         match self {
             Self::Proxy { implementation, .. } | Self::Delegator { implementation, .. } => Some(*implementation),
@@ -107,7 +107,7 @@ impl Blueprint {
         self.contract().into_iter().chain(by)
     }
 
-    /// The contract whose creation code deploys it; none if that is not of the build.
+    /// The contract whose creation code deploys it; `None` if that is not of the build.
     pub fn deployed(&self) -> Option<ContractId> {
         match self {
             Self::Contract(contract) | Self::Delegator { contract, .. } => Some(*contract),
@@ -116,7 +116,7 @@ impl Blueprint {
         }
     }
 
-    /// How such an instance comes to be.
+    /// How such an instance is created.
     pub(super) fn origin(&self) -> Origin {
         match self {
             Self::Contract(_) | Self::Delegator { .. } => Origin::Deployed,
@@ -146,7 +146,7 @@ impl Blueprint {
     }
 }
 
-/// The implementation that a minimal proxy with this code delegates to; none if it is other code.
+/// The implementation that a minimal proxy with this code delegates to; `None` if it is other code.
 pub fn minimal_proxy_of(code: &[u8]) -> Option<Address> {
     let rest = code.strip_prefix(MINIMAL_PROXY[0])?;
     (rest.get(20..)? == MINIMAL_PROXY[1]).then(|| Address::from_slice(&rest[..20]))

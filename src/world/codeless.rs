@@ -3,7 +3,7 @@
 use crate::input::{CallTable, Transaction, Type};
 use alloy_primitives::Address;
 
-/// Passes a fitting instance wherever a call passes a contract parameter something that is no instance. The zero address stays: it
+/// Replaces each contract argument that is not a deployed instance with a matching one. The zero address stays: it
 /// switches an optional dependency off.
 pub(crate) fn replace_codeless(transaction: &mut Transaction, calls: &CallTable) {
     let function = calls.function(transaction.call);

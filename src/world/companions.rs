@@ -1,6 +1,6 @@
-//! The [`Companions`] of a contract: the other instances that its world needs, as the types of parameters tell. A parameter of type
-//! `IERC20`, or an `address` that the source uses as one, is given a contract of the build that has its functions, and a stand-in
-//! where there is none. Nothing is deployed here.
+//! The [`Companions`] of a contract: the other instances that its world needs, inferred from parameter types. A
+//! parameter of type `IERC20`, or an `address` that the source casts to one, gets a contract of the build that has
+//! those functions, or else a stub. Nothing is deployed here.
 
 pub(super) mod alternatives;
 
@@ -29,25 +29,25 @@ use std::{
     sync::Arc,
 };
 
-/// The most instances of one world; chosen by hand. Synthetix, which finds its parts through a registry, needs as many.
+/// The most instances of one world. Heuristic. Synthetix, which finds its parts through a registry, needs as many.
 const MAX_INSTANCES: usize = 48;
-/// The most contracts that the instances of a world are expected to create; chosen by hand.
+/// The most contracts that the instances of a world are expected to create. Heuristic.
 const MAX_CREATED_KINDS: usize = 6;
 
-/// What the companions are chosen from.
+/// What the dependencies are chosen from.
 #[derive(Clone, Copy)]
 pub(super) struct Choice<'a> {
     pub(super) build: &'a Build,
     pub(super) programs: &'a Programs,
     /// Contracts that could not be deployed.
     pub(super) refused: &'a BTreeSet<ContractId>,
-    /// The functions that are called on addresses of which nothing is known, where such addresses are to be contracts.
+    /// The functions called on untyped addresses, if such addresses are to be treated as contracts.
     pub(super) asked: Option<&'a JsonAbi>,
-    /// What a person says about the world of this contract.
+    /// The main contract and its world configuration.
     pub(super) configured: (ContractId, &'a WorldConfig),
 }
 
-/// Contracts of the project that are tried where any contract may do; chosen by hand.
+/// The most project contracts that are tried for an untyped address. Heuristic.
 const MAX_ANYTHING: usize = 2;
 
 /// The instances of a world, the main one first.
@@ -58,11 +58,11 @@ pub(super) struct Companions {
     interfaces: Vec<Arc<Interface>>,
     /// The instances that fit each type that a parameter has.
     fitting: BTreeMap<String, Vec<InstanceId>>,
-    /// The instances that are looked up by name, as far as there was room for them.
+    /// The instances that are looked up in a registry, by name; `None` if one could not be added.
     pub(super) kept: Vec<(String, Option<InstanceId>)>,
     /// The instances that call the main one and are called back.
     pub(super) callers: Vec<InstanceId>,
-    /// The addresses of the instances that have to be at one.
+    /// The instances with fixed addresses.
     placed: BTreeMap<InstanceId, Address>,
     /// The address of the main instance, where another instance creates it.
     pub(super) created_at: Option<Address>,
@@ -104,7 +104,7 @@ impl Companions {
         companions
     }
 
-    /// Adds the contracts that the instances expect at addresses that stand in their sources.
+    /// Adds the contracts that the instances expect at hard-coded addresses.
     fn provide_literals(&mut self, factory: Option<ContractId>, choice: Choice<'_>) {
         let Choice { build, programs, .. } = choice;
         let mut at = 0;
@@ -129,12 +129,12 @@ impl Companions {
         }
     }
 
-    /// Adds what the instances from an index on want, and what is wanted by what is added.
+    /// Adds the transitive dependencies of the instances from index `from` on.
     fn complete(&mut self, from: usize, factory: Option<ContractId>, choice: Choice<'_>) {
         let (main, _) = choice.configured;
         let mut at = from;
         while let Some(interface) = self.interfaces.get(at).cloned() {
-            // Whoever creates the main instance passes on what its constructor takes.
+            // A factory supplies the constructor arguments of the main instance.
             let is_created = self.blueprints[at] == Blueprint::Created(main);
             let mut wanted = if is_created { BTreeMap::new() } else { counted(&interface.constructor) };
             if at == 0 || (at == 1 && factory.is_some()) {
@@ -152,7 +152,7 @@ impl Companions {
         }
     }
 
-    /// Adds the contracts that the main one calls back when they call it. A stand-in calls nobody.
+    /// Adds the contracts that the main one calls back as `msg.sender`. A stub cannot serve, since it makes no calls.
     fn provide_callers(&mut self, main: ContractId, factory: Option<ContractId>, choice: Choice<'_>) {
         let Choice { build, programs, .. } = choice;
         for name in programs.contract_types(build).of_callers(build, main) {
@@ -185,8 +185,7 @@ impl Companions {
         }
     }
 
-    /// The instance that is looked up by a name, which is added if it is not there. None if nothing is known of it, or if there is
-    /// no room.
+    /// The instance for a registry name, added if missing. `None` if its type is unknown or the world is full.
     fn provide_named(&mut self, kept: &Kept, factory: Option<ContractId>, choice: Choice<'_>) -> Option<InstanceId> {
         let named = exactly(&kept.name);
         let wanted = if candidates(&named, choice).is_empty() { kept.used_as.as_ref()? } else { &named };
@@ -198,13 +197,14 @@ impl Companions {
         found.map(|at| InstanceId(at as u16))
     }
 
-    /// Adds what the instances may create: the contracts whose code they hold, and clones of instances.
+    /// Adds the contracts that the instances may create: those whose code they embed, and clones of instances.
     fn expect_created(&mut self, main: ContractId, choice: Choice<'_>) {
         let Choice { build, programs, .. } = choice;
         let deployed: Vec<ContractId> = self.blueprints.iter().filter_map(Blueprint::contract).collect();
         let mut kinds: Vec<ContractId> = Vec::new();
         for contract in &deployed {
-            // Constructors create contracts, too. All creation code holds the code that it leaves behind.
+            // Constructors create contracts too. Skip embedded runtime code there, since all creation code embeds its
+            // own.
             for stage in [Stage::Runtime, Stage::Creation] {
                 let held = programs.embedded(programs.id(*contract, stage)).iter().map(|id| programs.get(*id));
                 let held = held.filter(|held| stage == Stage::Runtime || held.stage == Stage::Creation);
@@ -221,7 +221,7 @@ impl Companions {
         }
     }
 
-    /// Adds a stand-in for anything, and some contracts that take nothing, for addresses of which nothing is known.
+    /// Adds candidates for untyped addresses: a catch-all stub, and some contracts without constructor parameters.
     fn provide_anything(&mut self, main: ContractId, choice: Choice<'_>) {
         let Choice { build, refused, .. } = choice;
         let main_interface = self.interfaces[0].as_ref().clone();
@@ -243,7 +243,7 @@ impl Companions {
         }
     }
 
-    /// The stand-in for anything.
+    /// The catch-all stub.
     pub(super) fn stand_in_for_anything(&self) -> Option<InstanceId> {
         let is_it = |blueprint: &Blueprint| *blueprint == Blueprint::StandIn(ANYTHING.to_owned());
         self.blueprints.iter().position(is_it).map(|at| InstanceId(at as u16))
@@ -256,8 +256,8 @@ impl Companions {
         InstanceId((self.blueprints.len() - 1) as u16)
     }
 
-    /// Puts the main instance behind a proxy, which takes its place: what was to be the main instance is an implementation. The
-    /// proxy is of a contract of the build, or a plain one.
+    /// Makes a proxy the main instance, with `main` as its implementation. The proxy is the contract `by`, or else the
+    /// built-in one.
     pub(super) fn put_behind_proxy(&mut self, main: ContractId, by: Option<ContractId>, choice: Choice<'_>) {
         let implementation = self.add(Blueprint::Contract(main), choice);
         let proxy = Blueprint::Proxy { implementation, contract: main, by };
@@ -266,7 +266,8 @@ impl Companions {
         self.fit_all(choice);
     }
 
-    /// Adds what the factory's functions take, without counting the main instance: a vault is a token, but not its own asset.
+    /// Adds the dependencies of the factory's functions, without counting the main instance: a vault is a token, but
+    /// not its own asset.
     pub(super) fn supply_factory(&mut self, main: ContractId, choice: Choice<'_>) {
         let before = self.blueprints.len();
         for (name, count) in self.interfaces[1].clone().functions.iter().flat_map(counted) {
@@ -296,7 +297,7 @@ impl Companions {
         self.fitting.insert(wanted, vec![implementation]);
     }
 
-    /// Adds an instance of a contract whose code the main one runs in its own place.
+    /// Adds an instance of the contract that the main one delegatecalls.
     pub(super) fn delegate_to(&mut self, main: ContractId, code: ContractId, choice: Choice<'_>) {
         let implementation = self.add(Blueprint::Contract(code), choice);
         self.blueprints[0] = Blueprint::Delegator { contract: main, implementation };
@@ -311,9 +312,9 @@ impl Companions {
         self.fit_all(choice);
     }
 
-    /// Makes sure that so many instances fit a type that the instance `at` wants.
+    /// Adds instances until `count` of them match a type that the instance `at` needs.
     fn provide(&mut self, name: &str, count: usize, main: ContractId, at: usize, choice: Choice<'_>) {
-        // A companion that wants the main instance has it.
+        // The main instance serves any dependency that needs its type.
         if at > 0 && fits(&self.blueprints[0], name, choice) {
             return;
         }
@@ -341,7 +342,7 @@ impl Companions {
             let instances = (0..).map(InstanceId).zip(&self.blueprints);
             let mut found: Vec<InstanceId> =
                 instances.filter(|(_, blueprint)| fits(blueprint, name, choice)).map(|(id, _)| id).collect();
-            // The main instance is its own argument only where nothing else is.
+            // The main instance is passed to itself only if nothing else matches, or if the type is its own contract.
             if found.len() > 1 {
                 found.retain(|id| {
                     *id != InstanceId::MAIN
@@ -353,7 +354,7 @@ impl Companions {
             if name == ANYTHING {
                 found.retain(|id| *id != InstanceId::MAIN);
             }
-            // The implementation behind a proxy is nobody else's partner.
+            // An implementation is passed only to its proxy.
             let behind = self.blueprints.iter().filter_map(Blueprint::implementation);
             let behind: Vec<InstanceId> = behind.collect();
             if name == IMPLEMENTATION {
@@ -366,8 +367,8 @@ impl Companions {
             names.iter().map(|name| (name.clone(), fitting(name))).filter(|(_, found)| !found.is_empty()).collect();
     }
 
-    /// The instances in an order in which they can be deployed: those that a constructor wants come before it, as far as they do
-    /// not want each other, and the main instance comes after all that do not want it.
+    /// The deployment order. A constructor's dependencies come before it, except in cycles. The main instance comes
+    /// after all that do not depend on it.
     pub(super) fn deployment_order(&self) -> Vec<InstanceId> {
         let (mut seen, mut order) = (self.unused.clone(), Vec::new());
         self.visit(InstanceId::MAIN, &mut seen, &mut order);
@@ -432,7 +433,7 @@ impl Companions {
                 _ => contract.map_or("", |contract| &contract.name),
             };
             let (of, called) = blueprint.mock().map_or((of, of), |mock| mock.names());
-            // What passes on the arguments of its constructor is whoever creates it.
+            // Its creator supplies the constructor arguments.
             let interface = match blueprint {
                 Blueprint::Created(_) => Arc::new(interface.as_ref().clone().with_constructor_of(None)),
                 _ => interface.clone(),
@@ -484,20 +485,20 @@ fn candidates(name: &str, choice: Choice<'_>) -> Vec<ContractId> {
     candidates
 }
 
-/// What an instance of a type is made of: the best candidate, or a stand-in.
+/// What an instance of a type is made of: the best candidate, or a stub.
 fn blueprint_of(name: &str, candidates: &[ContractId]) -> Blueprint {
     candidates.first().map_or_else(|| Blueprint::StandIn(name.to_owned()), |best| Blueprint::Contract(*best))
 }
 
-/// Whether no contract of a project is at an address: precompiles and burnt addresses are small numbers, the cheatcodes of tests
-/// have an address of their own, and `0xEeee…` stands for ether.
+/// Whether an address cannot hold a project's contract: a precompile, a burn address, the cheatcode address, or a
+/// sentinel such as `0xEeee…` for ether.
 fn is_special(address: Address) -> bool {
     const CHEATCODES: Address = address!("0x7109709ECfa91a80626fF3989D68f67F5b1DD12D");
     let is_small = address[..12].iter().all(|byte| *byte == 0);
     is_small || address == CHEATCODES || address.iter().all(|byte| *byte == address[0])
 }
 
-/// How many instances of each type the parameters of a function want.
+/// How many instances of each type the parameters of a function need.
 fn counted(function: &Function) -> BTreeMap<String, usize> {
     let mut counted = BTreeMap::new();
     for Parameter { ty, .. } in &function.inputs {
@@ -528,7 +529,7 @@ fn fits(blueprint: &Blueprint, name: &str, choice: Choice<'_>) -> bool {
     }
 }
 
-/// Whether an instance can be used as a type from the start: what a run creates is not there yet.
+/// Whether an instance matches a type and exists from the start, unlike one that a run creates.
 fn can_be_given(blueprint: &Blueprint, name: &str, choice: Choice<'_>) -> bool {
     !matches!(blueprint, Blueprint::Created(_)) && fits(blueprint, name, choice)
 }
@@ -575,8 +576,8 @@ fn enum_members(internal: &str, choice: Choice<'_>) -> Option<u16> {
     choice.programs.definitions(choice.build).members(internal.strip_prefix("enum ").unwrap_or(internal))
 }
 
-/// The name of the parameter that a constructor takes the address of the code in that its contract runs in its own place: the one that is
-/// called so, or its only address.
+/// The name of the constructor parameter that takes the implementation: the one named like one, or else the only
+/// address.
 fn parameter_of_implementation(constructor: &Function) -> Option<String> {
     let addresses = constructor.inputs.iter().filter(|input| input.ty.is_address());
     let names: Vec<&str> = addresses.map(|input| input.name.as_str()).collect();
@@ -585,7 +586,7 @@ fn parameter_of_implementation(constructor: &Function) -> Option<String> {
     names.iter().find(is_called_so).copied().or_else(only).filter(|name| !name.is_empty()).map(str::to_owned)
 }
 
-/// The interface of a stand-in for a type.
+/// The interface of a stub for a type.
 fn answers(name: &str, choice: Choice<'_>) -> Interface {
     let Choice { build, programs, .. } = choice;
     let members = |internal: &str| enum_members(internal, choice);
@@ -597,8 +598,8 @@ fn answers(name: &str, choice: Choice<'_>) -> Interface {
     Interface::of_answers(largest.unwrap_or(&JsonAbi::new()), &members)
 }
 
-/// The main instance is named like its contract; another one like its contract with small first letters, with a number if
-/// that name is taken.
+/// The name of a new instance. The main one has its contract's name. Others have it in lower camel case, with a number
+/// if it is taken.
 pub(super) fn name(contract: &str, others: &[Instance]) -> String {
     if others.is_empty() {
         return contract.to_owned();

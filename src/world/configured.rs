@@ -1,5 +1,5 @@
-//! What a person says about a world, in `[world.CONTRACT]` of `bellwether.toml`: which contract is used for which parameter.
-//! Whatever of it cannot be is an error: a world that differs from what was asked for is none.
+//! The contracts that `[world.CONTRACT]` of `bellwether.toml` assigns to parameters. An assignment that cannot be
+//! honoured is an error, since the fuzzer would otherwise test a different world.
 
 use super::{
     ground::WorldError,
@@ -13,7 +13,7 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// The text that asks for a stand-in.
+/// The text that asks for a stub.
 const STAND_IN: &str = "stand-in";
 
 impl WorldError {
@@ -22,10 +22,10 @@ impl WorldError {
     }
 }
 
-/// The worlds in a configuration of contracts that the build does not have.
+/// Warns about each `[world.CONTRACT]` whose contract the build lacks.
 pub fn unknown_contracts(build: &Build, config: &Config) -> Vec<ProjectWarning> {
     let names: BTreeSet<&str> = build.contracts.iter().map(|contract| contract.name.as_str()).collect();
-    // What does not compile now may be there with the next build.
+    // The contract may be in a file that failed to compile.
     let is_unknown = |name: &&String| build.failed.is_empty() && !names.contains(name.as_str());
     let unknown = config.world.iter().filter(|(name, _)| is_unknown(name));
     unknown
@@ -94,7 +94,7 @@ fn parameter(interface: &Interface, name: &str) -> Option<Parameter> {
     functions.into_iter().find_map(|function: &Function| inside(&function.inputs, name))
 }
 
-/// The type of the addresses in a list, or of the address itself.
+/// The address type, or the innermost element type of an array of addresses.
 fn address_of(ty: &Type) -> Option<&Type> {
     match ty {
         Type::Array(inner) | Type::FixedArray(inner, _) => address_of(inner),
@@ -102,7 +102,7 @@ fn address_of(ty: &Type) -> Option<&Type> {
     }
 }
 
-/// The type that an address gets instead of its own, by the name of the parameter or member.
+/// The configured type of an address, by the name of the parameter or member.
 pub(super) fn type_of(config: &WorldConfig, name: &str, ty: &Type) -> Option<String> {
     match (config.parameters.get(name)?.text.as_str(), ty) {
         (STAND_IN, Type::Contract { name, .. }) => Some(stand_in_for(name)),
@@ -111,7 +111,7 @@ pub(super) fn type_of(config: &WorldConfig, name: &str, ty: &Type) -> Option<Str
     }
 }
 
-/// The error of a contract that is asked for and cannot be deployed, if it is asked for.
+/// The error for a contract that failed to deploy, if the configuration names it.
 pub(super) fn refused(build: &Build, contract: ContractId, config: &WorldConfig) -> Option<WorldError> {
     let name = &build.contract(contract).name;
     let (parameter, written) = config.contracts().find(|(_, written)| written.text == *name)?;

@@ -1,4 +1,4 @@
-//! The calls that a person wants in a setup, in `[world.CONTRACT]` of `bellwether.toml`. One that fails is an error.
+//! The setup calls in `[world.CONTRACT]` of `bellwether.toml`. A call that fails is an error.
 
 use super::{action::Action, actors::ACTORS, configured_values::account, draft::Draft, ground::WorldError};
 use crate::{
@@ -8,7 +8,7 @@ use crate::{
 };
 
 impl Draft<'_> {
-    /// The calls that a person wants in the setup. They are made if everything is deployed, and then have to succeed.
+    /// Parses the configured setup calls. Given the state after deployment, it also runs them, and each must succeed.
     pub(super) fn configured_calls(
         &mut self,
         config: &WorldConfig,

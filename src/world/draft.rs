@@ -1,5 +1,5 @@
-//! A [`Draft`] is a world that is being tried out: instances are deployed and called in it, with plain words first and with others
-//! where those fail.
+//! A [`Draft`] is a candidate world under construction. Its instances are deployed and called with default arguments
+//! first, and with others if those fail.
 
 use super::{
     action::Action, blueprint::Blueprint, companions::Companions, creators::factories, ground::World, plain::Plain,
@@ -17,19 +17,20 @@ use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use std::{mem, sync::Arc};
 
-/// How often the deployment of a companion is tried, each time with other words; chosen by hand.
+/// Attempts to deploy a dependency, each with other arguments. Heuristic.
 const COMPANION_TRIES: usize = 24;
-/// How often the deployment of the main instance is tried here; the fuzzers try on. Chosen by hand.
+/// Attempts to deploy the main instance while planning; the fuzzer keeps trying afterwards. Heuristic.
 const MAIN_TRIES: usize = 64;
-/// Gas that deployments may use for one plan; chosen by hand. A constructor that loops uses all of a creation's gas.
+/// Gas that deployments may use for one plan. Heuristic. A constructor that loops uses all of a creation's gas.
 const MAX_GAS: u64 = 2_000_000_000;
 
-/// The gas of a constructor at the first try, with plain arguments: a mainnet block's. The last try has the full limit.
+/// The gas of a constructor at the first try, with default arguments: a mainnet block's. The last try has the full
+/// limit.
 const PLAIN_CONSTRUCTOR_GAS: u64 = 60_000_000;
-/// The number that is tried next if plain arguments run out of gas, since an amount may be a count.
+/// The number that is tried next if default arguments run out of gas, since an amount may be a count.
 const FEW: u64 = 4;
 
-/// A world that is being tried out.
+/// A candidate world under construction.
 pub(super) struct Draft<'a> {
     pub(super) companions: Companions,
     pub(super) world: World,
@@ -40,7 +41,7 @@ pub(super) struct Draft<'a> {
     pub(super) build: &'a Build,
     pub(super) programs: &'a Arc<Programs>,
     pub(super) main: ContractId,
-    /// The functions that deployments of the main instance that failed called on the stand-in for anything.
+    /// The functions that failed deployments of the main instance called on the catch-all stub.
     pub(super) asked: Vec<AbiFunction>,
 }
 
@@ -52,7 +53,7 @@ pub(super) struct Prepared {
 }
 
 impl<'a> Draft<'a> {
-    /// A world of these companions, in which nothing is deployed.
+    /// A world of these dependencies, in which nothing is deployed.
     pub(super) fn new(companions: Companions, world: World, build: &'a Build, programs: &'a Arc<Programs>) -> Self {
         let main = companions.blueprints[0].contract().expect("the main instance is of a contract");
         let mut executor = Executor::new(programs.clone(), build.contract(main).evm_version);
@@ -63,7 +64,7 @@ impl<'a> Draft<'a> {
         Self { companions, world, generator, rng, executor, gas: 0, build, programs, main, asked: Vec::new() }
     }
 
-    /// Makes calls as the companions are now.
+    /// Rebuilds the generator after the instances changed.
     pub(super) fn renew_calls(&mut self) {
         self.generator = generator(&self.companions, self.build, self.programs);
     }
@@ -103,7 +104,7 @@ impl<'a> Draft<'a> {
                 self.learn_asked();
             }
         }
-        // A factory or another companion takes the place of what cannot be deployed, and stored sequences rely on that.
+        // A factory or another dependency replaces a contract that fails to deploy, and stored sequences rely on that.
         let has_no_other_way = id == InstanceId::MAIN && factories(self.build, self.programs, self.main).is_empty();
         let (deployment, after) = self.repaired(&rejected.filter(|_| has_no_other_way)?, state)?;
         Some(self.with_owners(deployment, after, state))
@@ -124,8 +125,8 @@ impl<'a> Draft<'a> {
         self.gas <= MAX_GAS
     }
 
-    /// A deployment with the owner in place of contracts of which nothing is known, as far as it succeeds with that, and the state
-    /// after it: whoever is to own something can be anybody, but not a contract that never calls.
+    /// Passes the owner for each untyped address where the deployment still succeeds, and returns it with the state
+    /// after it. Such an address may be an admin, which must be able to send transactions.
     fn with_owners(&mut self, mut deployment: Deployment, after: Snapshot, state: &Snapshot) -> (Deployment, Snapshot) {
         let parameters = &self.generator.calls.instance(deployment.instance).interface.constructor.inputs;
         let is_anything = |ty: &Type| matches!(ty, Type::Contract { name, .. } if name == ANYTHING);
@@ -144,7 +145,7 @@ impl<'a> Draft<'a> {
         (deployment, found)
     }
 
-    /// Notes the functions that the last run called on the stand-in for anything.
+    /// Records the functions that the last run called on the catch-all stub.
     fn learn_asked(&mut self) {
         let Some(stand_in) = self.companions.stand_in_for_anything() else { return };
         let at = World::address(stand_in);
@@ -155,7 +156,7 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// A call in which each word is plain, zero, one, or drawn.
+    /// A call in which each argument word is the default, zero, one, or mutated.
     pub(super) fn mixed_call(&mut self, call: CallId) -> Transaction {
         let mut transaction = self.plain_call(call);
         let function = self.generator.calls.function(call).clone();
@@ -178,7 +179,7 @@ impl<'a> Draft<'a> {
         self.executor.observation().length
     }
 
-    /// A call with plain words.
+    /// A call with default arguments.
     pub(super) fn plain_call(&mut self, call: CallId) -> Transaction {
         let mut transaction = self.generator.transaction(&mut self.rng, call);
         let instance = self.generator.calls.instance(call.target);
@@ -197,7 +198,7 @@ impl<'a> Draft<'a> {
         Deployment { sender: World::owner(), ..self.generator.deployment_of(&mut self.rng, id) }
     }
 
-    /// The deployment that a person would try first.
+    /// The deployment with default arguments.
     pub(super) fn first_deployment(&mut self, id: InstanceId) -> Deployment {
         self.deployment_with(id, None)
     }
@@ -214,7 +215,7 @@ impl<'a> Draft<'a> {
     }
 }
 
-/// The source of calls in a world of these companions.
+/// The source of calls in a world of these dependencies.
 fn generator(companions: &Companions, build: &Build, programs: &Programs) -> Generator {
     let calls = companions.calls(build);
     let mut accounts = World::senders();

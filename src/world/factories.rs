@@ -1,5 +1,4 @@
-//! Factories: contracts of the build that create the main instance, where it cannot be deployed by itself because its constructor
-//! asks its deployer.
+//! Creates the main instance through a factory of the build, as needed when its constructor calls its deployer.
 
 use super::{action::Action, blueprint::minimal_proxy_of, clones::implementation_of, draft::Draft};
 use crate::{
@@ -9,15 +8,15 @@ use crate::{
 };
 use alloy_primitives::Address;
 
-/// How often each function of a factory is tried, each time with other words; chosen by hand.
+/// Attempts for each function of a factory, each with other arguments. Heuristic.
 const TRIES: usize = 64;
 
-/// The place of the factory among the instances.
+/// The index of the factory among the instances.
 pub(super) const FACTORY: InstanceId = InstanceId(1);
 
 impl Draft<'_> {
-    /// A call of the factory that creates the main instance, and the state after it. Plain arguments are changed one at a time, for as
-    /// long as the call gets further; then arguments are drawn at random.
+    /// A call of the factory that creates the main instance, and the state after it. Default arguments are changed one
+    /// at a time, for as long as the call gets further; then arguments are drawn at random.
     pub(super) fn create_main(&mut self, state: &Snapshot) -> Option<(Transaction, Snapshot)> {
         let table = self.generator.calls.clone();
         let functions: Vec<CallId> =

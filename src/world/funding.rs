@@ -1,5 +1,5 @@
-//! Funding: the calls that give everyone some of each token of a world, and approve the contracts that pull it. Tokens are
-//! minted, moved and approved by their own functions.
+//! Funding: the setup calls that give each actor a balance of each token, and approve the contracts that pull it.
+//! Tokens are minted, transferred and approved through their own functions.
 
 use super::{
     action::Action,
@@ -13,17 +13,17 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 
-/// Tokens of one world of which everybody gets some; chosen by hand.
+/// The most tokens that are funded in one world. Heuristic.
 const MAX_TOKENS: usize = 6;
-/// Dependencies that pull tokens and that everybody approves, at most. Heuristic.
+/// The most dependencies that are approved because they pull tokens. Heuristic.
 const MAX_MARKETS: usize = 2;
-/// What everybody gets: a thousand, with 18 decimals. Chosen by hand.
+/// The amount for each actor: 1,000 tokens with 18 decimals. Heuristic.
 const SOME: u128 = 1_000_000_000_000_000_000_000;
-/// The ether that is sent where tokens are bought with it: a hundred. Chosen by hand.
+/// The wei sent to buy tokens: 100 ether. Heuristic.
 const ETHER: u128 = 100_000_000_000_000_000_000;
 
 impl Draft<'_> {
-    /// Finds the calls that give everyone some of each token.
+    /// Finds the calls that fund each actor with each token.
     pub(super) fn fund(&mut self, state: Snapshot) -> Prepared {
         let table = self.generator.calls.clone();
         let behind = |id: InstanceId| match table.instance(id).origin {
@@ -100,12 +100,12 @@ impl Draft<'_> {
                 _ => {}
             }
         }
-        // What mints comes before what moves: the deployer keeps what it has.
+        // Prefer minting to a transfer, so that the deployer keeps its balance.
         candidates.sort_by_key(|candidate| interface.function(candidate.call.function).name == "transfer");
         candidates
     }
 
-    /// The balance of a holder; none if the token does not tell.
+    /// The balance of a holder; `None` if `balanceOf` fails.
     fn balance(&mut self, token: Token, holder: Address, state: &Snapshot) -> Option<U256> {
         let call = transaction(token.balance_of, holder, vec![Value::Address(holder)]);
         let (outcome, _) = self.act(Action::Call(&call), state);

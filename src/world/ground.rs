@@ -1,5 +1,5 @@
-//! A [`World`] is the environment of a contract at the start of a session: funded accounts with names, a moment in time, and
-//! the libraries that its instances are linked to. It is the same for every session of a build.
+//! A [`World`] is the environment of a contract at the start of a session: named and funded accounts, a block
+//! environment, and the linked libraries. It is the same for every session of a build.
 
 use super::{
     actors::{ACTORS, Actor, CODE_OF_STRANGERS_CONTRACT, INITIAL_BALANCE, STRANGERS_CONTRACT},
@@ -27,7 +27,7 @@ use std::{
 /// The meaning of an address in a world.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Account {
-    /// Somebody who sends transactions.
+    /// An account that sends transactions.
     Actor(Actor),
     /// A contract of the world.
     Instance(InstanceId),
@@ -44,7 +44,7 @@ const LIBRARY_DEPLOYER: Address = address!("0x0000000000000000000000000000000000
 /// Why a world could not be made.
 #[derive(Debug, thiserror::Error)]
 pub enum WorldError {
-    /// A library refuses to be deployed.
+    /// The deployment of a library fails.
     #[error("library {name} cannot be deployed: {why}")]
     Library {
         /// Its name.
@@ -60,10 +60,10 @@ pub enum WorldError {
         /// Its name.
         name: String,
     },
-    /// It cannot be as a person says that it is to be.
+    /// The configuration cannot be honoured.
     #[error("{place}: {problem}")]
     Configured {
-        /// Where that is said.
+        /// The location of the setting.
         place: String,
         /// What is wrong with it.
         problem: String,
@@ -86,7 +86,7 @@ impl WorldError {
     }
 }
 
-/// Where something is, as it follows a sentence.
+/// A location as the suffix of a message.
 fn at(place: &Option<(String, u32)>) -> String {
     place.as_ref().map(|(file, line)| format!(", at {file}:{line}")).unwrap_or_default()
 }
@@ -98,7 +98,7 @@ pub struct World {
     pub genesis: Snapshot,
     /// The creation code of each instance, linked.
     pub creations: Vec<Bytes>,
-    /// Accounts without code whose addresses a test contract keeps.
+    /// The EOAs whose addresses a test contract stores.
     pub people: Vec<Address>,
     /// Sequences that succeed after the planned setup.
     pub(crate) seeds: Arc<[Vec<Transaction>]>,
@@ -106,15 +106,15 @@ pub struct World {
     pub(crate) declared_setup: Option<Setup>,
     /// The address of the implementation behind each proxy that a test contract has deployed.
     pub(crate) implementations: BTreeMap<Address, Address>,
-    /// The names of libraries, of who calls tests, and of these people.
+    /// The names of libraries, of forge's default sender, and of those EOAs.
     names: BTreeMap<Address, String>,
     /// The rules of the EVM.
     version: EvmVersion,
-    /// What tests ask for by name; none where contracts cannot use cheatcodes.
+    /// The artifacts that cheatcodes look up by name; `None` without cheatcodes.
     pub(crate) artifacts: Option<Arc<BuildArtifacts>>,
-    /// Whether a revert that tests expect may be one of the test itself.
+    /// Whether `vm.expectRevert` accepts a revert in the test's own frame.
     allows_internal_reverts: bool,
-    /// Whether people's own calls cannot cheat, but only the test contract.
+    /// Whether only the test contract may use cheatcodes, and fuzzed calls may not.
     only_tests_cheat: bool,
     /// Why the setup of the test contract fails. No call can follow it then.
     pub(crate) setup_failure: Option<String>,
@@ -180,7 +180,7 @@ impl World {
         Ok(Self { artifacts: Some(Arc::new(BuildArtifacts { build: build.clone(), libraries })), ..world })
     }
 
-    /// The same world, with people whom a test contract knows under these names.
+    /// Adds the named EOAs that a test contract stores.
     pub(super) fn with_people(mut self, people: impl Iterator<Item = (Address, String)>) -> Self {
         for (address, name) in people {
             self.people.push(address);
@@ -195,8 +195,8 @@ impl World {
         self
     }
 
-    /// The same world for a contract that the test contract makes: the instances have another order, and what people do there is what they
-    /// can do on a chain.
+    /// This world for fuzzing a contract that the test deploys: the instances are reordered, the actors are funded, and
+    /// their calls cannot use cheatcodes.
     pub(super) fn of_what_is_made(&self, order: &[usize]) -> Self {
         let creations = order.iter().map(|was| self.creations[*was].clone()).collect();
         let genesis =
@@ -265,7 +265,7 @@ impl World {
         executor
     }
 
-    /// Gives tests what they ask for by name, and judges them as their configuration says; does nothing where there are no tests.
+    /// Gives an executor the artifacts and cheatcode settings of this world. Has no effect in a world without tests.
     pub fn prepare(&self, executor: &mut Executor) {
         executor.allow_internal_expect_revert(self.allows_internal_reverts);
         executor.limit_cheatcodes_to_tests(self.only_tests_cheat);
@@ -282,7 +282,7 @@ impl World {
         ACTORS[0].address
     }
 
-    /// Everyone who may send a transaction, the owner included.
+    /// All actors' addresses, the owner's included.
     pub fn senders() -> Vec<Address> {
         ACTORS.iter().map(|actor| actor.address).collect()
     }
@@ -293,7 +293,7 @@ impl World {
         Self::owner().create(u64::from(instance.0))
     }
 
-    /// Whether an instance is at an address that stands in the sources.
+    /// Whether an instance is at a hard-coded address.
     pub fn is_at_fixed_address(instance: InstanceId, calls: &CallTable) -> bool {
         calls.instance(instance).address != Self::address(instance)
     }
@@ -310,7 +310,7 @@ impl World {
         &self.creations[usize::from(instance.0)]
     }
 
-    /// The name of the library at this address, of who calls tests, or of somebody whom a test contract knows.
+    /// The name of a library, forge's default sender, a signer, or an EOA that a test contract stores.
     pub fn name(&self, address: Address) -> Option<&str> {
         self.names.get(&address).map(String::as_str).or_else(|| Some(Signer::at(address)?.name))
     }

@@ -1,4 +1,4 @@
-//! Implementations: the contracts of the build whose code a contract is meant to run in its own place.
+//! Finds the implementations that a proxy of the build is intended to delegate to.
 
 use crate::{
     code::{Programs, Stage, forwards_calls},
@@ -9,8 +9,8 @@ use alloy_json_abi::StateMutability;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
-/// The contracts whose code a contract may be meant to run in its own place, if it does so with that at an address that its constructor
-/// takes: those of a like name, as `Vault` and `VaultProxy` have, or else the only other one in its source.
+/// The likely implementations of a contract that delegatecalls and takes an address in its constructor: those with a
+/// matching name, as `Vault` for `VaultProxy`, or else the only other contract in its file.
 pub(super) fn implementations(build: &Build, programs: &Programs, main: ContractId) -> Vec<ContractId> {
     let contract = build.contract(main);
     let constructor = contract.abi.constructor.as_ref();
@@ -48,8 +48,8 @@ fn closest(build: &Build, proxy: ContractId, all: Vec<ContractId>) -> Vec<Contra
     if beside.len() == 1 { beside } else { Vec::new() }
 }
 
-/// The contract that a constructor creates and whose code its contract may run in its own place: the only one that it creates, of a contract
-/// that delegates what it does not know.
+/// The implementation that a proxy deploys itself: the only contract that its constructor creates, if it has a fallback
+/// and delegatecalls.
 pub(super) fn created_implementation(build: &Build, programs: &Programs, main: ContractId) -> Option<ContractId> {
     if build.contract(main).abi.fallback.is_none()
         || !programs.get(programs.id(main, Stage::Runtime)).has_opcode(opcode::DELEGATECALL)
@@ -76,7 +76,7 @@ pub(crate) fn are_namesakes(one: &str, other: &str) -> bool {
     !own.is_empty() && own == stem(other)
 }
 
-/// The name of a contract without what says that it is a proxy, or what is behind one.
+/// The lowercase name without its proxy or implementation suffixes.
 fn stem(name: &str) -> String {
     let (mut stem, mut words) = (name.to_lowercase(), names::words(name));
     while let Some(word) = words.pop_if(|it| names::PROXIES.has(it)) {

@@ -6,7 +6,7 @@ use crate::{
     names::is_called_initializer,
 };
 
-/// Whether a function is an initializer, as its modifiers or its name tell.
+/// Whether a function is an initializer, by its modifiers or its name.
 pub(super) fn is_initializer(build: &Build, contract: Option<ContractId>, function: &Function) -> bool {
     let has_modifier = |contract| {
         let nodes = &build.source(build.contract(contract).source).ast.nodes;
@@ -24,7 +24,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn initializers_have_names() {
+    fn initializers_are_recognised_by_name() {
         for (name, expected) in [
             ("initialize", true),
             ("init", true),

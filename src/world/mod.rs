@@ -1,4 +1,4 @@
-//! `world` says what is around a contract: the actors and their roles, and the plan of its world, with companions, stand-ins,
+//! `world` builds the environment of a contract: the actors and their roles, and a plan with dependencies, stubs,
 //! proxies, factories, and the calls that connect them.
 
 mod action;

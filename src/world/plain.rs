@@ -1,5 +1,5 @@
-//! Plain words: those that a person would try first. An amount is one of which there is enough for everybody, an address is the
-//! deployer's, data is empty, and a number is what its name says: a start is now, a period is a day, a fee is small.
+//! Default arguments: plausible values to try first. An amount is ample for all actors, an address is the deployer's,
+//! and bytes are empty. Other numbers follow their names: a start is now, a period is a day, a fee is small.
 
 use super::ground::World;
 use crate::{
@@ -10,27 +10,27 @@ use crate::{
 use alloy_primitives::{Address, I256, U256};
 use std::collections::BTreeSet;
 
-/// An amount of tokens of which there is enough for everybody: a million with 18 decimals. Chosen by hand.
+/// The default amount, ample for all actors: a million tokens with 18 decimals. Heuristic.
 const PLENTY: u128 = 1_000_000_000_000_000_000_000_000;
-/// A number that is too small for an amount, and what a fee is: one in a hundred if it is told in basis points. Chosen by hand.
+/// The default for fees (1 % in basis points) and for types too narrow for an amount. Heuristic.
 const PLAIN_NUMBER: u64 = 100;
 /// A feed's answer: 2,000 with eight decimals.
 const PRICE: u64 = 200_000_000_000;
 /// The decimals of a token.
 const DECIMALS: u64 = 18;
-/// The length of a list: lists that belong together are equally long. Chosen by hand.
+/// The length of every array, so that parallel arrays match. Heuristic.
 const ITEMS: usize = 2;
-/// Seconds of a period; chosen by hand.
+/// Seconds of a period. Heuristic.
 pub(super) const PERIOD: u64 = 86_400;
-/// Seconds until something ends; chosen by hand.
+/// Seconds until a deadline. Heuristic.
 const UNTIL_END: u64 = 30 * PERIOD;
 
-/// Replaces the words of a value by plain ones.
+/// Replaces arguments with defaults.
 pub(super) struct Plain<'a> {
     pub(super) generator: &'a Generator,
     /// The instance whose parameters they are.
     pub(super) own: Address,
-    /// The instances that were given: each parameter of the same type has another one.
+    /// The instances already passed, so that parameters of one type get distinct ones.
     pub(super) used: BTreeSet<Address>,
     /// The value of a plain address.
     pub(super) account: Address,
@@ -44,7 +44,7 @@ impl<'a> Plain<'a> {
         Self { generator, own, used: BTreeSet::new(), account: World::owner(), amount: None }
     }
 
-    /// Replaces the words of the values of these parameters.
+    /// Replaces the values of these parameters with defaults.
     pub(super) fn replace_all(&mut self, values: &mut [Value], parameters: &[Parameter]) {
         for (value, parameter) in values.iter_mut().zip(parameters) {
             self.replace(value, &parameter.ty, &parameter.name);
@@ -79,7 +79,7 @@ impl<'a> Plain<'a> {
             (Value::Array(items), Type::Array(inner)) => {
                 items.resize(ITEMS, inner.zero());
                 items.iter_mut().for_each(|item| self.replace(item, inner, name));
-                // A list of accounts is one of different people.
+                // An address array gets distinct accounts.
                 for (item, account) in items.iter_mut().zip(World::senders()).filter(|_| **inner == Type::Address) {
                     *item = Value::Address(account);
                 }
@@ -93,7 +93,7 @@ impl<'a> Plain<'a> {
     }
 }
 
-/// A number for a parameter of which no more is known than its width.
+/// The default for a number of this width whose name gives no hint.
 fn by_size(bits: usize) -> U256 {
     match bits {
         8 => U256::from(DECIMALS),
@@ -102,7 +102,7 @@ fn by_size(bits: usize) -> U256 {
     }
 }
 
-/// The number that a name asks for.
+/// The default that a parameter's name suggests.
 fn number(name: &str, bits: usize) -> Option<U256> {
     let words = words(name);
     let has = |any: &Words| words.iter().any(|word| any.has(word));
@@ -121,7 +121,7 @@ fn number(name: &str, bits: usize) -> Option<U256> {
         () if FEW.has(last) => 1,
         () => return None,
     };
-    // A type without room for a moment does not hold one.
+    // A narrow type cannot hold a timestamp.
     (bits >= 32 || number < 1_000).then(|| U256::from(number))
 }
 
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_is_what_its_name_says() {
+    fn default_numbers_follow_parameter_names() {
         let told = |name: &str| number(name, 256).map_or_else(|| "an amount".to_owned(), |number| number.to_string());
         for (name, plain) in [
             ("_startDate", "1700000000"),

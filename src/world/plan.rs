@@ -1,5 +1,5 @@
-//! A [`Plan`] is a world for a contract, and a setup that makes it. A draft of the world is tried out: its instances are deployed,
-//! and calls that make them known to each other belong to the setup.
+//! A [`Plan`] is a world for a contract and the setup that builds it. The setup is found by deploying a draft's
+//! instances and running the calls that connect them.
 
 use super::{
     action::Action,
@@ -18,7 +18,7 @@ use crate::{
 use alloy_json_abi::Function as AbiFunction;
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Functions of which a stand-in's answers are set at the start; chosen by hand.
+/// The most functions of a stub whose return values the setup sets. Heuristic.
 const MAX_ANSWERS: usize = 12;
 
 /// A world for a contract.
@@ -28,32 +28,32 @@ pub struct Plan {
     pub world: World,
     /// The calls of the world.
     pub calls: CallTable,
-    /// A setup that makes it, as far as one was found.
+    /// The best setup that was found.
     pub setup: Setup,
-    /// How many calls at the end of the setup a person asked for.
+    /// The number of calls at the end of the setup that the user wrote.
     pub configured_calls: usize,
     /// What each instance is made of.
     pub blueprints: Vec<Blueprint>,
 }
 
-/// A plan that was tried out.
+/// The result of running a draft.
 pub(super) struct Settled {
-    /// The plan; an error if it cannot be as it is configured.
+    /// The plan; an error if the configuration cannot be honoured.
     pub(super) plan: Result<Plan, WorldError>,
     /// Its instances.
     pub(super) companions: Companions,
-    /// Whether the main instance was made.
+    /// Whether the main instance was deployed.
     pub(super) is_deployed: bool,
-    /// Whether it can be initialized by nobody.
+    /// Whether it has initializers and none could be called.
     pub(super) is_locked: bool,
-    /// The functions that refuse a plain call, where the main instance may have to be behind a proxy for them.
+    /// The functions that revert with default arguments, if a missing proxy may be the cause.
     pub(super) refused: BTreeSet<[u8; 4]>,
-    /// The functions that deployments that failed called on the stand-in for anything.
+    /// The functions that failed deployments called on the catch-all stub.
     pub(super) asked: Vec<AbiFunction>,
 }
 
 impl Draft<'_> {
-    /// Tries the world out. The error is a companion's contract that cannot be deployed.
+    /// Deploys and wires the world. The error is a dependency that cannot be deployed.
     pub(super) fn settle(mut self, config: &WorldConfig) -> Result<Settled, ContractId> {
         // A mistake in them is reported for the world that is chosen.
         let fixed = fixed_arguments(config, &self.generator.calls).unwrap_or_default();
@@ -117,7 +117,7 @@ impl Draft<'_> {
         self.companions.blueprints[0] == Blueprint::Created(self.main)
     }
 
-    /// Whether the main instance cannot be without this one: it is its factory, or the implementation behind it.
+    /// Whether an instance is the main one's factory or implementation.
     fn is_needed_by_main(&self, id: InstanceId) -> bool {
         match self.companions.blueprints[0] {
             Blueprint::Proxy { implementation, .. } | Blueprint::Delegator { implementation, .. } => {
@@ -128,7 +128,7 @@ impl Draft<'_> {
         }
     }
 
-    /// What a stand-in answers at first.
+    /// The calls that set a stub's initial return values.
     fn answers(&mut self, id: InstanceId) -> Vec<Transaction> {
         if self.generator.calls.instance(id).origin != Origin::StandIn {
             return Vec::new();

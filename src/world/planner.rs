@@ -1,7 +1,7 @@
-//! The planner finds a world for a contract. What the types of parameters ask for is tried out: companions that cannot be deployed
-//! are replaced, an implementation that locks itself is put behind a proxy, and what a factory creates is created by one.
+//! The planner finds a world for a contract, starting from its parameter types. It replaces dependencies that fail to
+//! deploy, puts an implementation with disabled initializers behind a proxy, and uses a factory where one is needed.
 //!
-//! The same build always gives the same plan: the words that are tried come from a generator with a fixed seed.
+//! The same build always gives the same plan, since arguments come from a generator with a fixed seed.
 
 use super::{
     blueprint::Blueprint,
@@ -26,10 +26,10 @@ use crate::{
 use alloy_json_abi::JsonAbi;
 use std::{collections::BTreeSet, sync::Arc};
 
-/// How often more functions of the stand-in for anything are learned; chosen by hand.
+/// The most rounds of adding functions to the catch-all stub. Heuristic.
 const MAX_ASKED: usize = 4;
 
-/// Finds a world for a contract, as far as a person says what it is made of.
+/// Finds a world for a contract that honours its configuration.
 pub(super) fn find_plan(
     build: &Arc<Build>,
     programs: &Arc<Programs>,
@@ -88,14 +88,14 @@ fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
         }
     } else if plain.is_locked || is_made_for_a_proxy(build, main) {
         for by in proxies(build, programs, main).into_iter().map(Some).chain([None]) {
-            // What cannot be linked is no proxy of this contract.
+            // Skip a proxy that cannot be linked.
             let Ok(proxied) = planner.settled(Making::Proxy(by)) else { continue };
             if proxied.is_deployed && !proxied.is_locked {
                 return Ok(proxied);
             }
         }
     } else if !plain.refused.is_empty() {
-        // What refuses every caller by itself, and nobody in the place of others, is meant to run there.
+        // Functions that revert when called directly but succeed through a proxy show that the contract needs one.
         let proxied = planner.settled(Making::Proxy(None))?;
         if proxied.is_deployed
             && proxied.refused.len() < plain.refused.len()
@@ -120,8 +120,8 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    /// A world in which addresses of which nothing is known are contracts. What its constructor asks of them is learned from
-    /// deployments that fail.
+    /// A world in which untyped addresses are contracts. Failed deployments reveal which functions the constructor
+    /// calls on them.
     fn among_anything(&mut self) -> Result<Option<Settled>, WorldError> {
         let mut asked = JsonAbi::new();
         for _ in 0..MAX_ASKED {
@@ -140,7 +140,7 @@ impl Planner<'_> {
         Ok(None)
     }
 
-    /// A world in which the main instance is made in one way. Companions that cannot be deployed are replaced.
+    /// The world for one way of deploying the main instance. Dependencies that fail to deploy are replaced.
     fn settled(&mut self, making: Making<'_>) -> Result<Settled, WorldError> {
         let Self { build, programs, main, config, .. } = *self;
         loop {
@@ -189,7 +189,7 @@ impl Planner<'_> {
     }
 }
 
-/// The companions of a contract that are linked to libraries that cannot be deployed.
+/// The dependencies of a contract that are linked to libraries that cannot be deployed.
 fn unlinkable(
     build: &Build,
     programs: &Arc<Programs>,
@@ -201,14 +201,14 @@ fn unlinkable(
     companions.filter(cannot).collect()
 }
 
-/// How the main instance is made.
+/// How the main instance is deployed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Making<'a> {
-    /// It is deployed.
+    /// Directly.
     Deploy,
-    /// A proxy is deployed in its place: of this contract, or a plain one.
+    /// Behind a proxy: this contract, or else the built-in one.
     Proxy(Option<ContractId>),
-    /// It is deployed, and runs the code of an instance of this contract in its own place.
+    /// Directly, delegating to an instance of this contract.
     Delegator(ContractId),
     /// An instance of this contract creates it.
     Factory(ContractId),
@@ -216,11 +216,11 @@ enum Making<'a> {
     SuppliedFactory(ContractId),
     /// An instance of this contract creates a clone of it with immutable arguments.
     Clone(ContractId),
-    /// It is deployed, with contracts for all addresses, on which these functions are called.
+    /// Directly, with a contract for each untyped address. The catch-all stub has this ABI.
     Among(&'a JsonAbi),
 }
 
-/// Whether a constructor takes addresses that are no more than that.
+/// Whether a constructor takes an address or an array of them.
 fn takes_addresses(build: &Build, main: ContractId) -> bool {
     let constructor = build.contract(main).abi.constructor.as_ref();
     constructor.is_some_and(|constructor| constructor.inputs.iter().any(|input| input.ty.starts_with("address")))

@@ -1,5 +1,5 @@
-//! [`Plans`] keeps how the worlds of the last build were planned, so that those of the next one are planned only where something
-//! that they depend on changed. A save changes one contract of many, and trying out a large world takes longer than compiling it.
+//! [`Plans`] caches the planning of the last build, so that a world is planned again only if its inputs changed. A save
+//! changes one contract of many, and planning a large world takes longer than compiling it.
 
 use super::{
     ground::WorldError,
@@ -32,11 +32,11 @@ pub struct Plans {
 }
 
 impl Plans {
-    /// Plans a world for a contract, as far as a person says what it is made of.
+    /// Plans a world for a contract that honours its configuration.
     ///
     /// # Errors
     ///
-    /// If a library that the contract is linked to cannot be deployed, or the world cannot be as it is configured.
+    /// If a linked library cannot be deployed, or the configuration cannot be honoured.
     pub fn plan(
         &self,
         build: &Arc<Build>,

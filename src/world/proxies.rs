@@ -1,5 +1,5 @@
-//! Proxies: contracts of the build that delegate everything to an implementation, the data that they call it with at first, and the
-//! functions that work only behind one.
+//! Finds the proxy contracts of a build, their initialization calldata, and the functions that work only behind a
+//! proxy.
 
 use super::{action::Action, blueprint::Blueprint, draft::Draft};
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
-/// Proxies of one build that are tried; chosen by hand.
+/// Proxies of one build that are tried. Heuristic.
 const MAX_PROXIES: usize = 3;
 
 /// Whether a contract is upgraded through its proxy (ERC-1822, "UUPS"), and so is meant to be behind one.
@@ -19,7 +19,7 @@ pub(super) fn is_made_for_a_proxy(build: &Build, contract: ContractId) -> bool {
     build.contract(contract).abi.function("proxiableUUID").is_some()
 }
 
-/// The contracts that delegate what they are called with to the address that their constructor takes: the project's own first.
+/// The contracts that delegate calls to an address that their constructor takes, the project's own first.
 pub(super) fn proxies(build: &Build, programs: &Programs, main: ContractId) -> Vec<ContractId> {
     let is_proxy = |id: &ContractId| {
         let contract = build.contract(*id);
@@ -55,8 +55,8 @@ impl Draft<'_> {
         }
     }
 
-    /// The selectors of the functions that refuse a plain call of the main instance, where that tells whether it has to be behind a
-    /// proxy: if it is, or if it knows its own address and keeps nothing, as a contract does that runs in the place of others.
+    /// The selectors of the main instance that revert with default arguments. Empty unless they can show that it needs
+    /// a proxy: it is behind one, or it embeds its own address and has no storage, as an implementation does.
     pub(super) fn refused_functions(&mut self, state: &Snapshot) -> BTreeSet<[u8; 4]> {
         let table = self.generator.calls.clone();
         let main = table.main();
@@ -76,7 +76,7 @@ impl Draft<'_> {
         refused.into_iter().filter_map(|function| function.selector).collect()
     }
 
-    /// Sets what a proxy calls its implementation with when it is deployed: nothing at first, then initializers.
+    /// Sets a proxy's initialization calldata: empty on the first attempt, then a call of each initializer in turn.
     pub(super) fn set_first_call(&mut self, deployment: &mut Deployment, attempt: usize) {
         let table = self.generator.calls.clone();
         let functions = &table.main().interface.functions;

@@ -138,7 +138,7 @@ impl Ranking<'_> {
         for (at, is_real) in last {
             let mut picks = best.as_ref().map_or(&own, |best| &best.picks).clone();
             picks[at] = Some(0);
-            // A stand-in lets any call succeed, so its score says nothing against the real contract.
+            // A stub lets any call succeed, so its score says nothing against the real contract.
             let former = best.take_if(|_| is_real);
             self.challenge(&mut best, &mut seen, picks);
             if former.is_some() && best.as_ref().is_none_or(|it| it.is_locked || it.rehearsal.score == 0) {

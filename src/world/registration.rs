@@ -1,13 +1,13 @@
-//! Registrations: the functions by which an address is entered under a name.
+//! Recognises the functions that register an address under a name.
 
 use crate::input::{Function, Type};
 
-/// Whether a function takes a name and an address, or a list of each.
+/// Whether a state-changing function takes a name and an address, or an array of each.
 pub(super) fn registers(function: &Function) -> bool {
     shape(function).is_some() && function.can_change_state()
 }
 
-/// The type of the name, and whether there is a list of each.
+/// The type of the name, and whether both are arrays.
 pub(super) fn shape(function: &Function) -> Option<(&Type, bool)> {
     let is_name = |ty: &Type| matches!(ty, Type::FixedBytes(32) | Type::String);
     let [name, address] = &function.inputs[..] else { return None };

@@ -1,5 +1,5 @@
-//! Registries: contracts of which others ask the addresses of their partners by name, such as `"PriceFeed"`. The setup enters the
-//! instances of the world under the names that the sources look up, and lets those who copy what they looked up do so.
+//! Registries map names such as `"PriceFeed"` to addresses. The setup registers the instances under the names that the
+//! sources look up, then calls the functions that cache those lookups.
 
 use super::{
     action::Action,
@@ -46,7 +46,7 @@ impl Draft<'_> {
         Prepared { calls, state }
     }
 
-    /// The instances that others may ask by name: those that look something up, and those that they know.
+    /// The possible registries: the instances that do lookups, and their dependencies.
     fn asked_by_name(&self) -> BTreeSet<InstanceId> {
         let (types, calls) = (self.programs.contract_types(self.build), &self.generator.calls);
         let mut asked = BTreeSet::new();
@@ -66,7 +66,7 @@ impl Draft<'_> {
         asked
     }
 
-    /// The calls of a function by which it may keep addresses under their names: one for each, or one for all.
+    /// The calls of a function that may register these addresses: one for each, or one batch.
     fn fillings(&mut self, call: CallId, kept: &[(String, Address)]) -> Vec<Transaction> {
         let table = self.generator.calls.clone();
         let Some((ty, is_list)) = shape(table.function(call)) else { return Vec::new() };
@@ -84,8 +84,8 @@ impl Draft<'_> {
         lists.into_iter().map(|arguments| Transaction { arguments, ..self.plain_call(call) }).collect()
     }
 
-    /// The state after a call that stores one of these addresses where there was nothing, which is added to `calls`. The state
-    /// before it, if it does not.
+    /// Runs a call. If it stores one of these addresses in empty storage, appends it to `calls` and returns the new
+    /// state; otherwise returns the old one.
     fn kept_by(
         &mut self,
         call: Transaction,

@@ -1,4 +1,5 @@
-//! Repairs plain arguments that a constructor, an initializer or a factory rejects. Random ones that pass are mostly absurd.
+//! Repairs default arguments that a constructor, an initializer or a factory rejects. Random ones that pass are mostly
+//! absurd.
 
 use super::{draft::Draft, plain::PERIOD};
 use crate::{evm::START, input::Value};

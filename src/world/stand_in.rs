@@ -1,5 +1,5 @@
-//! The stand-in: a contract that answers any call with what was chosen for it. Its code is compiled once and kept with its source,
-//! `stand_in.sol`; a test compiles the source again.
+//! The stub ("stand-in" in settings and output): a contract whose return values the fuzzer sets. The bytecode is
+//! checked in beside its source, `stand_in.sol`; a test recompiles it.
 
 use alloy_primitives::{Bytes, hex};
 

@@ -1,6 +1,6 @@
-//! Worlds that were tried out for a contract, and how that ended. Trying out a world again, in which nothing is other than before,
-//! ends in the same way. In a large world in which only the code of companions changed, the setup that was found is kept if all of
-//! it still succeeds, the longest of several, although with the new code there might be a better one.
+//! Caches the results of a contract's candidate worlds: the same inputs give the same result. If only the code of
+//! dependencies changed in a large world, the longest cached setup that still succeeds is reused, although a search
+//! might find a better one.
 
 use super::{
     action::Action,
@@ -21,27 +21,28 @@ use alloy_json_abi::Function as AbiFunction;
 use alloy_primitives::{Address, Bytes};
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 
-/// Steps of a setup from which on it is kept as long as it succeeds; chosen by hand. To find a shorter one anew takes milliseconds.
+/// A setup of at least this many steps is reused while it succeeds. Heuristic: finding a shorter one again takes
+/// milliseconds.
 const LARGE: usize = 32;
 
-/// Setups that are kept of worlds with other code, so that one comes back when a change is undone; chosen by hand.
+/// The most setups kept for other versions of the code, so that undoing an edit restores one. Heuristic.
 const MAX_SIMILAR: usize = 4;
 
-/// The worlds that were tried out for one contract: for the last build, and for this one.
+/// The cached candidates of one contract, for the last build and for this one.
 #[derive(Debug, Default)]
 pub(super) struct TriedWorlds {
     before: Vec<Arc<Tried>>,
     now: Vec<Arc<Tried>>,
 }
 
-/// A world that was tried out, and how that ended.
+/// A candidate world and its result.
 #[derive(Debug)]
 pub(super) struct Tried {
     ground: Ground,
     result: Result<Found, ContractId>,
 }
 
-/// What decides how trying out a world ends.
+/// The inputs that determine a candidate's result.
 #[derive(Debug, PartialEq)]
 struct Ground {
     companions: Companions,
@@ -50,7 +51,7 @@ struct Ground {
     config: WorldConfig,
 }
 
-/// What was found out about a world.
+/// The cached result of a candidate.
 #[derive(Debug, Clone)]
 struct Found {
     setup: Setup,
@@ -63,17 +64,17 @@ struct Found {
 }
 
 impl TriedWorlds {
-    /// With what was tried out for the last build.
+    /// Starts from the entries of the last build.
     pub(super) fn after(before: Vec<Arc<Tried>>) -> Self {
         Self { before, now: Vec::new() }
     }
 
-    /// What was tried out for this build, or is known from the last one and still holds.
+    /// The entries to keep for the next build.
     pub(super) fn into_tried(self) -> Vec<Arc<Tried>> {
         self.now
     }
 
-    /// Tries a world out, unless it is known how that ends. The error is a companion's contract that cannot be deployed.
+    /// Runs a candidate unless its result is cached. The error is a dependency that cannot be deployed.
     pub(super) fn settle(
         &mut self,
         companions: Companions,
@@ -117,7 +118,7 @@ impl TriedWorlds {
         settled
     }
 
-    /// Worlds that differ from this one in the code of companions, those with the longest setups first.
+    /// Worlds that differ from this one in the code of dependencies, those with the longest setups first.
     fn similar(&self, ground: &Ground) -> Vec<Arc<Tried>> {
         let is_similar = |tried: &&Arc<Tried>| tried.ground != *ground && tried.ground.has_the_same_main(ground);
         let mut similar: Vec<Arc<Tried>> = self.before.iter().filter(is_similar).cloned().collect();
@@ -135,7 +136,7 @@ impl Tried {
 }
 
 impl Ground {
-    /// Whether a world differs from this one at most in the code of its companions.
+    /// Whether a world differs from this one at most in the code of its dependencies.
     fn has_the_same_main(&self, other: &Self) -> bool {
         let blueprints = &self.companions.blueprints;
         let main = blueprints[0].contract();
@@ -150,7 +151,7 @@ impl Ground {
 }
 
 impl Found {
-    /// What was found out; nothing if the world cannot be as it is configured.
+    /// The result to cache; `None` if the configuration cannot be honoured.
     fn of(settled: &Settled) -> Option<Self> {
         let plan = settled.plan.as_ref().ok()?;
         Some(Self {
@@ -164,7 +165,7 @@ impl Found {
         })
     }
 
-    /// Whether the setup still makes the world now that the code of companions is another one.
+    /// Whether the setup is large and still succeeds with the dependencies' new code.
     fn still_holds(&self, ground: &Ground, world: &World, build: &Build, programs: &Arc<Programs>) -> bool {
         let companions = self.companions(&ground.companions);
         let main = companions.blueprints[0].contract().expect("the main instance is of a contract");
@@ -186,7 +187,7 @@ impl Found {
         companions
     }
 
-    /// The world as it was found.
+    /// Restores the cached result.
     fn settled(self, planned: &Companions, world: World, build: &Build) -> Settled {
         let companions = self.companions(planned);
         let Self { setup, configured_calls, is_deployed, is_locked, refused, asked, .. } = self;

@@ -1,13 +1,13 @@
-//! The types of parameters that no source declares: any contract, one contract and no other that fits, and a stand-in. Their names
-//! are not those of types of Solidity, which have no spaces and are never empty.
+//! Synthetic parameter types: any contract, one specific contract, and a stub. Their names are empty or contain a
+//! space, so they cannot clash with Solidity types.
 
-/// The type of an address that has to be a contract, where nothing else is known of it.
+/// An address that must be a contract, of unknown type.
 pub(super) const ANYTHING: &str = "";
 /// The type of the address that a proxy delegates to.
 pub(super) const IMPLEMENTATION: &str = "the implementation";
-/// Starts the type of an address that has to be one contract and no other that fits.
+/// The prefix of a type that only the named contract matches.
 const CONTRACT: &str = "contract ";
-/// Starts the type of an address that has to be a stand-in for the type that follows.
+/// The prefix of a type that only a stub for the named type matches.
 const STAND_IN: &str = "stand-in for ";
 
 /// The type of an address that has to be the contract of this name.
@@ -20,12 +20,12 @@ pub(super) fn only_contract(name: &str) -> Option<&str> {
     name.strip_prefix(CONTRACT)
 }
 
-/// The type of an address that has to be a stand-in for this type.
+/// The type of an address that has to be a stub for this type.
 pub(super) fn stand_in_for(name: &str) -> String {
     format!("{STAND_IN}{name}")
 }
 
-/// The type that a stand-in for an address of this type stands in for.
+/// The type name without the stub prefix.
 pub(super) fn declared(name: &str) -> &str {
     name.strip_prefix(STAND_IN).unwrap_or(name)
 }

@@ -1,5 +1,5 @@
-//! Wiring: the calls that make the instances of a world known to each other, and that initialize them. They are found by trying.
-//! A call wires if it stores the address of an instance where there was nothing; a call of an initializer, if it succeeds once.
+//! Wiring: the setup calls that connect and initialize the instances, found by trial. A call is kept if it stores an
+//! instance's address in empty storage, or if it is an initializer that succeeds only once.
 
 use super::{action::Action, codeless::replace_codeless, draft::Draft, initializer::is_initializer};
 use crate::{
@@ -9,19 +9,19 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// Tries of one function, each with other words; chosen by hand.
+/// Attempts for one function, each with other arguments. Heuristic.
 const TRIES: usize = 8;
-/// Tries of one initializer; chosen by hand. Nothing else can be done before one of them succeeds.
+/// Tries of one initializer. Heuristic. Nothing else can be done before one of them succeeds.
 const INITIALIZER_TRIES: usize = 200;
-/// How often all functions are tried: one may need what another one set. Chosen by hand.
+/// How often all functions are tried: one may need what another one set. Heuristic.
 const ROUNDS: usize = 2;
-/// The most calls that wire one world; chosen by hand.
+/// The most calls that wire one world. Heuristic.
 const MAX_CALLS: usize = 16;
 
 /// The calls that wire a world.
 pub(super) struct Wiring {
     pub(super) calls: Vec<Transaction>,
-    /// Whether the main instance has initializers, none of which anybody could call.
+    /// Whether the main instance has initializers and none could be called.
     pub(super) is_locked: bool,
     /// The state after them.
     pub(super) state: Snapshot,
@@ -86,7 +86,7 @@ impl Draft<'_> {
         None
     }
 
-    /// Whether a call stored the address of an instance that it was given where there was nothing.
+    /// Whether a call stored an instance address from its arguments in empty storage.
     fn introduces(&self, transaction: &Transaction, before: &Snapshot, after: &Snapshot) -> bool {
         let calls = &self.generator.calls;
         let is_instance = |word: &U256| word.bit_len() <= 160 && calls.at(Address::from_word((*word).into())).is_some();
@@ -110,13 +110,13 @@ fn takes_contracts(function: &Function) -> bool {
     function.kind == FunctionKind::Function && function.inputs.iter().any(|input| !input.ty.contract_types().is_empty())
 }
 
-/// Whether one of these addresses is stored where there was nothing.
+/// Whether one of these addresses was written to empty storage.
 pub(super) fn stores(before: &Snapshot, after: &Snapshot, addresses: &[U256]) -> bool {
     let is_new = |(_, _, was, is)| addresses.iter().any(|address| holds(is, *address, was));
     before.changes(after).into_iter().any(is_new)
 }
 
-/// Whether a word has an address at some byte, where it had nothing before.
+/// Whether a word contains an address at a byte offset where `before` is zero.
 fn holds(word: U256, address: U256, before: U256) -> bool {
     let mask = (U256::ONE << 160) - U256::ONE;
     (0..=12).any(|byte| {

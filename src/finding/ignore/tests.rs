@@ -52,7 +52,7 @@ fn comments_of_every_form_are_read() {
 }
 
 #[test]
-fn mistakes_are_told_with_their_remedy() {
+fn malformed_comments_are_reported_with_a_fix() {
     for (text, told) in [
         (
             "// bellwether-ignore assertion\nx",
@@ -84,8 +84,8 @@ fn mistakes_are_told_with_their_remedy() {
 }
 
 #[test]
-fn a_comment_is_about_its_line_the_next_line_or_a_declaration() {
-    // Whether the comment is about the text `here`.
+fn a_comment_covers_its_line_the_next_line_or_a_declaration() {
+    // Whether the comment covers the text `here`.
     for (text, is) in [
         ("a;\nhere; // bellwether-ignore assertion: r\nb;", true),
         ("here; a;\nb; // bellwether-ignore assertion: r", false),

@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most `#define` functions within each other that are written out.
 const MAX_DEPTH: usize = 8;
 
-/// Why a test cannot check an annotation, as it follows "because ".
+/// The error says why a test cannot check an annotation, as a clause that follows "because ".
 type Result<T> = std::result::Result<T, &'static str>;
 
 const HIDDEN: &str = "the annotation uses an internal function or a value that a test cannot read";
@@ -87,7 +87,7 @@ struct Term {
     class: Class,
 }
 
-/// Something in storage: its slot as an expression, its first byte there, and its type.
+/// A storage location: its slot as an expression, its byte offset, and its type.
 struct Stored<'a> {
     slot: String,
     byte: usize,

@@ -251,7 +251,7 @@ impl<'a> Writer<'a> {
         literals.map_or_else(raw, |literals| Data::Encoded(encoder, std::iter::once(first).chain(literals).collect()))
     }
 
-    /// What somebody does who is called during a transaction.
+    /// The attacker's callback during a transaction.
     fn reacting(&self, reaction: &Reaction, transaction: &Transaction) -> Reacting {
         let names = |address| self.name(address);
         let call = match &reaction.deed {
@@ -307,7 +307,7 @@ pub(super) fn instance_name(suite: &Suite, harness: &Harness, id: InstanceId) ->
     if taken { format!("{name}Instance") } else { name.clone() }
 }
 
-/// The arguments for parameters as the source declares them; none if a type cannot be converted from a literal.
+/// The arguments for parameters as the source declares them; `None` if a type cannot be converted from a literal.
 pub(super) fn source_arguments(inputs: &[Param], literals: &[String]) -> Option<Vec<String>> {
     let pairs = inputs.iter().zip(literals);
     pairs

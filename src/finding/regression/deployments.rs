@@ -33,7 +33,7 @@ fn deploy(
     Creation { sender, value: deployment.value, code }
 }
 
-/// The creation code of a mock, a stand-in or a proxy, by its name in the support file.
+/// The creation code of a mock, a stub or a proxy, by its name in the support file.
 fn from_support_file(writer: &Writer<'_>, deployment: &Deployment) -> Option<Code> {
     let id = Some(deployment.instance).filter(|id| writer.harness.deployed_contract(*id).is_none())?;
     let (name, arguments) = writer.with_types(|types, names| types.creation(id, &deployment.arguments, names))?;

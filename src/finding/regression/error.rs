@@ -8,7 +8,7 @@ pub enum RegressionError {
     /// The sequence does not even deploy the contract.
     #[error("the calls of the finding cannot be replayed: find it again")]
     Gone,
-    /// A test could not tell whether the defect is there.
+    /// A test could not tell whether the bug is there.
     #[error("no test can see this defect from outside: {why}; `bellwether replay` still does")]
     NotVisible {
         /// The reason why it is hidden.

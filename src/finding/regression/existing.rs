@@ -189,7 +189,7 @@ library Last {}
     }
 
     #[test]
-    fn names_of_the_contract_are_those_at_its_own_level() {
+    fn declares_only_direct_members() {
         let file = read(FILE);
         let declared: Vec<_> = ["vm", "alice", "text", "test_a", "bob", "carol", "dave", "erin", "Fake"]
             .into_iter()
@@ -202,7 +202,7 @@ library Last {}
     }
 
     #[test]
-    fn what_a_test_may_use() {
+    fn finds_available_imports_and_cheatcodes() {
         let file = read(FILE);
         assert!(file.knows("A", "../src/A.sol") && file.knows("B", "../src/B.sol") && !file.knows("C", "../src/C.sol"));
         assert!(!file.lacks("Vm", "prank") && file.lacks("Vm", "getCode"));
@@ -210,7 +210,7 @@ library Last {}
     }
 
     #[test]
-    fn a_twin_may_stand_at_another_line() {
+    fn duplicate_tests_may_differ_in_line_numbers() {
         let file = read(FILE);
         let twin = |text: &str| file.twins(text).next().map(str::to_owned);
         let body = |line: u32| {
@@ -235,7 +235,7 @@ library Last {}
     }
 
     #[test]
-    fn files_of_any_shape_take_members() {
+    fn members_are_inserted_in_any_formatting() {
         let cases = [
             ("contract ATest {\n}", "contract ATest {\n    uint256 x;\n}"),
             ("contract ATest {}", "contract ATest {\n\n    uint256 x;\n}"),
@@ -256,7 +256,7 @@ library Last {}
     }
 
     #[test]
-    fn files_that_take_none_say_why() {
+    fn unusable_files_report_the_reason() {
         let why = |text: &str| Existing::read(text, "ATest").map(|_| ()).unwrap_err().to_owned();
         assert_eq!(why("// contract A {}\nlibrary L {}"), "has no contract");
         assert_eq!(why("abstract contract A {}"), "has no contract");

@@ -66,7 +66,7 @@ impl TestFiles {
     ///
     /// # Errors
     ///
-    /// If a test cannot see the defect, or the file cannot take one.
+    /// If a test cannot see the bug, or the file cannot take one.
     pub fn drafts(&self, finding: &Finding, project: &Project) -> Result<Vec<GeneratedTest>, RegressionError> {
         let mut drafts = Vec::new();
         for style in self.styles(finding, project) {

@@ -287,8 +287,8 @@ fn of_code(harness: &Harness, note: String) -> Suite {
     }
 }
 
-/// The parts of tests in a contract that inherits the test contract whose `setUp()` makes the world: it has names of its own, so that
-/// accounts are addresses.
+/// The shared parts of tests that inherit a test contract for its `setUp()`. They declare no accounts, whose names
+/// could clash with inherited ones.
 fn inheriting(path: &Path, harness: &Harness, parent: &Contract) -> Suite {
     let source = harness.build.source(parent.source);
     let contract = &harness.compiled().name;
@@ -384,7 +384,7 @@ fn funded_senders(writer: &Writer<'_>, transactions: &[Transaction]) -> Option<G
     Some(Given { instances: Vec::new(), balances: balances.collect() })
 }
 
-/// The call that asks for the variable which the evidence is about.
+/// The getter that the evidence reads.
 fn getter(evidence: Evidence) -> Option<Getter> {
     match evidence {
         Evidence::Alters(getter) | Evidence::GainsTokens(getter) | Evidence::Tells(getter) => Some(getter),
@@ -413,7 +413,7 @@ fn subject(writer: &Writer<'_>, evidence: Evidence, last: Option<&Call>) -> Resu
     writer.name(writer.harness.calls.instance(at).address).ok_or(UNKNOWN)
 }
 
-/// Whom that call asks, and its calldata.
+/// The target and calldata of that getter.
 fn question(writer: &Writer<'_>, evidence: Evidence) -> Result<Option<(String, Data)>, RegressionError> {
     match getter(evidence) {
         Some(getter) => asked(writer, getter).map(Some).ok_or(UNKNOWN),
@@ -421,7 +421,7 @@ fn question(writer: &Writer<'_>, evidence: Evidence) -> Result<Option<(String, D
     }
 }
 
-/// The refusal of a test about a contract whose address it does not know.
+/// The error for a contract whose address a test cannot know.
 const UNKNOWN: RegressionError = RegressionError::NotVisible {
     why: "it shows in a contract that a call creates, and no test knows its address beforehand",
 };
@@ -440,7 +440,7 @@ fn asked(writer: &Writer<'_>, getter: Getter) -> Option<(String, Data)> {
     Some((whom, data))
 }
 
-/// Has whoever calls back during a call ask by the test, which keeps what it is told.
+/// For read-only reentrancy, makes the callback call the getter through the test, which stores the result.
 fn ask_meanwhile(open: &mut Call, whom: &str) {
     let Some(Does::CallBack(call_back)) = open.reaction.as_mut().map(|reaction| &mut reaction.does) else { return };
     let arguments = vec![solidity_string("askMeanwhile(address,bytes)"), whom.to_owned(), QUESTION.to_owned()];
@@ -523,7 +523,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pragmas_are_the_sources_own_if_they_are_for_0_8() {
+    fn source_pragmas_are_kept_if_they_require_0_8() {
         let cases = [
             ("pragma solidity ^0.8.20;", vec!["^0.8.20"]),
             ("pragma solidity >=0.8.4\n  <0.9.0; pragma solidity !=0.8.5;", vec!["^0.8.0"]),
@@ -547,7 +547,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_the_test_needs_are_left_to_it() {
+    fn reserved_contract_names_get_an_alias() {
         let accounts =
             [Account { name: "alice".to_owned(), address: Address::ZERO, balance: alloy_primitives::U256::ZERO }];
         let aliases = ["Vault", "Test", "alice", "result"].map(|name| alias(name, &accounts));

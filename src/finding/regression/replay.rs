@@ -1,4 +1,4 @@
-//! A [`Replayed`] finding was replayed in detail, so that its oracle can decide how a test detects the defect.
+//! A [`Replayed`] finding was replayed in detail, so that its oracle can decide how a test detects the bug.
 
 use super::error::RegressionError;
 use crate::{
@@ -39,7 +39,7 @@ pub(super) struct CreatedContract {
 }
 
 impl<'a> Replayed<'a> {
-    /// Replays the finding's sequence from a clean world; none if its last call is not reached.
+    /// Replays the finding's sequence from a clean world; `None` if its last call is not reached.
     pub(super) fn of(harness: &'a Harness, oracle: Option<&str>, sequence: &Sequence) -> Option<Self> {
         let mut executor = harness.executor();
         executor.set_detailed(true);
@@ -52,7 +52,7 @@ impl<'a> Replayed<'a> {
         executor.set_instruments(&instruments);
         let (mut programs, mut steps, mut last) = (BTreeSet::new(), Vec::new(), None);
         let mut own_slots = BTreeSet::new();
-        // What `setUp()` of a test contract does is done before a test records anything.
+        // An inherited `setUp()` runs before the test starts recording.
         let recorded = harness.suite().map_or(usize::MAX, |_| sequence.transactions.len());
         harness.run(&mut executor, sequence, |step| {
             let observation = step.executor.observation();
@@ -90,7 +90,7 @@ impl<'a> Replayed<'a> {
         Some(Self { programs, steps, last: last? })
     }
 
-    /// The way in which a test detects the defect.
+    /// The way in which a test detects the bug.
     ///
     /// # Errors
     ///
@@ -105,7 +105,7 @@ impl<'a> Replayed<'a> {
     }
 }
 
-/// The slots, each with its account, that contracts' own code reads or writes before it calls anybody.
+/// The slots, each with its account, that a contract's own code accesses before its first external call.
 fn used_by_own_code(calls: &CallTree) -> impl Iterator<Item = (Address, U256)> + '_ {
     let frames = calls.nodes().iter().zip(calls.events());
     let own = frames.filter(|(node, _)| !matches!(node.kind, CallKind::Delegate | CallKind::CallCode));

@@ -56,7 +56,7 @@ pub(super) struct SourceTypes<'a> {
 struct ContractType<'a> {
     name: &'a str,
     abi: &'a JsonAbi,
-    /// The file that declares it; none for a built-in mock.
+    /// The file that declares it; `None` for a built-in mock.
     source: Option<SourceId>,
 }
 

@@ -106,7 +106,7 @@ fn the_same_test_is_not_added_twice() {
 }
 
 #[test]
-fn an_edited_file_keeps_what_was_edited() {
+fn appending_preserves_manual_edits() {
     let text = r#"pragma solidity ^0.8.20;
 import "forge-std/Test.sol"; import {Vault} from "../src/Vault.sol";
 contract Mine is Test {
@@ -147,7 +147,7 @@ fn a_file_that_cannot_take_a_test_says_why() {
 }
 
 #[test]
-fn what_supports_a_test_comes_with_it() {
+fn support_functions_are_added_once() {
     let text = suite().file(&test("skim", 7));
     let hidden = || Test { evidence: Evidence::RevertsInside(1), ..test("sweep", 7) };
     let (text, _) = appended(&text, hidden()).unwrap();
@@ -157,7 +157,7 @@ fn what_supports_a_test_comes_with_it() {
 }
 
 #[test]
-fn a_change_is_made_at_its_place() {
+fn a_change_applies_at_its_byte_offset() {
     assert_eq!(TestChange::Create("a".to_owned()).apply(""), "a");
     assert_eq!(TestChange::Insert { offset: 2, text: "b".to_owned() }.apply("éc"), "ébc");
     assert_eq!(TestChange::Present.apply("a"), "a");

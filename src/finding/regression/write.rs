@@ -22,10 +22,10 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::{collections::BTreeMap, fmt::Write};
 
-/// Gas given to a call that may burn all of it, and the least gas such a call burns; chosen by hand.
+/// Gas given to a call that may burn all of it, and the least gas such a call burns. Heuristic.
 const GAS: (&str, &str) = ("10_000_000", "9_000_000");
 
-/// The variable with what is asked before a call, while it is open, and afterwards.
+/// The variable with the calldata of a getter that is read before, during and after an external call.
 pub(super) const QUESTION: &str = "question";
 
 /// The parts shared by all tests of one contract.
@@ -37,7 +37,7 @@ pub(super) struct Suite {
     pub(super) name: String,
     /// Lines after the licence.
     pub(super) pragmas: Vec<String>,
-    /// The import of the contract, or of the test contract whose world it is in; none if it is for another compiler.
+    /// The import of the contract, or of the test contract whose world it is in; `None` if it is for another compiler.
     pub(super) import: Option<Import>,
     /// The test contract that sets the world up, and is inherited for that.
     pub(super) parent: Option<String>,
@@ -76,21 +76,21 @@ pub(super) struct Account {
 #[derive(Debug)]
 pub(super) struct Test {
     pub(super) name: String,
-    /// The id of the finding, and its story.
+    /// The id of the finding, and its call sequence.
     pub(super) comment: Vec<String>,
-    /// What comes before the deployment of the contract itself.
+    /// The steps before the contract's deployment.
     pub(super) before: Vec<Preparation>,
-    /// The deployment of the contract; none if a call before creates it.
+    /// The deployment of the contract; `None` if a call before creates it.
     pub(super) creation: Option<Creation>,
-    /// What is there already, where a test contract set the world up.
+    /// The addresses and balances for a world that a test contract sets up.
     pub(super) given: Option<Given>,
-    /// What comes between that and the calls.
+    /// The steps between the deployment and the calls.
     pub(super) after: Vec<Preparation>,
     pub(super) calls: Vec<Call>,
     pub(super) evidence: Evidence,
     /// The account that the evidence is about, as an expression.
     pub(super) subject: String,
-    /// Whom a test asks for the variable which the evidence is about, and with which calldata.
+    /// The target and calldata of the getter that the evidence reads.
     pub(super) question: Option<(String, Data)>,
     /// The message of a failure.
     pub(super) message: String,
@@ -105,12 +105,12 @@ pub(super) struct Test {
     pub(super) imports: BTreeMap<String, String>,
 }
 
-/// What a test finds that inherits the setup of a test contract.
+/// The addresses and balances that a test adds to an inherited setup.
 #[derive(Debug)]
 pub(super) struct Given {
     /// Local variables with their expressions, for addresses that the test contract has no variable for.
     pub(super) instances: Vec<(String, String)>,
-    /// Whom the test contract does not give ether, and how much they have.
+    /// The accounts to fund, with their balances in wei.
     pub(super) balances: Vec<(String, U256)>,
 }
 
@@ -126,7 +126,7 @@ pub(super) enum Preparation {
 pub(super) struct Other {
     /// The variable that holds its address.
     pub(super) name: String,
-    /// What it is, where that is no contract of the project.
+    /// A description, if it is not a contract of the project.
     pub(super) note: Option<String>,
     pub(super) place: Place,
     pub(super) creation: Creation,
@@ -139,7 +139,7 @@ pub(super) enum Place {
     Nonce(u16),
     /// Wherever its sender creates it next.
     Anywhere,
-    /// At an address that stands in the sources.
+    /// At a hard-coded address.
     Fixed(Address),
 }
 
@@ -175,11 +175,11 @@ pub(super) struct Call {
     pub(super) expect: Expect,
     /// The cheatcode that ends an open prank or broadcast before it.
     pub(super) stop: Option<&'static str>,
-    /// The moment of the call, and the time since the call before in words, if any time passed.
+    /// The block environment of the call and a description of the delay, if any time passed.
     pub(super) moment: Option<(Moment, String)>,
     /// The variable for the address of the contract that it creates and returns.
     pub(super) creates: Option<String>,
-    /// What somebody does who is called during it.
+    /// The attacker's callback during it.
     pub(super) reaction: Option<Box<Reacting>>,
     /// Statements that build its arguments.
     pub(super) statements: Vec<String>,
@@ -208,38 +208,38 @@ pub(super) enum Expect {
     Finding(Evidence),
 }
 
-/// What somebody does who is called during a call.
+/// An attacker callback.
 #[derive(Debug)]
 pub(super) struct Reacting {
-    /// Whose account it is, as an expression.
+    /// The attacker's account, as an expression.
     pub(super) account: String,
-    /// What it does.
+    /// Its action.
     pub(super) does: Does,
     /// The callback's calls after the first.
     pub(super) then: Vec<CallBack>,
-    /// The word that it answers with, if that is chosen.
+    /// Its return value, unless that is the default.
     pub(super) answer: Option<U256>,
 }
 
-/// What somebody does who is called.
+/// The action of an attacker callback.
 #[derive(Debug)]
 pub(super) enum Does {
-    /// They refuse.
+    /// Reverts.
     Refuse,
-    /// They use up all gas.
+    /// Consumes all gas.
     BurnGas,
-    /// They return as many bytes as gas pays for.
+    /// Returns as many bytes as the gas pays for.
     Bomb,
-    /// They accept.
+    /// Accepts the call.
     Answer,
-    /// They make a call, once.
+    /// Makes a call, once.
     CallBack(CallBack),
 }
 
-/// A call that somebody makes who is called.
+/// A reentrant call.
 #[derive(Debug)]
 pub(super) struct CallBack {
-    /// Whom it calls, as an expression.
+    /// The callee, as an expression.
     pub(super) target: String,
     pub(super) value: U256,
     pub(super) data: Data,
@@ -289,7 +289,8 @@ impl Suite {
         head + &self.members(test, |_| false) + "}\n" + &declarations
     }
 
-    /// The import statements that a test needs in a file that shares the support file, but for the names and paths that it `knows`.
+    /// The imports that a test needs in a file that uses the support file, except the names and paths that the file
+    /// already `knows`.
     pub(super) fn imports(&self, test: &Test, knows: impl Fn(&str) -> bool) -> String {
         let mut by_path: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         if let Some(Import { alias, path }) = self.import.as_ref().filter(|it| !knows(&it.alias)) {
@@ -334,7 +335,7 @@ impl Suite {
         if self.parent.is_some() { OWN_VM } else { ("Vm", "vm") }
     }
 
-    /// What the contract is for.
+    /// The comment above the contract.
     fn comment(&self) -> String {
         let mut text =
             format!("// Bellwether's regression tests for {}. Each fails until its bug is fixed.\n", self.contract);
@@ -348,7 +349,7 @@ impl Suite {
         text
     }
 
-    /// The members of the contract for a test, as far as it does not declare them; `declares` tells whether it has a name.
+    /// The contract members that a test needs, except those that the contract already `declares`.
     pub(super) fn members(&self, test: &Test, declares: impl Fn(&str) -> bool) -> String {
         let is_shared = self.style.shares_support;
         let is_inherited = |account: &Account| is_shared && ACTORS.iter().any(|actor| actor.name == account.name);
@@ -387,7 +388,7 @@ impl Suite {
         self.with_own_cheatcodes(test.function())
     }
 
-    /// A member that calls the cheatcodes under a name that no test contract has, if it is to stand beside those of one.
+    /// Renames `vm` in a member where an inherited `vm` may clash with it or lack a cheatcode.
     fn with_own_cheatcodes(&self, member: String) -> String {
         let own = |member: String, name: &str| {
             member.replace(&format!("vm.{name}("), &format!("{}.{name}(", support_file::OWN_VM))

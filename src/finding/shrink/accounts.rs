@@ -1,4 +1,4 @@
-//! Who is who in a sequence that is made simple: as few people as possible, the first ones first.
+//! Shrinks the accounts of a sequence: as few as possible, in canonical order.
 
 use super::{attempt::Attempt, caller::Caller, together::is_address};
 use crate::{
@@ -8,7 +8,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// An account that nobody has, for as long as two others change places.
+/// A temporary address for swapping two accounts.
 const NOBODY: Address = Address::new([0xee; 20]);
 
 /// Where accounts are replaced.
@@ -27,8 +27,8 @@ impl Part {
 }
 
 impl Attempt<'_> {
-    /// Replaces an account by another one everywhere: a sender and an address in an argument may have to be equal. Where there have to
-    /// be two, the one who comes first gets the first name.
+    /// Replaces an account everywhere at once, since a sender and an argument may have to be equal. If two accounts are
+    /// needed, the one that appears first gets the first name.
     pub(super) fn rename_accounts(&mut self) {
         let accounts = self.harness.main_senders();
         for (index, from) in accounts.iter().enumerate().rev() {
@@ -52,7 +52,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Whether somebody may be somebody else: who reacts to a call has no role.
+    /// Whether `to` may replace `from`. An account with a callback must stay unprivileged.
     fn may_be(&self, from: Address, to: Address) -> bool {
         let mut reactions = self.best.transactions.iter().filter_map(|transaction| transaction.reaction.as_ref());
         !is_deployer(to) || !reactions.any(|reaction| reaction.account == from)
@@ -95,7 +95,7 @@ impl Attempt<'_> {
         renamed(&self.best, &self.harness.calls, part, from, to)
     }
 
-    /// The best candidate with two accounts in each other's place.
+    /// The best candidate with two accounts swapped.
     fn swapped(&self, part: Part, one: Address, other: Address) -> Sequence {
         let turns = [(other, NOBODY), (one, other), (NOBODY, one)];
         turns
@@ -103,7 +103,7 @@ impl Attempt<'_> {
             .fold(self.best.clone(), |sequence, (from, to)| renamed(&sequence, &self.harness.calls, part, from, to))
     }
 
-    /// Calls contracts that runs created earlier in the place of later ones, so that what created those is not needed.
+    /// Redirects calls to contracts that were created earlier, so that later creations can be dropped.
     pub(super) fn rename_created(&mut self) {
         let called: BTreeSet<Address> = self.best.transactions.iter().filter_map(|call| call.at).collect();
         if called.is_empty() {
@@ -127,7 +127,7 @@ impl Attempt<'_> {
     }
 }
 
-/// A sequence with an address replaced by another one, also in the calls of who is called.
+/// A sequence with one address replaced by another, in callbacks too.
 fn renamed(sequence: &Sequence, calls: &CallTable, part: Part, from: Address, to: Address) -> Sequence {
     let mut sequence = sequence.clone();
     let [was, is] = [from, to].map(|address| U256::from_be_slice(address.as_slice()));

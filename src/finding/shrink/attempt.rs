@@ -14,20 +14,20 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
-/// Candidates that are tried at most; chosen by hand.
+/// Candidates that are tried at most. Heuristic.
 pub(super) const MAX_TRIES: usize = 4000;
 /// Arguments of a sequence up to which each is changed to make up for a removed call. That takes quadratic time. Heuristic.
 const MAX_COMPENSATED: usize = 32;
-/// The largest word that is tried for itself in a test; chosen by hand.
+/// In a test harness, every value up to this one is tried before bisection. Heuristic.
 const MOST_FOLDED: u64 = 20;
-/// Where words begin to be large; chosen by hand.
+/// The smallest value that counts as large. Heuristic.
 pub(super) const LARGE: u64 = 1 << 16;
-/// Remainders that are tried for a large word; chosen by hand.
+/// Remainders that are tried for a large word. Heuristic.
 const MAX_REMAINDERS: usize = 32;
-/// Steps of a setup from which on several are removed at once; chosen by hand.
+/// A setup with more steps than this has several removed at once. Heuristic.
 const FEW_STEPS: usize = 8;
 
-/// One step, from its beginning. The answers up to the interruption are known.
+/// One run of a step from its start. The results up to the last interruption are cached.
 pub(super) struct Attempt<'a> {
     pub(super) harness: &'a Harness,
     pub(super) best: Sequence,
@@ -79,7 +79,8 @@ impl Attempt<'_> {
         ends_in_test || self.harness.suite().is_some() && sequence.transactions.iter().enumerate().any(is_misplaced)
     }
 
-    /// Removes the instances of a large world that no call reaches, at once. Everything that follows replays the setup, too.
+    /// Removes all instances of a large world that no call reaches. It runs first, since every later pass replays the
+    /// setup.
     pub(super) fn drop_unused_instances(&mut self) {
         let steps = self.best.setup.steps();
         if steps.len() <= FEW_STEPS {
@@ -99,7 +100,7 @@ impl Attempt<'_> {
         };
         let mut used: BTreeSet<Address> = reached.iter().skip(steps.len()).flatten().copied().collect();
         used.insert(calls.main().address);
-        // What is used reaches others when it is deployed and called.
+        // Keep the instances that the setup steps of used instances reach.
         loop {
             let before = used.len();
             for (step, reached) in steps.iter().zip(&reached) {
@@ -183,8 +184,8 @@ impl Attempt<'_> {
         })
     }
 
-    /// The candidate, of which so many calls are gone, with the number of one thing smaller by as many wherever it is passed, or those of
-    /// all things: what calls make is mostly numbered in turn.
+    /// Tries the candidate with one id, or all ids, lowered by the number of removed calls. Contracts mostly assign ids
+    /// sequentially.
     fn keep_renumbered(&mut self, candidate: &Sequence, gone: usize) -> bool {
         let calls = self.harness.calls.clone();
         let (least, most) = (U256::from(gone), U256::from(self.best.transactions.len()));
@@ -215,7 +216,7 @@ impl Attempt<'_> {
         self.keep_with_other_word(candidate, neighbours)
     }
 
-    /// The candidate with the least or the largest number as one of its arguments: what several calls add up to, one may pass.
+    /// Tries the minimum or maximum of its type for each argument: one call may replace the sum of several.
     fn keep_with_extreme(&mut self, candidate: &Sequence) -> bool {
         let extremes = |_: U256, ty: Option<&Type>| match ty {
             Some(Type::Int(bits)) => {
@@ -250,7 +251,7 @@ impl Attempt<'_> {
         })
     }
 
-    /// Removes what people do who are called, or has them only answer, or do it afterwards.
+    /// Removes each callback, reduces it to its return value, or moves its call after the transaction.
     pub(super) fn drop_reactions(&mut self) {
         for index in 0..self.best.transactions.len() {
             self.drop_callback_calls(index);
@@ -284,7 +285,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Whether it still fails where somebody who called back, and whose answer matters, does nothing but answer.
+    /// Whether it still fails if a callback with a custom return value makes no call.
     fn only_answers(&mut self, index: usize) -> bool {
         let reaction = self.best.transactions[index].reaction.as_deref();
         let does_both = reaction
@@ -292,7 +293,7 @@ impl Attempt<'_> {
         does_both && self.edit_reaction(index, |reaction| reaction.deed = Deed::Answer)
     }
 
-    /// Lets whoever is called answer as the hooks of tokens do, or else with the lowest word with which it still fails.
+    /// Resets a callback's return value to the default for token hooks, or else lowers it while the sequence fails.
     fn simplify_answer(&mut self, index: usize) {
         if !self.edit_reaction(index, |reaction| reaction.answer = None) {
             self.descend(
@@ -314,15 +315,15 @@ impl Attempt<'_> {
         })
     }
 
-    /// Puts neighbours into the order of the functions, where that makes no difference: sequences that differ in the order of independent
-    /// calls alone are one story. The last call shows what fails.
+    /// Sorts adjacent independent calls by function, so that permutations shrink to the same sequence. The last call,
+    /// which fails, stays in place.
     pub(super) fn order_calls(&mut self) {
         let last = self.best.transactions.len().saturating_sub(1);
         for end in (1..last).rev() {
             for index in 0..end {
                 let mut candidate = self.best.clone();
                 let calls = &mut candidate.transactions;
-                // Time passes before the same place.
+                // Swap only calls with equal delays, so that the timing stays the same.
                 if calls[index].call > calls[index + 1].call && calls[index].env == calls[index + 1].env {
                     calls.swap(index, index + 1);
                     self.keep(candidate);
@@ -354,7 +355,7 @@ impl Attempt<'_> {
         self.simplify_arguments(index);
     }
 
-    /// Everything of a call but its arguments.
+    /// Simplifies the delay, block fields, value and sender of a call.
     fn simplify_circumstances(&mut self, index: usize) {
         self.edit(index, |call| call.env = EnvStep::default());
         self.edit(index, |call| call.env.block = BlockWords::default());
@@ -498,7 +499,7 @@ impl Attempt<'_> {
         self.keep(candidate)
     }
 
-    /// Lowers one word of a call, or of the one that is made back during it.
+    /// Lowers one word of a call or of its reentrant call.
     fn lower(&mut self, index: usize, caller: Caller, field: &Field) {
         let Some(call) = caller.call(&self.best.transactions[index]).map(|call| call.call) else { return };
         let harness = self.harness;
@@ -507,7 +508,7 @@ impl Attempt<'_> {
             Field::Argument { index, position } => {
                 let input = function.inputs.get(usize::from(*index));
                 if input.and_then(|input| input.ty.leaf(&position.path)).is_some_and(Type::is_contract) {
-                    // Another address would be another world.
+                    // A contract argument must keep pointing at its instance.
                     return;
                 }
                 input.map_or(Toward::Zero, |input| Toward::of(&input.ty, position))
@@ -575,7 +576,7 @@ impl Attempt<'_> {
         let most = U256::from(most);
         let mut remainders = self.remainders(size).into_iter().filter(|remainder| *remainder > most);
         let size = remainders.find(|remainder| attempt(self, sign(*remainder))).unwrap_or(size);
-        // `low` does not fail, the current word does: the border between them is the smallest failing word of its kind.
+        // Bisect for the smallest failing value: `low` passes and `high` fails.
         let (mut low, mut high) = (most, size);
         while high - low > U256::from(1) {
             let middle = low + (high - low) / U256::from(2);
@@ -587,7 +588,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// What a large word may stand for, smallest first: what is left of it by a constant of the code, or by a mask of it.
+    /// The small remainders of a large value modulo the code's constants and masks, in ascending order.
     fn remainders(&self, size: U256) -> Vec<U256> {
         if size < U256::from(LARGE) {
             return Vec::new();

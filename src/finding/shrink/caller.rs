@@ -1,13 +1,13 @@
-//! Whose call a word belongs to: that of a transaction, or the one that somebody makes who is called during it.
+//! Selects a transaction's own call or the reentrant call of its callback.
 
 use crate::input::Transaction;
 
-/// Who makes a call of a transaction.
+/// The account that makes a call within a transaction.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Caller {
     /// Its sender: the transaction itself.
     Sender,
-    /// Somebody who is called during it, and makes a call of their own.
+    /// The callback's account: the reentrant call.
     Called,
 }
 

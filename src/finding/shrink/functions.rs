@@ -1,11 +1,11 @@
-//! Functions that serve alike: of those that take the same, the first one is called.
+//! Replaces interchangeable functions with the first one that has the same parameter types.
 
 use super::attempt::Attempt;
 use crate::input::{CallId, Function, FunctionKind, Type};
 
 impl Attempt<'_> {
-    /// Calls the first function of a contract that takes the same and serves as well: whether something is put or minted may make no
-    /// difference. The last call shows what fails.
+    /// Calls the first function with the same parameter types that keeps the failure, as `deposit` for `mint`. The last
+    /// call, which fails, is unchanged.
     pub(super) fn name_first_functions(&mut self) {
         let calls = self.harness.calls.clone();
         for index in 0..self.best.transactions.len().saturating_sub(1) {
@@ -32,7 +32,7 @@ impl Attempt<'_> {
     }
 }
 
-/// The types of what a function takes.
+/// The parameter types of a function.
 fn types(function: &Function) -> impl Iterator<Item = &Type> {
     function.inputs.iter().map(|input| &input.ty)
 }

@@ -1,15 +1,15 @@
-//! What a hash was made of is lowered along with the hash: an answer that was committed to, and that is given.
+//! Shrinks a preimage together with its hash, as in a commit-reveal scheme.
 
 use super::attempt::Attempt;
 use crate::input::{CallTable, Sequence, set_word, words};
 use alloy_primitives::{U256, keccak256};
 use std::collections::BTreeSet;
 
-/// Numbers that are tried for what was hashed.
+/// The values that are tried for a word of a preimage.
 const SIMPLEST: [U256; 2] = [U256::ZERO, U256::ONE];
 
 impl Attempt<'_> {
-    /// Lowers words that a call passes and that are hashed, with the hash wherever it is passed.
+    /// Lowers arguments that are hashed, and updates the hash wherever it is passed.
     pub(super) fn lower_hashed(&mut self) {
         let calls = self.harness.calls.clone();
         let words = self.best.transactions.iter().flat_map(|call| call.words(&calls));
@@ -31,7 +31,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// The hashes that are computed and wanted, each with what it was made of.
+    /// The wanted hashes that the sequence computes, each with its preimage.
     fn hashes_of(&self, is_wanted: impl Fn(U256) -> bool) -> Vec<(U256, Vec<u8>)> {
         let mut executor = self.harness.executor();
         executor.set_detailed(true);
@@ -45,7 +45,7 @@ impl Attempt<'_> {
     }
 }
 
-/// The words that constructors take.
+/// The words of all constructor arguments.
 fn words_of_deployments(sequence: &Sequence, calls: &CallTable) -> BTreeSet<U256> {
     let mut all = BTreeSet::new();
     for deployment in sequence.setup.deployments() {
@@ -57,7 +57,7 @@ fn words_of_deployments(sequence: &Sequence, calls: &CallTable) -> BTreeSet<U256
     all
 }
 
-/// Puts other words in the place of these, wherever they are passed.
+/// Applies `(old, new)` replacements to all arguments of calls and constructors.
 fn replace_words(sequence: &mut Sequence, calls: &CallTable, replaced: &[(U256, U256)]) {
     let other = |word: U256| replaced.iter().find(|(was, _)| *was == word).map(|(_, is)| *is);
     for call in &mut sequence.transactions {

@@ -1,15 +1,16 @@
-//! Large numbers, of which the smallest that fails says nothing, become powers of two: what wraps around or is cut off is a matter of bits.
+//! Rounds large numbers to powers of two, which explain an overflow or a truncation better than the smallest failing
+//! value does.
 
 use super::{attempt::Attempt, together::is_number};
 use crate::input::{CallTable, Field, Transaction, brief::short};
 use alloy_primitives::U256;
 
-/// Bits from which on a number is large; chosen by hand.
+/// A number with more bits than this is large. Heuristic.
 const LARGE_BITS: usize = 64;
 
 impl Attempt<'_> {
-    /// Puts the least power of two that fails in the place of each large number that has no short form, or is a bit more than one, if need
-    /// be without the ether that is paid along: what is due for it may wrap around to nothing.
+    /// Replaces each large number that has no exact short form, or is slightly above a power of two, with the smallest
+    /// failing power of two. Each is first tried without ether, since the price may overflow to zero.
     pub(super) fn round_large(&mut self) {
         let calls = self.harness.calls.clone();
         for index in 0..self.best.transactions.len() {

@@ -55,7 +55,7 @@ impl Step {
         }
     }
 
-    /// The step after this one, which has left `best`; none after the last.
+    /// The step after this one, which has left `best`; `None` after the last.
     pub(super) fn next(self, best: &Sequence, has_round_changed: bool) -> Option<Self> {
         let Self::Pass(pass, call) = self else { return None };
         Some(match PASSES[pass] {

@@ -1,5 +1,5 @@
-//! The pass that removes the steps which a setup repeats from a test. Their words stay: other words could make a state that the test
-//! never had.
+//! The pass that removes the steps which a setup repeats from a test. Their arguments stay: others could create a state
+//! that the test never had.
 
 use super::attempt::Attempt;
 use crate::input::{Sequence, Setup, SetupStep};

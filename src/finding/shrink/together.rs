@@ -1,5 +1,4 @@
-//! Words that change together in a sequence that is made simple: because they are equal, or because their ratio, their sum or their
-//! difference is what matters.
+//! Shrinks related values together, keeping their equality, ratio, product, sum or difference.
 
 use super::{
     attempt::{Attempt, LARGE, Toward},
@@ -11,24 +10,24 @@ use crate::input::{
 use alloy_primitives::{U256, U512};
 use std::collections::BTreeMap;
 
-/// Numbers of a sequence beyond which none is balanced or scaled with others; chosen by hand.
+/// A sequence with more numbers than this is not balanced or scaled. Heuristic.
 const MAX_BALANCED: usize = 8;
 
-/// Numbers are about as large if they differ by so many bits; chosen by hand.
+/// Numbers have a similar magnitude if their bit lengths differ by at most this. Heuristic.
 const NEAR_BITS: usize = 8;
 
-/// Numbers up to this one are scaled to each smaller one; chosen by hand.
+/// Up to this value, scaling tries every smaller number. Heuristic.
 const MAX_COUNTED: u64 = 64;
 
-/// The byte that says least.
+/// The filler byte for strings and bytes.
 const SIMPLE: u8 = b'a';
 
 /// Numbers up to this one are as simple as they get.
 const SMALL: U256 = U256::from_limbs([2, 0, 0, 0]);
 
 impl Attempt<'_> {
-    /// Lowers numbers that occur in several places, everywhere at once: what was paid in and what is paid out may have to be
-    /// equal, or what a token was deployed with and what is burnt of it.
+    /// Lowers all occurrences of a number at once: a withdrawal may have to equal a deposit, or a burn the initial
+    /// supply.
     pub(super) fn lower_together(&mut self) {
         let calls = self.harness.calls.clone();
         let mut places: BTreeMap<U256, Vec<Place>> = BTreeMap::new();
@@ -62,8 +61,8 @@ impl Attempt<'_> {
         }
     }
 
-    /// Moves numbers of calls with their sum or their difference kept: what is paid in twice may have to wrap around together, and what is
-    /// paid out may have to be one less than what was paid in.
+    /// Changes pairs of numbers, keeping their sum or difference: two deposits may have to overflow together, or a
+    /// withdrawal be one less than a deposit.
     pub(super) fn balance(&mut self) {
         let calls = self.harness.calls.clone();
         let places = self.numbers(&calls);
@@ -74,8 +73,8 @@ impl Attempt<'_> {
         }
     }
 
-    /// Makes numbers of calls small with their products kept: what is paid for a short time may be as much as little that is paid for a long
-    /// one, and many times a small amount wraps around as few times a large one.
+    /// Lowers one number and raises another, keeping their product, as for rate × time or an overflowing count ×
+    /// amount.
     pub(super) fn trade(&mut self) {
         let calls = self.harness.calls.clone();
         let numbers = self.numbers(&calls);
@@ -108,7 +107,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// The places of the numbers of all calls, and of those that are made back; none if there are too many.
+    /// The locations of the numbers in all calls, reentrant ones included; empty if there are too many.
     fn numbers(&self, calls: &CallTable) -> Vec<Place> {
         let mut places = Vec::new();
         for (index, transaction) in self.best.transactions.iter().enumerate() {
@@ -122,7 +121,7 @@ impl Attempt<'_> {
         if places.len() > MAX_BALANCED { Vec::new() } else { places }
     }
 
-    /// Moves numbers of calls with their ratios kept, until one of them is a small or a round number: a price is paid for an amount.
+    /// Scales numbers down, keeping their ratios, until one is small or round. An amount and its price shrink this way.
     pub(super) fn scale(&mut self) {
         let calls = self.harness.calls.clone();
         let places = self.numbers(&calls);
@@ -137,7 +136,7 @@ impl Attempt<'_> {
             if from <= U256::from(MAX_COUNTED) {
                 continue;
             }
-            // Between this number and the next smaller one there are two that are nearly as round.
+            // Also try 2 and 5 times the next smaller power of ten.
             if to >= ten {
                 let _ =
                     [2, 5].into_iter().any(|some| self.keep_scaled(&places, to, to / ten * U256::from(some), &calls));
@@ -145,7 +144,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Lowers all numbers with their ratios kept as far as it goes, if it goes at all.
+    /// If halving the numbers keeps the failure, bisects for the smallest scale that does.
     fn lower_scaled(&mut self, places: &[Place], from: U256, calls: &CallTable) {
         let half = from / U256::from(2);
         if from <= U256::from(MAX_COUNTED) || !self.keep_scaled(places, from, half, calls) {
@@ -162,8 +161,8 @@ impl Attempt<'_> {
         }
     }
 
-    /// All numbers as they are where this one becomes another one: those about as large alone, or large ones without the small ones, which
-    /// are mostly counted.
+    /// Tries scaling by `to / from`: first the numbers of similar magnitude, then all large ones. Small numbers are
+    /// mostly counts.
     fn keep_scaled(&mut self, places: &[Place], from: U256, to: U256, calls: &CallTable) -> bool {
         let is_near = |word: U256| word.bit_len().abs_diff(from.bit_len()) <= NEAR_BITS;
         let is_large = |word: U256| word >= U256::from(LARGE) || from < U256::from(LARGE);
@@ -217,7 +216,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Has what a contract was deployed with paid in by the first call that pays something anyway: one amount is simpler than two.
+    /// Moves a constructor's ether to the first call that already sends some: one amount is simpler than two.
     pub(super) fn pay_by_calls(&mut self) {
         let Some(payment) = self.best.transactions.iter().position(|transaction| !transaction.value.is_zero()) else {
             return;
@@ -234,7 +233,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Shortens texts and bytes that occur in several places, everywhere at once.
+    /// Shortens all occurrences of a repeated string or `bytes` value at once.
     pub(super) fn shorten_together(&mut self) {
         let mut repeated: BTreeMap<Vec<u8>, usize> = BTreeMap::new();
         for text in self.best.transactions.iter().flat_map(|call| &call.arguments).filter_map(text_of) {
@@ -257,7 +256,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Whether it still fails with another text in the place of one, everywhere.
+    /// Whether it still fails with `was` replaced by `is` everywhere.
     fn replace_text(&mut self, was: &[u8], is: &[u8]) -> bool {
         let mut candidate = self.best.clone();
         let arguments = candidate.transactions.iter_mut().flat_map(|call| &mut call.arguments);
@@ -276,17 +275,17 @@ fn simpler_numbers(than: U256) -> Box<dyn Iterator<Item = U256>> {
     Box::new((1..10).map(U256::from).chain(powers).take_while(move |number| *number < than))
 }
 
-/// A place of a number in a sequence.
+/// The location of a number in a sequence.
 #[derive(Debug, PartialEq)]
 enum Place {
-    /// In the transaction with this index: whose call, and where in it.
+    /// The index of a transaction, the call within it, and the field.
     Call(usize, Caller, Field),
-    /// In a deployment of the setup, by its number: which argument, and where in it.
+    /// The index of a deployment, the index of the argument, and the position in it.
     Deployment(usize, usize, Position),
 }
 
 impl Place {
-    /// The word there, of a call.
+    /// Its value; `None` in a deployment.
     fn word(&self, sequence: &Sequence) -> Option<U256> {
         match self {
             Self::Call(index, caller, field) => caller.call(sequence.transactions.get(*index)?)?.word(field),
@@ -294,7 +293,7 @@ impl Place {
         }
     }
 
-    /// Which word of which function it is, of a call.
+    /// Its function and field; `None` in a deployment.
     fn parameter<'a>(&'a self, sequence: &Sequence) -> Option<(CallId, &'a Field)> {
         match self {
             Self::Call(index, caller, field) => Some((caller.call(sequence.transactions.get(*index)?)?.call, field)),
@@ -302,7 +301,7 @@ impl Place {
         }
     }
 
-    /// Puts another word there; `false` if it cannot be held.
+    /// Sets its value; `false` if that does not fit the type.
     fn set(&self, sequence: &mut Sequence, calls: &CallTable, word: U256) -> bool {
         match self {
             Self::Call(index, caller, field) => {
@@ -323,7 +322,7 @@ pub(super) fn is_number(transaction: &Transaction, calls: &CallTable, field: &Fi
     *field == Field::Value || matches!(field.leaf(calls.function(transaction.call)), Some(Type::Uint(_)))
 }
 
-/// Whether a field holds an address that people choose.
+/// Whether a field is the sender or an address argument.
 pub(super) fn is_address(transaction: &Transaction, calls: &CallTable, field: &Field) -> bool {
     *field == Field::Sender || field.leaf(calls.function(transaction.call)).is_some_and(Type::is_address)
 }

@@ -1,5 +1,5 @@
-//! The findings of an upgrade: where the storage layout of a contract does not fit the words that an older build of it stored, variable
-//! by variable. Each is proved by running the newer code on the older build's storage, or is told as a warning only.
+//! Reports the variables whose storage layout is incompatible with an older build's. A finding is proved by running the
+//! new code on the old storage; without a proof it is only a warning.
 
 use super::{
     proof::{Proof, Upgrade},
@@ -15,14 +15,14 @@ use crate::{
 };
 use std::{borrow::Borrow, sync::Arc};
 
-/// Other variables that a finding names beside the first; chosen by hand.
+/// Other variables that a finding names beside the first. Heuristic.
 const MAX_OTHERS: usize = 6;
 
-/// The last commit in words, as the older build that layouts are compared with.
+/// The name of the default baseline in messages.
 pub const LAST_COMMIT: &str = "the last commit";
 
-/// The findings of an upgrade from the older build of `before`, which is `since` in words (as in "the last commit"), to `after`. None if
-/// either has no layout, or stored words survive.
+/// The findings of an upgrade from `before` to `after`. `since` names the older build, as in "the last commit". Empty
+/// if either has no layout, or if the layouts are compatible.
 pub fn upgrade_findings(
     before: &Harness,
     after: &Arc<Harness>,
@@ -65,7 +65,7 @@ pub(super) fn findings<H: Borrow<Harness>>(
     grouped(changes.collect()).iter().map(|group| told.finding(group, upgrade.as_mut())).collect()
 }
 
-/// Changes with what they move: a variable that was put in front of others moves them all.
+/// Groups each change with the moves that follow it: an inserted variable shifts all later ones.
 fn grouped(changes: Vec<LayoutChange>) -> Vec<Vec<LayoutChange>> {
     let mut groups: Vec<Vec<LayoutChange>> = Vec::new();
     for change in changes {
@@ -79,12 +79,12 @@ fn grouped(changes: Vec<LayoutChange>) -> Vec<Vec<LayoutChange>> {
     groups
 }
 
-/// What a finding says of one group of changes.
+/// The location, title and proof for one group of changes.
 struct Claim {
     at: Option<SourceRange>,
     what: String,
     proof: Option<Proof>,
-    /// Whether words of one variable are read as those of another.
+    /// Whether one variable reads another's data.
     is_other_variable: bool,
 }
 
@@ -115,7 +115,8 @@ impl Teller<'_> {
         report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery)
     }
 
-    /// Whether running both builds shows that a value of another type keeps what was stored, as a number that grows into spare bytes does.
+    /// Whether running both builds shows that a retyped variable keeps its value, as an integer widened into spare
+    /// bytes does.
     fn is_harmless(&self, change: &LayoutChange, upgrade: &mut Upgrade<'_>) -> bool {
         let (kept, old) = (self.old.kept(&self.new, change), self.old.fields_of(change.namespace.as_deref()));
         change.kind == ChangeKind::Retyped
@@ -151,14 +152,14 @@ impl Teller<'_> {
         Claim { at: place, what, proof: None, is_other_variable: !clashes.is_empty() }
     }
 
-    /// The declaration that a change is about: of the variable that is new or different, or that is where one was.
+    /// The declaration to report: the new or changed variable, or else the one that now occupies the old slot.
     fn place(&self, change: &LayoutChange, clashes: &[Clash]) -> Option<SourceRange> {
         let fields = self.new.fields_of(change.namespace.as_deref());
         let of_field = change.after.and_then(|at| fields[at].declaration);
         of_field.or_else(|| clashes.first().and_then(|clash| clash.after.declaration))
     }
 
-    /// Whether a variable of this name is new, and the one before is gone.
+    /// Whether a rename introduces a new name and removes the old one.
     fn is_new_name(&self, change: &LayoutChange) -> bool {
         let namespace = change.namespace.as_deref();
         let (old, new) = (self.old.fields_of(namespace), self.new.fields_of(namespace));
@@ -208,7 +209,7 @@ impl Teller<'_> {
         text + " " + &self.remedy(&group[0])
     }
 
-    /// Whether a variable has another type of the same length, so that an annotation may say that it is meant.
+    /// Whether a retyped variable keeps its size, so that an annotation can mark the change as intended.
     fn is_as_long(&self, change: &LayoutChange) -> bool {
         let namespace = change.namespace.as_deref();
         let (Some(i), Some(j)) = (change.before, change.after) else { return false };
@@ -247,7 +248,7 @@ fn reads(clash: &Clash) -> String {
     format!("`{}` now reads what `{}` wrote", clash.after.name, clash.before.name)
 }
 
-/// Whether the two are different variables, or parts, and not one with another type.
+/// Whether a clash is between different variables or members, and not one that was retyped.
 fn is_other(clash: &Clash) -> bool {
     clash.after.name != clash.before.name
 }

@@ -1,6 +1,5 @@
-//! Proves by running that an upgrade does not read what an older build wrote. The older build is set up, its storage is kept, and the
-//! newer code runs on it: the upgrade. A word is put where the older layout has a variable, and the functions that return variables
-//! are called before and after.
+//! Proves by execution that an upgrade misreads old storage. The old build is set up, and the new code runs on its
+//! storage. A value is written to a variable's old slot, and getters are called before and after the upgrade.
 
 use crate::{
     code::{Clash, GetterArgument, Leaf},
@@ -19,11 +18,11 @@ const PROXY_SLOTS: [U256; 3] = [
     U256::from_be_bytes(b256!("0xa3f0ad74e5423aebfd80d3ef4346578335a9a72aeaee59ff6cb3582b35133d50").0),
 ];
 
-/// An older build with what it stored, and a newer one that takes its place.
+/// An old build with its storage, and the new build that replaces it.
 pub(super) struct Upgrade<'a> {
     before: Running<'a>,
     after: Running<'a>,
-    /// What the newer build stores by itself.
+    /// The state after the new build's own setup.
     fresh: Snapshot,
     /// A manifest has only the old layout. `before` then runs the new code, and is not called.
     has_old_code: bool,
@@ -36,17 +35,17 @@ pub(super) struct Running<'a> {
     state: Snapshot,
 }
 
-/// What two runs showed.
+/// A difference between two runs.
 pub(super) struct Proof {
     /// The call that shows it.
     pub(super) call: Transaction,
-    /// How a test sees it, if it does.
+    /// How a regression test detects it, if one can.
     pub(super) read: Option<StoredRead>,
-    /// The runs, in a part of a sentence.
+    /// A clause that describes the runs.
     pub(super) told: String,
 }
 
-/// A word in a slot, and the slots of lists that have to have an item.
+/// A variable's slot and bit mask, and the length slots of the arrays that must be non-empty to reach it.
 struct Word {
     slot: U256,
     mask: U256,
@@ -54,7 +53,7 @@ struct Word {
 }
 
 impl<'a> Upgrade<'a> {
-    /// Sets both up, and puts the newer code where the older one stored its words. `None` if one cannot be set up.
+    /// Sets both builds up, and copies the old storage to the new contract. `None` if either setup fails.
     pub(super) fn of(before: Option<&'a Harness>, after: &'a Harness) -> Option<Self> {
         let has_old_code = before.is_some();
         let before = Running::of(before.unwrap_or(after))?;
@@ -74,8 +73,7 @@ impl<'a> Upgrade<'a> {
         Some(Self { before, after, fresh, has_old_code })
     }
 
-    /// Proves that a variable now reads what another one wrote: what its getter returns follows what the other one holds, and nothing
-    /// else differs.
+    /// Proves that a variable now reads another's data: changing only the other variable changes its getter's result.
     pub(super) fn reads(&mut self, clash: &Clash) -> Option<Proof> {
         let stored = |word: &Word, running: &Running<'_>| running.state.slot(running.main(), word.slot);
         for call in self.readers(&clash.after) {
@@ -119,7 +117,7 @@ impl<'a> Upgrade<'a> {
         let (own, call) = (self.before.getter(&kept.before)?, self.after.getter(&kept.after)?);
         let stored = self.before.state.slot(self.before.main(), word.slot);
         let [one, _] = word.two(stored, &kept.before);
-        // A longer word only counts where the new type has no room for it.
+        // The maximum value matters only if the new type is narrower.
         let is_cut = kept.after.mask().count_ones() < kept.before.mask().count_ones();
         let full = (stored & !word.mask) | word.mask;
         for value in [one].into_iter().chain(is_cut.then_some(full)) {
@@ -148,7 +146,7 @@ impl<'a> Upgrade<'a> {
         None
     }
 
-    /// Whether a variable of another type returns what it returned before, for the least and for the greatest word that it can hold.
+    /// Whether a retyped variable's getter returns the same as before, for 1 and for the maximum of the old type.
     pub(super) fn survives(&mut self, kept: &Clash) -> bool {
         let word = Word::of(&kept.before, kept.before.mask()).filter(|_| self.has_old_code);
         let (Some(word), Some(own), Some(call)) =
@@ -179,7 +177,7 @@ impl<'a> Upgrade<'a> {
         self.after.getter(leaf).into_iter().chain(others.map(|function| plain_call(function, Vec::new()))).collect()
     }
 
-    /// How a test sees that a call follows a word, if it does so in what the newer build stores by itself.
+    /// The regression check that a call depends on a slot, if it also does so after the new build's own setup.
     fn read_of_two(&self, call: &Transaction, word: &Word, leaf: &Leaf) -> Option<StoredRead> {
         let words = word.two(self.fresh.slot(self.after.main(), word.slot), leaf);
         let mut fresh =
@@ -198,7 +196,7 @@ impl<'a> Running<'a> {
         Some(Self { harness, executor, state: state? })
     }
 
-    /// Shows that this code writes or reads the bytes that it shares with a proxy's variable, in words that start with the call.
+    /// Finds a call that writes or reads the bytes shared with a proxy's variable, and describes it.
     pub(super) fn uses(&mut self, Clash { before: variable, after }: &Clash) -> Option<String> {
         let word = Word::of(variable, variable.mask() & after.mask())?;
         let rest = self.state.slot(self.main(), word.slot) & !word.mask;
@@ -257,7 +255,7 @@ impl<'a> Running<'a> {
         Some(plain_call(function, arguments.collect::<Option<_>>()?))
     }
 
-    /// What of a call's result is a part of a variable: a member of a struct by its name, or all of it.
+    /// The part of a call's result that holds a variable: a struct member by name, or else the whole result.
     fn part(&self, call: &Transaction, leaf: &Leaf) -> Part {
         let outputs = &self.function(call).outputs;
         let member = leaf.name.rsplit_once('.').map(|(_, member)| member);
@@ -277,7 +275,7 @@ impl<'a> Running<'a> {
         format!("`{}`", crate::finding::story::told_call(self.harness, call))
     }
 
-    /// How a call ended, as it follows its name.
+    /// The result of a call as a verb phrase: `returns 5`, `fails`.
     fn told(&self, outcome: &Returned) -> String {
         match (&outcome.status, outcome.output.as_ref()) {
             (Status::Success, word) if word.len() == 32 => format!("returns {}", number(U256::from_be_slice(word))),
@@ -287,10 +285,10 @@ impl<'a> Running<'a> {
     }
 }
 
-/// The word of a result that is looked at, by its offset; all of it without one.
+/// The byte offset of the compared word in return data; `None` compares all of it.
 struct Part(Option<usize>);
 
-/// How a call ended, and what it returned, as far as it is looked at.
+/// The status of a call and the compared part of its return data.
 #[derive(Debug, PartialEq, Eq)]
 struct Returned {
     status: Status,
@@ -316,7 +314,7 @@ impl Word {
         Some(Self { slot, mask, lists })
     }
 
-    /// Two words that differ in these bytes: what is stored, or else what could be, and zero.
+    /// Two slot values that differ within the mask: the stored value (or a plausible nonzero one), and zero.
     fn two(&self, stored: U256, leaf: &Leaf) -> [U256; 2] {
         let rest = stored & !self.mask;
         let lowest = U256::from(1) << self.mask.trailing_zeros();
@@ -326,7 +324,8 @@ impl Word {
         [rest | one, rest]
     }
 
-    /// The list that has to have an item, or that there is none; `None` for several, which no test prepares.
+    /// The one array that must be non-empty, or `Some(None)` without any. `None` for several, which tests do not
+    /// support.
     fn only_list(&self) -> Option<Option<U256>> {
         (self.lists.len() < 2).then(|| self.lists.first().copied())
     }
@@ -338,7 +337,7 @@ fn plain_call(function: &Function, arguments: Vec<Value>) -> Transaction {
     Transaction { call, arguments, sender, value: U256::ZERO, env: EnvStep::default(), at: None, reaction: None }
 }
 
-/// A key that a mapping is asked for, and its word.
+/// A sample mapping key of this type, and its word.
 fn key(ty: &Type) -> Option<(Value, U256)> {
     let alice = ACTORS[1].address;
     match ty {
@@ -362,7 +361,7 @@ fn key_word(ty: &crate::code::StorageType) -> Option<U256> {
     }
 }
 
-/// A stored value as people read it.
+/// Formats a stored value.
 fn shown(word: U256, leaf: &Leaf) -> String {
     let value = (word & leaf.mask()) >> leaf.mask().trailing_zeros();
     let named = ACTORS.iter().find(|actor| U256::from_be_slice(actor.address.as_slice()) == value);

@@ -46,7 +46,7 @@ pub(in crate::world) struct Swap {
     pub(in crate::world) options: Vec<Vec<InstanceId>>,
     /// Whether the replacements are built-in mocks.
     pub(in crate::world) is_mock: bool,
-    /// Whether the project has nothing better than a stand-in or a copy of the main contract.
+    /// Whether the project has nothing better than a stub or a copy of the main contract.
     pub(in crate::world) is_needed: bool,
     /// Whether a mock wins a tie: the project's match has another role, as a stablecoin that would be its own collateral.
     pub(in crate::world) is_preferred: bool,
@@ -107,7 +107,8 @@ impl Alternatives {
             swap.substitutes.iter().for_each(|(old, new)| world.put_in_place(*old, *new));
             for name in &swap.types {
                 let fitting = world.fitting.entry(name.clone()).or_default();
-                // Varied setups still use a stand-in: it is the token that returns false, or the feed with a negative price.
+                // Varied setups still use a stub: it is the token that returns false, or the feed with a negative
+                // price.
                 fitting.retain(|id| matches!(self.all.blueprint(*id), Blueprint::StandIn(_) | Blueprint::Created(_)));
                 fitting.splice(0..0, chosen.iter().copied());
             }

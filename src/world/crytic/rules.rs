@@ -10,7 +10,7 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// What a function states under a configuration.
+/// The kind of property that a function is under a configuration.
 pub(crate) fn property_kind(function: &Function, config: &CryticConfig) -> Option<PropertyKind> {
     let has = |prefixes: &[String], then| {
         prefixes.iter().filter_map(|it| function.name.strip_prefix(it)).any(|rest| rest.starts_with(then))

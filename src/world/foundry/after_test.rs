@@ -59,7 +59,7 @@ impl SetUpWorld<'_> {
     }
 }
 
-/// A call of a test with nothing chosen but its arguments.
+/// A test call as forge makes it: from the default sender, without value, delay or callback.
 pub(crate) fn as_forge_calls(test: Transaction) -> Transaction {
     Transaction { sender: DEFAULT_SENDER, value: U256::ZERO, env: EnvStep::default(), reaction: None, ..test }
 }

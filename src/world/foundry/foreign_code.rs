@@ -1,4 +1,4 @@
-//! What can be said of deployed code without its source: whether it uses cheatcodes, and which ABI it has.
+//! Inspects deployed code without its source: whether it uses cheatcodes, and which ABI it has.
 
 use crate::{
     compile::{Build, ContractId, ContractKind},
@@ -7,10 +7,10 @@ use crate::{
 use memchr::memmem;
 use revm::bytecode::opcode;
 
-/// What code hashes at runtime where the compiler did not compute the address of the cheatcodes.
+/// The preimage of the cheatcode address, which code contains if the compiler did not fold the hash.
 const CHEATCODE_PHRASE: &[u8] = b"hevm cheat code";
 
-/// Whether code names the contract of the cheatcodes, so that it may reach states that no chain reaches.
+/// Whether code refers to the cheatcode address, and so may reach states that are impossible on a chain.
 pub(crate) fn may_cheat(code: &[u8]) -> bool {
     let has = |part: &[u8]| memmem::find(code, part).is_some();
     has(CHEATCODE_ADDRESS.as_slice()) || has(CHEATCODE_PHRASE)

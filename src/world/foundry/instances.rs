@@ -107,7 +107,7 @@ impl<'a> Instances<'a> {
     }
 }
 
-/// The names of contracts whose addresses stand in variables of the test contract, with the contract that such a variable is of.
+/// The addresses in the harness's state variables, each with the variable's name and contract type.
 fn names_in_storage(
     build: &Build,
     programs: &Programs,
@@ -132,8 +132,8 @@ fn names_in_storage(
     names
 }
 
-/// The contract that is used at an address: the one whose code it is, the one behind a clone, or, where that code has other
-/// functions, as those of proxies do, the one that a variable with the address is of.
+/// The contract at an address, recognised by its code or by that of a clone's implementation. The `declared` type of
+/// its variable wins if it has functions that this code lacks, as with a proxy.
 fn contract_at(
     state: &Snapshot,
     address: Address,
@@ -160,7 +160,7 @@ fn contract_at(
     declared.or(own).or_else(|| by_selectors(&code, build))
 }
 
-/// The contract that an artifact is of, by its name: `Vault`, or `src/Vault.sol:Vault`.
+/// The contract for an artifact name: `Vault`, or `src/Vault.sol:Vault`.
 pub(in crate::world) fn artifact(build: &Build, name: &str) -> Option<ContractId> {
     build.contract_ids().find(|id| {
         let (file, contract) = build.qualified_name(*id);
@@ -168,7 +168,7 @@ pub(in crate::world) fn artifact(build: &Build, name: &str) -> Option<ContractId
     })
 }
 
-/// The addresses of the instances that fit each contract type that is taken somewhere.
+/// The addresses of the instances that match each contract type of any parameter.
 pub(super) fn fitting(instances: &[Instance], blueprints: &[Blueprint], build: &Build, programs: &Programs) -> Fitting {
     let types = programs.contract_types(build);
     let mut fitting = Fitting::new();

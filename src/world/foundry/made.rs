@@ -1,5 +1,5 @@
-//! The world of a test contract, as one of the contracts sees it that its `setUp()` makes: that one is the main instance, and whatever the
-//! setup made beside it is called as well. Of the test contract nothing is called but what makes the world.
+//! Reuses a test contract's world to fuzz a contract that its `setUp()` deploys. That contract becomes the main
+//! instance, and the other deployed contracts are called too. The test contract is called only for the setup.
 
 use super::{
     cheat_steps,
@@ -36,7 +36,7 @@ pub struct SetUpWorld<'a> {
 }
 
 impl SetUpWorld<'_> {
-    /// The instances, each with the index of the one that it is made like. A proxy is made like its implementation.
+    /// The instances, each with the index of its blueprint. A proxy has its implementation's.
     fn instances(self) -> Vec<(usize, Instance)> {
         let mut all: Vec<(usize, Instance)> = self.calls.instances().iter().cloned().enumerate().collect();
         for (&proxy, &implementation) in &self.world.implementations {
@@ -59,8 +59,8 @@ impl SetUpWorld<'_> {
         used.filter_map(|(like, it)| Some((it.address, self.blueprints[like].contract()?))).collect()
     }
 
-    /// The same world with one of the contracts that are made in it as the main instance: the first one of several, and a proxy before its
-    /// implementation. `None` if none of it is made there.
+    /// The same world with `contract` as the main instance: its first instance, preferring a proxy to its
+    /// implementation. `None` if the setup does not deploy it.
     pub fn with_main(self, contract: ContractId, build: &Build, programs: &Arc<Programs>) -> Option<Plan> {
         self.with_main_and_kinds(contract, &[], build, programs)
     }
@@ -118,7 +118,8 @@ fn is_implementation(world: &World, address: Address) -> bool {
     world.implementations.values().any(|implementation| *implementation == address)
 }
 
-/// Everything is called that cannot cheat and is not behind a proxy, by the actors, by the test contract, which deployed the others, and by the people whom it knows.
+/// Allows calls of every instance that uses no cheatcodes and is not behind a proxy. The senders are the actors, the
+/// test contract (as the deployer), and the EOAs that it stores.
 fn rules(calls: &CallTable, blueprints: &[Blueprint], world: &World, programs: &Programs) -> CallRules {
     let cheats = |blueprint: &Blueprint| {
         let code = |contract| programs.get(programs.id(contract, Stage::Runtime)).code.clone();

@@ -1,5 +1,5 @@
-//! The world of a test contract of Foundry: its `setUp()` is run, the contracts that it creates become instances, and the contract itself
-//! says what invariants call. What the calls of such a world find is not known here.
+//! The world of a Foundry test contract. Its `setUp()` runs, the contracts that it creates become instances, and its
+//! `target…` functions select the calls of invariant tests. Results are judged elsewhere.
 
 mod after_test;
 mod cheat_steps;

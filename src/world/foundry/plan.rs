@@ -1,5 +1,5 @@
-//! The plan of a test contract's world: the contract is deployed, `setUp()` is called, and what that created becomes instances. There is
-//! nothing to vary in such a setup.
+//! Plans a test contract's world: deploys the contract, calls `setUp()`, and makes instances of the contracts that it
+//! creates. This setup is never mutated.
 
 use super::{
     inputs::Inputs,
@@ -117,7 +117,7 @@ pub(in crate::world) fn plan(
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
 }
 
-/// The test contract is deployed, and set up if it says how. A script is then run.
+/// Deploys the test contract and calls `setUp()` if it has one. For a script, `run()` follows.
 fn setup(interface: &Interface, is_script: bool) -> Setup {
     let deployment =
         Deployment { instance: InstanceId::MAIN, arguments: Vec::new(), sender: DEFAULT_SENDER, value: U256::ZERO };
@@ -136,7 +136,7 @@ fn setup(interface: &Interface, is_script: bool) -> Setup {
     Setup::new(steps).expect("the test contract is deployed once")
 }
 
-/// What the functions of a test contract state.
+/// The tests and invariants of a test contract.
 fn properties(interface: &Interface, symbolic: &BTreeSet<FunctionId>) -> Vec<Property> {
     let property = |function: &crate::input::Function| {
         let kind = match symbolic.contains(&function.id) {
@@ -151,7 +151,7 @@ fn properties(interface: &Interface, symbolic: &BTreeSet<FunctionId>) -> Vec<Pro
     interface.functions.iter().filter_map(property).collect()
 }
 
-/// Which calls there are, and who makes them.
+/// The allowed calls and their limits.
 fn rules(
     instances: &[Instance],
     blueprints: &[Blueprint],
@@ -163,7 +163,7 @@ fn rules(
     let mut allowed = BTreeSet::new();
     for ((target, instance), blueprint) in (0..).map(InstanceId).zip(instances).zip(blueprints) {
         let Some(contract) = blueprint.contract().filter(|_| has_invariants) else { continue };
-        // The test contract itself is called only if it says so.
+        // The test contract is a target only if it lists itself.
         let is_named =
             targets.contracts.contains(&instance.address) || targets.selectors.contains_key(&instance.address);
         if target == InstanceId::MAIN && !is_named {

@@ -42,7 +42,7 @@ pub(in crate::world) fn set_up(
     Ok(state)
 }
 
-/// How a setup that fails ends, for people.
+/// Describes how a setup failed.
 fn told(outcome: &Outcome, build: &Build) -> String {
     match outcome.told(|selector| build.error_name(selector).map(str::to_owned)) {
         told if told == "revert" && outcome.output.is_empty() => "revert without a reason".to_owned(),
@@ -50,7 +50,7 @@ fn told(outcome: &Outcome, build: &Build) -> String {
     }
 }
 
-/// The last place in the project's own code before the last run failed: file and line.
+/// The file and line of the project's own code that ran last before the failure.
 fn failing_place(executor: &Executor, build: &Build, programs: &Programs) -> Option<(String, u32)> {
     let trace = &executor.observation().trace;
     let end = trace.iter().position(|step| *step == TraceStep::Leave(false)).unwrap_or(trace.len());

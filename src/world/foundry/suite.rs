@@ -6,8 +6,8 @@ use crate::{
     input::PropertyKind,
 };
 
-/// Whether a contract is a test contract: it is deployed without arguments, and has tests. Outside of files for tests, it has to say what it
-/// is, too, as contracts do that inherit those of forge-std or ds-test, or to set itself up.
+/// Whether a contract is a test contract: it has tests and no constructor parameters. Outside test files it also needs
+/// `setUp()`, or the `IS_TEST` of forge-std and ds-test.
 pub fn is_suite(build: &Build, id: ContractId) -> bool {
     let contract = build.contract(id);
     let has = |name: &str| contract.abi.functions.contains_key(name);
@@ -25,7 +25,7 @@ pub(crate) fn only_sets_up(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "setUp") || is_script(build, id)
 }
 
-/// Whether a contract has a `setUp()`, no tests and no heirs: it was written to be a world.
+/// Whether a contract has a `setUp()`, no tests and no derived contracts: it was written to be a world.
 pub(crate) fn is_dedicated_world(build: &Build, id: ContractId) -> bool {
     let mut contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
     has_no_tests_but(build, id, "setUp") && !contracts.any(|it| it.bases.contains(&build.contract(id).name))

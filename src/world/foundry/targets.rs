@@ -1,5 +1,5 @@
-//! What a test contract says about its invariants: which contracts and functions they call, and who calls. It is asked as forge asks it,
-//! by calling `targetContracts()` and the like right after `setUp()`.
+//! The target contracts, selectors and senders of invariant tests. As in forge, they come from calling
+//! `targetContracts()` and the like right after `setUp()`.
 
 use super::inputs::call;
 use crate::{
@@ -10,24 +10,24 @@ use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, Selector, keccak256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What invariants call, as far as the test contract says it.
+/// The invariant targets that a test contract declares.
 #[derive(Debug, Default)]
 pub(super) struct Targets {
     /// The address of the test contract.
     test: Address,
-    /// Contracts; all if nothing is said of contracts, artifacts and selectors.
+    /// The target contracts. Empty means no restriction by address.
     pub(super) contracts: BTreeSet<Address>,
     /// Contracts that are not called.
     pub(super) excluded: BTreeSet<Address>,
-    /// Functions of contracts; all of a contract for which there are none.
+    /// The target selectors by contract. A contract without any is not restricted.
     pub(super) selectors: BTreeMap<Address, BTreeSet<[u8; 4]>>,
     /// Functions that are not called.
     pub(super) excluded_selectors: BTreeMap<Address, BTreeSet<[u8; 4]>>,
-    /// Senders; everybody if there are none.
+    /// The target senders. Empty means any sender.
     pub(super) senders: BTreeSet<Address>,
-    /// Who never sends.
+    /// The excluded senders.
     pub(super) excluded_senders: BTreeSet<Address>,
-    /// Names of contracts that are called, with the functions that are; all if there are none.
+    /// The target artifacts with their selectors. An artifact without any is not restricted.
     pub(super) artifacts: BTreeMap<String, BTreeSet<[u8; 4]>>,
     /// Names of contracts that are not called.
     pub(super) excluded_artifacts: BTreeSet<String>,
@@ -36,7 +36,7 @@ pub(super) struct Targets {
 }
 
 impl Targets {
-    /// Asks the test contract.
+    /// Reads the targets from the test contract.
     pub(super) fn ask(executor: &mut Executor, state: &Snapshot) -> Self {
         let mut ask = |name: &str, ty: &str| list(executor, state, name, ty);
         let addresses = |values: Vec<DynSolValue>| values.iter().filter_map(DynSolValue::as_address).collect();
@@ -72,7 +72,8 @@ impl Targets {
         }
     }
 
-    /// Whether invariants call a function of a contract, which is known to forge by this name and its file: `src/Vault.sol:Vault`.
+    /// Whether invariant tests call a function of a contract. `file` and `name` form its artifact name:
+    /// `src/Vault.sol:Vault`.
     pub(super) fn calls(&self, contract: Address, (file, name): (&str, &str), function: &Function) -> bool {
         let Some(selector) = function.selector else { return false };
         if self.excluded_selectors.get(&contract).is_some_and(|excluded| excluded.contains(&selector)) {
@@ -101,7 +102,7 @@ impl Targets {
     }
 }
 
-/// The items of a list that a function of the test contract returns; none if it has no such function.
+/// The array that a getter of the test contract returns; empty if it has no such function.
 fn list(executor: &mut Executor, state: &Snapshot, name: &str, ty: &str) -> Vec<DynSolValue> {
     let selector = keccak256(format!("{name}()"));
     let output = call(executor, state, selector[..4].to_vec());
@@ -116,7 +117,7 @@ fn selector(value: &DynSolValue) -> Option<[u8; 4]> {
     value.as_fixed_bytes().and_then(|(word, _)| Selector::try_from(word.get(..4)?).ok()).map(|selector| selector.0)
 }
 
-/// What pairs of a key and a list say, by key.
+/// Merges `(key, array)` pairs by key.
 fn by_key<K: Ord, V: Ord>(
     pairs: Vec<DynSolValue>,
     key: impl Fn(&DynSolValue) -> Option<K>,

@@ -1,4 +1,4 @@
-//! How a test sees the defect: what it records before the call that shows it, and what it requires afterwards.
+//! The regression assertions of a test: the values that it records before the failing call, and its checks afterwards.
 
 use super::{GAS, QUESTION, Support, Test};
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
 use alloy_primitives::{Address, U256};
 
 impl Test {
-    /// The support functions that look for the defect.
+    /// The support functions that look for the bug.
     pub(super) fn evidence_support(&self) -> &'static [Support] {
         match self.evidence {
             Evidence::RevertsInside(_) => &[Support::Record, Support::Calls],
@@ -37,7 +37,7 @@ impl Test {
         }
     }
 
-    /// Statements before the call that shows the defect.
+    /// Statements before the call that shows the bug.
     pub(super) fn before(&self, body: &mut Lines) {
         match self.evidence {
             Evidence::Reverts(code) | Evidence::RevertsInside(code) => {
@@ -91,12 +91,13 @@ impl Test {
         }
     }
 
-    /// Whether everything is recorded, and not only what the last call does.
+    /// Whether state accesses are recorded for all calls, and not only the last.
     pub(super) fn records_all(&self) -> bool {
         matches!(self.evidence, Evidence::Shares(..))
     }
 
-    /// Statements between the last call and the same once more, if another word makes the difference. Returns whether it does.
+    /// If the check compares two stored values, stores the second one. Returns whether the last call must then be
+    /// repeated.
     pub(super) fn stores_again(&self, body: &mut Lines) -> bool {
         let Evidence::Reads(StoredRead { slot, compared: Compared::With(word), .. }) = self.evidence else {
             return false;
@@ -122,7 +123,7 @@ impl Test {
         }
     }
 
-    /// Statements after the deployment; one that reverts is judged where its result is at hand.
+    /// Statements after the deployment. The deploying code checks a revert itself.
     pub(super) fn check_creation(&self, body: &mut Lines) {
         match self.evidence {
             Evidence::Reverts(_) => {}
@@ -156,12 +157,12 @@ impl Test {
 
     /// An account of the world as an expression.
     fn account(&self, address: Address) -> String {
-        // A test contract that is inherited may have these names for others.
+        // An inherited test contract may use these names for other addresses.
         let actor = ACTORS.iter().find(|actor| actor.address == address && self.given.is_none());
         actor.map_or_else(|| address.to_string(), |actor| actor.name.to_owned())
     }
 
-    /// Statements after a call or a deployment that was recorded, or that left something behind.
+    /// The checks of recorded accesses, logs or state after a call or a deployment.
     fn check(&self, body: &mut Lines) {
         match self.evidence {
             Evidence::Reverts(_) | Evidence::Burns => {}
@@ -228,12 +229,12 @@ impl Test {
                 );
                 body.require("_told.length == 0 || isSame", &self.message);
             }
-            // Judged where its result is at hand.
+            // Handled by `check_call`.
             Evidence::Reads(_) => {}
         }
     }
 
-    /// Compares what is stored with what must not be there.
+    /// Requires that a slot does not hold the wrong value.
     fn loads(&self, comment: &str, (name, stored): (&str, StoredWord), body: &mut Lines) {
         body.line(comment);
         body.line(&format!("bytes32 slot = {};", bytes32(stored.slot)));
@@ -241,7 +242,7 @@ impl Test {
         body.require(&format!("_load({}, slot) != {name}", self.subject), &self.message);
     }
 
-    /// Asks a contract for a variable.
+    /// Calls the getter, and assigns its return data to `result`.
     fn ask(&self, result: &str, body: &mut Lines) {
         let variable = Data::Variable(QUESTION);
         if let Some((whom, question)) = &self.question {

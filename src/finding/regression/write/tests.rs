@@ -153,7 +153,7 @@ fn a_whole_file() {
 }
 
 #[test]
-fn a_contract_for_an_older_compiler_is_had_by_its_name() {
+fn a_contract_for_an_older_compiler_is_deployed_from_its_artifact() {
     let code = Code::Bytes {
         creation: "vm.getCode(\"src/Vault.sol:Vault\")".to_owned(),
         arguments: Data::Encoded("abi.encode", vec![]),
@@ -290,7 +290,7 @@ fn long_calls_break_as_forge_fmt_breaks_them() {
 }
 
 #[test]
-fn only_what_is_missing_is_added() {
+fn only_missing_members_are_added() {
     let test = test(code([]), vec![call(["\"skim()\""])], Evidence::Logs);
     let all = suite().members(&test, |_| false);
     assert!(
@@ -302,7 +302,7 @@ fn only_what_is_missing_is_added() {
 }
 
 #[test]
-fn names_from_elsewhere() {
+fn imports_are_aliased_and_their_paths_escaped() {
     let suite = Suite {
         contract: "Test".to_owned(),
         import: Some(Import { alias: "TestSubject".to_owned(), path: "../src/ö \"b\".sol".to_owned() }),
@@ -313,14 +313,14 @@ fn names_from_elsewhere() {
 }
 
 #[test]
-fn comments_stay_comments() {
+fn comments_are_escaped_and_truncated() {
     assert_eq!(comment_line("  1. x\u{2028}y\nz\u{202e}é  "), "   1. x\\u{2028}y\\u{a}z\\u{202e}é");
     assert_eq!(comment_line(""), "");
     assert_eq!(comment_line(&"é".repeat(301)), format!(" {} …", "é".repeat(300)));
 }
 
 #[test]
-fn digits_in_threes() {
+fn digits_are_grouped_in_threes() {
     assert_eq!(
         ["1", "12", "123", "1234", "1000000 ether", "1.5 ether"].map(grouped),
         ["1", "12", "123", "1_234", "1_000_000 ether", "1.5 ether"]

@@ -1,5 +1,5 @@
-//! Substitutes for dependencies that do not work as declared types provide them: a proxy for one that cannot be initialized, and
-//! the real contract for a stand-in whose constructor lacked distinct arguments.
+//! Substitutes for dependencies that do not work as declared types provide them: a proxy for one that cannot be
+//! initialized, and the real contract for a stub whose constructor lacked distinct arguments.
 
 use super::{Alternatives, Swap};
 use crate::{
@@ -41,7 +41,7 @@ impl Alternatives {
         }
     }
 
-    /// Whether a swap gives the world a real contract for a stand-in.
+    /// Whether a swap gives the world a real contract for a stub.
     pub(in crate::world) fn replaces_stand_in(&self, swap: &Swap) -> bool {
         swap.substitutes.iter().any(|it| self.all.blueprint(it.0).contract().is_none())
     }
@@ -77,7 +77,8 @@ impl Companions {
         is_locked.then(|| self.add(Blueprint::Proxy { implementation: id, contract, by: None }, choice))
     }
 
-    /// The contract behind a stand-in, if it was refused while one instance served for several of its constructor's types.
+    /// The real contract for a stub, if its deployment failed while one instance served for several of its
+    /// constructor's types.
     fn add_refused(&mut self, id: InstanceId, choice: Choice<'_>) -> Option<InstanceId> {
         let Blueprint::StandIn(name) = self.blueprint(id) else { return None };
         let best = candidates(name, Choice { refused: &BTreeSet::new(), ..choice }).into_iter().next();
