@@ -1,4 +1,4 @@
-//! `bellwether completions`: what a shell needs to complete our commands and options.
+//! `bellwether completions`: generates shell completion scripts.
 
 use crate::output;
 use anyhow::Result;
@@ -21,7 +21,7 @@ pub(crate) struct Arguments {
     shell: Shell,
 }
 
-/// Runs the command. The command line is that of the executable.
+/// Prints the completion script for `command_line`.
 pub(crate) fn run(arguments: &Arguments, mut command_line: Command) -> Result<ExitCode> {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut command_line, "bellwether", &mut script);

@@ -1,4 +1,4 @@
-//! `bellwether corpus`: what is kept of a corpus, and where.
+//! `bellwether corpus`: syncs, merges, minimises, exports and imports corpora.
 
 mod export;
 mod harnesses;

@@ -21,10 +21,10 @@ pub(crate) struct Deadline {
 }
 
 impl Deadline {
-    /// How long the workers are waited for once all work has to end.
+    /// How long to wait for the workers to stop.
     pub(crate) const WIND_UP: Duration = Duration::from_millis(500);
 
-    /// How often a run looks at the clock.
+    /// How often a run checks the deadline.
     pub(crate) const TICK: Duration = Duration::from_millis(100);
 
     /// A deadline this long after the clock starts, or none.

@@ -180,7 +180,7 @@ fn compare(
         ..Options::default()
     };
     let (send, events) = mpsc::channel();
-    // Nobody listens once the run is over.
+    // The receiver is gone once the run is over.
     let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
     let campaign = campaign.context("cannot start the fuzzing threads")?;
     // All tasks start together, so that one seed gives one result.

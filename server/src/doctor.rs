@@ -1,5 +1,6 @@
-//! `bellwether doctor`: whether all is there that Bellwether needs, here and in a project. It looks, and asks programs on PATH for their
-//! versions; with `--trust` it asks the project's nodes for a block. It compiles and fuzzes nothing, and executes nothing of the project.
+//! `bellwether doctor`: checks the environment and a project. It queries the versions of programs on PATH and, with
+//! `--trust`, requests a block from the project's nodes. It does not compile, fuzz or execute anything from the
+//! project.
 
 mod cache;
 mod check;
@@ -63,7 +64,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(if is_well { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// The checks for people, and how many of them went wrong.
+/// The checks as text, followed by the number of problems and warnings.
 fn text(checks: &[Check]) -> String {
     let colored = std::io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none();
     let mut text: String = checks.iter().map(|check| check.to_text(colored)).collect();

@@ -1,4 +1,4 @@
-//! `bellwether fleet`: who shares what they find, and how far they are.
+//! `bellwether fleet`: shows the machines of a distributed run and their progress.
 
 use crate::{
     exchange::{Address, Blocks, Fleet, Growth, GrowthPoint, Machine, SharedFinding, Visitor},
@@ -42,11 +42,11 @@ struct StatusArguments {
     live: bool,
 }
 
-/// How often a live status looks again.
+/// The refresh interval of `--live`.
 const INTERVAL: Duration = Duration::from_secs(2);
-/// Columns of a growth curve.
+/// The width of the coverage sparkline.
 const COLUMNS: u64 = 20;
-/// Findings that are listed for people; chosen by hand.
+/// The maximum number of findings in the text output. Heuristic.
 const MAX_FINDINGS: usize = 50;
 
 /// Runs the command.
@@ -63,7 +63,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Rewrites the status on a terminal, again and again. A place that cannot be reached for a while is told, and looked at again.
+/// Redraws the status until interrupted. If the store becomes unreachable, shows the error and retries.
 fn watch(address: &Address) -> Result<ExitCode> {
     let terminal = Term::stdout();
     if !terminal.is_term() {
@@ -83,7 +83,7 @@ fn watch(address: &Address) -> Result<ExitCode> {
     }
 }
 
-/// The text as it can be rewritten on a terminal: what is above its first line cannot be cleared.
+/// Truncates the text to the terminal, since lines that scroll off cannot be cleared.
 fn fitted(text: &str, rows: usize, columns: usize) -> Vec<String> {
     let all = text.lines().count();
     let shown = if all < rows { all } else { rows.saturating_sub(2).max(1) };
@@ -92,14 +92,13 @@ fn fitted(text: &str, rows: usize, columns: usize) -> Vec<String> {
     lines.chain(rest).collect()
 }
 
-/// How all machines that live grew together, from when the first of them began. Of those that fuzz the same contracts, the one that had
-/// reached most had what all of them had reached; those that fuzz others add to it. Machines of which only some contracts are the same
-/// are left out, since what they share would count twice.
+/// The fleet's progress since its oldest live machine started: the maximum among machines that fuzz the same contracts,
+/// summed over disjoint contract sets. Partly overlapping sets are skipped to avoid double counting.
 fn growth(fleet: &Fleet) -> Growth {
     let elapsed = elapsed(fleet);
     let mut groups: BTreeMap<BTreeSet<(&str, &str)>, Vec<GrowthPoint>> = BTreeMap::new();
     for (_, machine) in &fleet.machines {
-        // What a machine said of itself, it said now, or seconds ago: clocks are not compared.
+        // A status is at most seconds old, so align the machines at the present instead of comparing their clocks.
         let began = elapsed - machine.seconds;
         let later = |point: &GrowthPoint| GrowthPoint { seconds: began.saturating_add(point.seconds), ..*point };
         groups.entry(names(machine)).or_default().extend(machine.growth.points().iter().map(later));
@@ -127,12 +126,12 @@ fn growth(fleet: &Fleet) -> Growth {
     growth
 }
 
-/// Seconds since the first of the machines that live began to fuzz.
+/// Seconds since the oldest live machine started fuzzing.
 fn elapsed(fleet: &Fleet) -> u64 {
     fleet.machines.iter().map(|(_, machine)| machine.seconds).max().unwrap_or_default()
 }
 
-/// The growth of all machines as a line.
+/// The fleet's coverage over time, as a sparkline.
 fn curve(fleet: &Fleet) -> Option<String> {
     let (growth, elapsed) = (growth(fleet), elapsed(fleet));
     let points = growth.points();
@@ -149,26 +148,25 @@ fn curve(fleet: &Fleet) -> Option<String> {
     Some(format!("  {bars} {} {branches} in {elapsed} s, the last after {} s", last.covered, newest.seconds))
 }
 
-/// How far all machines together are with each contract, by its file, its name, and the hash of its code: where that differs, it is
-/// another contract.
+/// The fleet's progress on each contract, keyed by file, name and code hash.
 type Contracts<'a> = BTreeMap<(&'a str, &'a str, &'a str), Together>;
 
-/// How far several machines are.
+/// The combined progress of several machines on one contract.
 #[derive(Debug, Default)]
 struct Together {
     /// Their numbers.
     machines: BTreeSet<u32>,
     executions: u64,
-    /// Edges of branches, of the machine that has reached most of them.
+    /// The most branch edges that any one machine has covered.
     covered: u32,
     known: u32,
-    /// The blocks that any of them reached, and how many there are.
+    /// The union of their covered blocks, and the number of blocks.
     reached: Blocks,
     blocks: u32,
 }
 
 impl Together {
-    /// Blocks that any of them reached.
+    /// The number of covered blocks.
     fn reached(&self) -> u32 {
         self.reached.count().min(self.blocks)
     }
@@ -191,18 +189,18 @@ fn contracts(fleet: &Fleet) -> Contracts<'_> {
     contracts
 }
 
-/// The files and names of what a machine fuzzes.
+/// The file and name of each contract that a machine fuzzes.
 fn names(machine: &Machine) -> BTreeSet<(&str, &str)> {
     machine.contracts.iter().map(|contract| (contract.file.as_str(), contract.name.as_str())).collect()
 }
 
-/// Whether all machines fuzz the same contracts, as far as they have begun.
+/// Whether all machines that have started fuzz the same contracts.
 fn fuzz_the_same(fleet: &Fleet) -> bool {
     let sets: BTreeSet<_> = fleet.machines.iter().map(|(_, it)| names(it)).filter(|set| !set.is_empty()).collect();
     sets.len() < 2
 }
 
-/// The findings that were shared, and those that machines have and have not shared yet, each with the numbers of the machines that have it.
+/// All findings, shared or not yet shared, each with the numbers of the machines that have it.
 fn findings(fleet: &Fleet) -> BTreeMap<SharedFinding, BTreeSet<u32>> {
     let mut machines: BTreeMap<&str, BTreeSet<u32>> = BTreeMap::new();
     for (number, machine) in &fleet.machines {
@@ -288,12 +286,12 @@ fn text(address: &Address, fleet: &Fleet) -> String {
     lines.join("\n")
 }
 
-/// With one digit after the point.
+/// A percentage with one decimal.
 fn percent(part: u64, whole: u64) -> String {
     format!("{:.1}", part as f64 * 100.0 / whole.max(1) as f64)
 }
 
-/// What another machine said, as a terminal may have it.
+/// Sanitizes another machine's text for the terminal.
 fn shown(text: &str) -> String {
     text.chars().filter(|letter| !letter.is_control()).take(200).collect()
 }
@@ -395,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn people_read_who_fuzzes_what_and_nobody_writes_to_their_terminal() {
+    fn text_lists_the_fleet_without_control_characters() {
         let address = "shared".parse().unwrap();
         let mut fleet = fleet();
         let lines = [
@@ -423,7 +421,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_told_if_machines_fuzz_different_contracts() {
+    fn differing_contract_sets_are_reported() {
         let address = "shared".parse().unwrap();
         let mut fleet = fleet();
         fleet.machines[1].1.contracts.clear();
@@ -442,7 +440,7 @@ mod tests {
     }
 
     #[test]
-    fn machines_grow_together() {
+    fn progress_is_merged_across_machines() {
         let grown_together = |machines: Vec<Machine>| -> Vec<(u64, u32)> {
             let machines = (0..).zip(machines).collect();
             let fleet = Fleet { machines, ..fleet() };
@@ -451,10 +449,10 @@ mod tests {
         let vault = |seconds, points: &[(u64, u32)]| machine("a", seconds, contract("Vault", &[]), grown(points));
         let token = |seconds, points: &[(u64, u32)]| machine("b", seconds, contract("Token", &[]), grown(points));
         assert_eq!(grown_together(vec![]), []);
-        // One that joined ten seconds later has what the other had, and a little more.
+        // The second machine joins ten seconds later, catches up and gets slightly further.
         let (first, late) = (vault(30, &[(0, 5), (20, 9)]), vault(20, &[(0, 5), (1, 7), (15, 10)]));
         assert_eq!(grown_together(vec![first.clone(), late]), [(0, 5), (11, 7), (20, 9), (25, 10)]);
-        // What others reach of another contract comes on top.
+        // Coverage of a different contract is added.
         assert_eq!(grown_together(vec![first.clone(), token(30, &[(3, 2)])]), [(0, 5), (3, 7), (20, 11)]);
         let mut both = vault(30, &[(0, 4)]);
         both.contracts.push(contract("Token", &[]));
@@ -462,14 +460,14 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_a_terminal_is_left_out() {
+    fn output_is_truncated_to_the_terminal() {
         assert_eq!(fitted("a\nbcd\nc", 4, 2), ["a", "b…", "c"]);
         assert_eq!(fitted("a\nb\nc\nd", 4, 80), ["a", "b", "  … and 2 more lines"]);
         assert_eq!(fitted("a\nb", 1, 80), ["a", "  … and 1 more line"]);
     }
 
     #[test]
-    fn programs_read_the_same() {
+    fn json_has_the_same_figures() {
         let json = json(&fleet());
         assert_eq!(json["machines"][1]["number"], 2);
         assert_eq!(json["machines"][0]["executions_per_second"], 50_000);
@@ -483,7 +481,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_lists_all_that_programs_read() {
+    fn docs_list_all_json_fields() {
         let json = json(&fleet());
         let mut listed = documented("With `--format json`");
         listed.extend(documented("Each fuzzing machine also sends"));

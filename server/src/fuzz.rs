@@ -42,7 +42,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How long a contract waits for what other machines know of it before it is fuzzed; chosen by hand.
+/// How long a contract waits for the fleet's corpus before fuzzing starts. Heuristic.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// A flag that Ctrl-C and SIGTERM set. They also stop the compilers.
@@ -52,7 +52,7 @@ pub(crate) fn on_interrupt(toolchain: &Toolchain) -> Result<Arc<AtomicBool>> {
     let compilers = toolchain.clone();
     let interrupt = move || {
         flag.store(true, Ordering::SeqCst);
-        // They do not hear of it themselves.
+        // The compiler processes do not receive the signal.
         compilers.stop();
     };
     ctrlc::set_handler(interrupt).context("cannot listen for Ctrl-C")?;
@@ -69,7 +69,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let baseline = Baseline::read(arguments)?;
     let seed = arguments.seed.unwrap_or_else(any_seed);
     let mut joined = join(arguments, seed, start)?;
-    // With one seed, machines would all do the same.
+    // Offset the seed, or all machines would run the same sequences.
     let seed = seed.wrapping_add(joined.as_ref().map_or(0, |joined| u64::from(joined.number())));
     let mut report = Report::new(seed, arguments.workers());
     report.targeted = !arguments.wanted()?.is_empty();
@@ -107,7 +107,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
             prepared.skip(arguments, why, &mut report)?;
             continue;
         }
-        // What the projects before did not use goes to those that come.
+        // Unused budget passes to the remaining projects.
         if let Some(time) = run.affordable().filter(|_| left > prepared.contracts) {
             budget.allow(time);
         }
@@ -146,7 +146,7 @@ fn check_contracts(arguments: &Arguments, projects: &[Prepared]) -> Result<()> {
     Ok(())
 }
 
-/// Joins the machines that share what they find, if that was asked for.
+/// Joins the fleet, with `--join`.
 fn join(arguments: &Arguments, seed: u64, start: Instant) -> Result<Option<Joined>> {
     let Some(address) = &arguments.join else { return Ok(None) };
     let machine = Machine {
@@ -164,7 +164,7 @@ fn join(arguments: &Arguments, seed: u64, start: Instant) -> Result<Option<Joine
     Joined::join(address, PATIENCE, machine, account, tell).map(Some).map_err(|error| error.context("--join"))
 }
 
-/// Writes the report, and its findings, to where the command line says.
+/// Writes the report and the other requested outputs.
 fn write(arguments: &Arguments, report: &Report) -> Result<()> {
     let text = match arguments.format {
         Format::Json => serde_json::to_string_pretty(&report.to_json())?,
@@ -176,7 +176,7 @@ fn write(arguments: &Arguments, report: &Report) -> Result<()> {
     if !matches!(out, Some(Ok(()))) {
         output::verbatim(text.trim_matches('\n'));
     }
-    // A file that cannot be written any more does not cost the others.
+    // Attempt every output, even if one fails.
     let findings = arguments.findings.as_ref().map(|folder| write_findings(&report.findings, folder));
     let lcov = arguments.lcov.as_ref().map(|file| write_file(file, &report.to_lcov()));
     let html = arguments.html.as_ref().map(|file| write_file(file, &report.to_html()));

@@ -1,5 +1,5 @@
-//! `bellwether`: the language server, and the same engine for terminals and CI. All of the executable is here but its `main`, so that
-//! what reads the outside world can be tried on its own.
+//! `bellwether`: the language server and the command line. Everything but `main` is in this library, so that its
+//! parsers can be tested and fuzzed on their own.
 
 mod baseline;
 mod completions;
@@ -59,7 +59,7 @@ enum Command {
     Completions(completions::Arguments),
 }
 
-/// Does what the command line asks for.
+/// Parses the command line and runs the subcommand.
 pub fn run() -> ExitCode {
     let result = match Cli::parse().command {
         Command::Lsp(arguments) => lsp::run(&arguments),

@@ -1,4 +1,4 @@
-//! The executable `bellwether`: all that it does is in the library beside it.
+//! The `bellwether` executable, a thin wrapper around the library.
 
 use std::process::ExitCode;
 

@@ -1,6 +1,5 @@
-//! Output of the command line: the only place that writes to standard output and standard error outside the protocol.
-//! A closed pipe is not an error: whoever read it has seen enough. A live line stands at the bottom of the terminal until the next
-//! thing is written.
+//! Command line output: the only writer to standard output and standard error outside the language server. A closed
+//! pipe is not an error. The live line is a progress line at the bottom of the terminal, redrawn in place.
 
 use bellwether::finding::escape_terminal;
 use clap::ValueEnum;
@@ -10,7 +9,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-/// How a command that tells how something is writes it.
+/// The output format of status commands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
     /// Human-readable text
@@ -19,7 +18,7 @@ pub(crate) enum Format {
     Json,
 }
 
-/// What stands on the live line; empty where there is none.
+/// The text of the live line; empty if there is none.
 static LIVE: Mutex<String> = Mutex::new(String::new());
 
 /// A line for standard output, with its control characters escaped.
@@ -41,7 +40,7 @@ pub(crate) fn note(text: &str) {
     rewrite(&live);
 }
 
-/// Rewrites the live line of a terminal, cut to its width; nothing removes it.
+/// Redraws the live line, truncated to the terminal's width. An empty text clears it.
 pub(crate) fn rewrite(text: &str) {
     let mut live = LIVE.lock().unwrap_or_else(PoisonError::into_inner);
     if live.is_empty() && text.is_empty() {
@@ -66,7 +65,7 @@ fn fitted(text: &str, width: usize) -> String {
     }
 }
 
-/// `error: what, where, what to do`.
+/// Prints an error with its causes.
 pub(crate) fn error(error: &anyhow::Error) {
     note(&format!("error: {error:#}"));
 }

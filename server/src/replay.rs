@@ -1,4 +1,4 @@
-//! `bellwether replay` and `bellwether test`: what a saved finding is good for.
+//! `bellwether replay` and `bellwether test`: replay a saved finding, or write its regression test.
 
 use crate::{baseline::Committed, fork_arguments::ForkArguments, output, trust, user_file};
 use anyhow::{Context, Result, anyhow, bail};
@@ -85,7 +85,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
 }
 
-/// A saved finding on the project as it is now.
+/// A saved finding, replayed on the current code.
 struct Replayed {
     saved: Saved,
     finding: Option<Finding>,
@@ -132,7 +132,7 @@ impl Replayed {
             })?,
         };
         let harness = Arc::new(harness);
-        // What shows a layout may be gone with the variable.
+        // A layout finding's calls may use getters that were removed with their variables.
         let sequence = match saved.is_of_layouts() {
             true => Sequence { setup: harness.setup.clone(), transactions: Vec::new() },
             false => saved.sequence(&harness.calls).with_context(|| file.display().to_string())?,
@@ -165,7 +165,7 @@ fn read(file: &Path) -> Result<Saved> {
     Saved::read(&json).with_context(|| file.display().to_string())
 }
 
-/// A finding on storage layouts, if the contract still does not fit what it stored in the last commit.
+/// The storage layout finding, if the layout is still incompatible with the last commit's.
 fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: bool) -> Result<Option<Finding>> {
     let (cache, root) = (cache_folder(project), project.root.clone());
     let compiler = move || Compiler::new(&cache, &root, trusted);
@@ -187,8 +187,8 @@ fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: b
     Ok(findings.into_iter().find(|finding| finding.id == saved.id))
 }
 
-/// The project of a finding: in the folder that the command line names, or in the one that the finding's file names. A file that
-/// somebody sent must not decide which folder is read and compiled, so that one has to be below the current folder.
+/// Opens the project given by `--project`, or else the one that the finding names. The latter must be under the current
+/// folder, so that an untrusted file cannot choose which folder is read and compiled.
 fn project_of(saved: &Saved, file: &Path, given: Option<&Path>, trusted: bool) -> Result<Project> {
     if let Some(folder) = given {
         return trust::open(folder, trusted);

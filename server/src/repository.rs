@@ -1,8 +1,8 @@
-//! A [`Repository`] is what git knows of a folder: its commits, and the files in them.
+//! A [`Repository`] reads commits and committed files through git.
 //!
-//! A repository may be anybody's, and its configuration and attributes name programs: filters, text conversions, hooks, a file system
-//! monitor, a program that shows differences, one that fetches. `git diff` runs them. So git is only asked which files there are and
-//! what was committed (`rev-parse`, `merge-base`, `ls-tree`, `ls-files`, `cat-file`).
+//! A repository may be untrusted, and its configuration and attributes can name programs: filters, text conversions,
+//! hooks, a file system monitor, diff drivers and transports. `git diff` runs such programs, so only `rev-parse`,
+//! `merge-base`, `ls-tree`, `ls-files` and `cat-file` are used.
 
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether::compile;
@@ -13,14 +13,14 @@ use std::{
     process::Stdio,
 };
 
-/// Variables with which git tells a hook about its own repository. They would hide the repository of the folder.
+/// The variables that git sets for hooks. They would override the folder's own repository.
 const HOOK_VARIABLES: [&str; 5] = ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_PREFIX"];
 
 /// A folder in a git repository.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Repository<'a> {
     folder: &'a Path,
-    /// The work tree, if no git that is inside it may be run.
+    /// The work tree, if it is untrusted: a git executable inside it is not run.
     untrusted: Option<&'a Path>,
 }
 
@@ -45,7 +45,8 @@ impl<'a> Repository<'a> {
         self.folder
     }
 
-    /// The hash of the commit that a revision names. One that begins with a dash would be an option of git.
+    /// Resolves a revision to a commit hash. The revision must not start with a dash, which git would read as an
+    /// option.
     pub(crate) fn commit(self, revision: &str) -> Result<String> {
         self.hash(&["rev-parse", "--verify", "--quiet", &format!("{revision}^{{commit}}")])
     }
@@ -69,7 +70,7 @@ impl<'a> Repository<'a> {
         Ok(Tree { files: blobs.into_keys().zip(texts).collect(), submodules: hashes(&listed, &["160000 commit "]) })
     }
 
-    /// What git says to standard output.
+    /// Runs git and returns its standard output.
     pub(crate) fn ask(self, arguments: &[&str]) -> Result<Vec<u8>> {
         self.run(arguments, Stdio::null())
     }
@@ -77,7 +78,7 @@ impl<'a> Repository<'a> {
     /// The contents of blobs, in this order.
     fn texts<'h>(self, hashes: impl Iterator<Item = &'h String>) -> Result<Vec<Vec<u8>>> {
         let hashes: Vec<&String> = hashes.collect();
-        // From a file, since git begins to answer before it has read all.
+        // Use a file: git responds before it has read all input, so a pipe could deadlock.
         let mut list = tempfile::tempfile().context("a temporary file cannot be made")?;
         hashes.iter().try_for_each(|hash| writeln!(list, "{hash}")).and_then(|()| list.rewind())?;
         let output = self.run(&["cat-file", "--batch"], list.into())?;
@@ -96,7 +97,8 @@ impl<'a> Repository<'a> {
         hashes.iter().map(|hash| next().ok_or_else(|| missing(hash))).collect()
     }
 
-    /// What git says to standard output. Without trust, no git that is in the repository is run.
+    /// Runs git with this input and returns its standard output. Without trust, a git executable inside the repository
+    /// is not run.
     fn run(self, arguments: &[&str], input: Stdio) -> Result<Vec<u8>> {
         let Self { folder, untrusted } = self;
         let mut git = compile::command("git", folder, untrusted).context("there is no git on PATH; install it")?;
@@ -106,7 +108,7 @@ impl<'a> Repository<'a> {
             // The one program of the repository's configuration that listing files would run.
             .args(["--no-pager", "-c", "core.fsmonitor=false"])
             .args(arguments)
-            // Nor is anything fetched, which would run what the configuration names for it.
+            // Disable fetching, which could run configured programs too.
             .env("GIT_NO_LAZY_FETCH", "1")
             .env("GIT_ALLOW_PROTOCOL", "none")
             .stdin(input)
@@ -132,7 +134,7 @@ fn hashes(tree: &[u8], kinds: &[&str]) -> BTreeMap<String, String> {
     names(tree).filter_map(file).collect()
 }
 
-/// The parts of a list in which each ends with a zero byte.
+/// Splits a NUL-terminated list.
 pub(crate) fn names(list: &[u8]) -> impl Iterator<Item = String> {
     list.split(|byte| *byte == 0).filter(|name| !name.is_empty()).map(|name| String::from_utf8_lossy(name).into_owned())
 }

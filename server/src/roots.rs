@@ -1,10 +1,10 @@
-//! The projects that paths on the command line mean, and where each of them is in a corpus folder.
+//! Resolves command line paths to projects, and projects to their folders in a corpus.
 
 use anyhow::{Result, bail};
 use bellwether::{compile::project_folder, project::Project};
 use std::path::{Path, PathBuf};
 
-/// The roots of the projects that paths mean: a folder that holds several projects means all of them, and a `.sol` file is one of itself.
+/// The project roots for the given paths. A folder expands to all projects under it; a `.sol` file is its own root.
 pub(crate) fn roots(given: &[PathBuf]) -> Result<Vec<PathBuf>> {
     let mut roots = Vec::new();
     for path in given {
@@ -64,13 +64,13 @@ fn relative_to_here(path: &Path) -> PathBuf {
     }
 }
 
-/// The folder of a project of this name in a corpus folder: where it is below the current one, so that it is the same on every machine.
+/// A project's subfolder in a corpus: its path relative to the current folder, which is the same on every machine.
 pub(crate) fn folder_in_corpus(project: &Project, name: &str) -> PathBuf {
     let whole = |path: &Path| std::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let (here, root) = (std::env::current_dir().unwrap_or_default(), whole(&project.root));
     match root.strip_prefix(whole(&here)) {
         Ok(inside) => inside.to_owned(),
-        // Elsewhere, two may have one name.
+        // Projects outside the current folder may share a name.
         Err(_) => project_folder(Path::new(""), Path::new(name)),
     }
 }

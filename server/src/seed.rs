@@ -1,9 +1,9 @@
-//! A seed where none was given.
+//! The default random seed.
 
 use std::hash::{BuildHasher, RandomState};
 
-/// Another one each time: the standard library seeds its hash maps from the system. 48 bits, which any reader of our JSON
-/// holds exactly.
+/// A random seed, from the system entropy behind the standard hasher. It has 48 bits, so any JSON reader represents it
+/// exactly.
 pub(crate) fn any_seed() -> u64 {
     RandomState::new().hash_one(0) >> 16
 }

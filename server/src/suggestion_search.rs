@@ -64,7 +64,7 @@ impl SuggestionSearch {
             ..Options::default()
         };
         let (send, events) = mpsc::channel();
-        // Nobody listens once the round is over.
+        // The receiver is gone once the round is over.
         let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event))));
         let campaign = campaign.context("cannot start the fuzzing threads")?;
         let time = self.time / 4 * round.quarters;

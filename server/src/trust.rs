@@ -1,5 +1,5 @@
-//! Trust on the command line: what a project names itself is executed and followed only with `--trust`. What else is given on the
-//! command line is the user's own word.
+//! Trust on the command line: programs and paths that a project configures are used only with `--trust`. Command line
+//! options are always trusted.
 
 use crate::output;
 use anyhow::Result;
@@ -10,11 +10,11 @@ use bellwether::{
 };
 use std::path::Path;
 
-/// How a user allows it.
+/// The advice on how to grant trust.
 pub(crate) const REMEDY: &str = "Give --trust to allow it.";
 
-/// Opens the project of a file or folder. Without trust, what only a trusted project may name is left out, and what is not run for
-/// that reason is told.
+/// Opens the project of a file or folder. Without trust, drops the settings that need it and warns about the project's
+/// programs on PATH.
 pub(crate) fn open(path: &Path, trusted: bool) -> Result<Project> {
     let mut project = Project::open(path, None)?;
     if trusted {
@@ -42,7 +42,7 @@ pub(crate) fn tell_warnings(project: &Project) {
     }
 }
 
-/// Says what is wrong with a configuration.
+/// Prints a configuration warning.
 pub(crate) fn tell_warning(warning: &ProjectWarning) {
     output::note(&format!("warning: {warning}"));
 }

@@ -1,5 +1,5 @@
-//! A user's file is one that is not ours alone, such as a test file that somebody edits by hand, or a report at a path that somebody
-//! chose. It is read whole or not at all, and replaced whole or not at all. Files of our own cache are not written here.
+//! Reads and atomically replaces files that belong to the user, such as test files and reports. Cache files are written
+//! elsewhere.
 
 use std::{
     fs::File,
@@ -7,11 +7,12 @@ use std::{
     path::Path,
 };
 
-/// The text of a file, or nothing where there is no file.
+/// The text of a file; `None` if it does not exist.
 ///
 /// # Errors
 ///
-/// In words that follow the file's name, for every other reason: whoever took such a file for an empty one would replace it.
+/// On any other failure, since a caller that took the file for empty would overwrite it. The message is phrased to
+/// follow the file's name.
 pub(crate) fn read(path: &Path) -> Result<Option<String>, String> {
     let bytes = match std::fs::read(path) {
         Ok(bytes) => bytes,
@@ -41,12 +42,11 @@ pub(crate) fn check_output(option: &str, path: &Path) -> anyhow::Result<()> {
         .map_err(|error| anyhow::anyhow!("{option} {}: cannot be written: {error}; {remedy}", path.display()))
 }
 
-/// Writes a file. One that is there keeps its permissions, and a reader sees the old text or the new one. A symbolic link stays one,
-/// and what it leads to is written.
+/// Writes a file. An existing one is replaced atomically and keeps its permissions. Symlinks are followed.
 ///
 /// # Errors
 ///
-/// If it cannot be written. Then the old text is still there.
+/// If the file cannot be written. The old text is then intact.
 pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
     let Ok(path) = path.canonicalize() else { return std::fs::write(path, text) };
     // A file that is protected from writing must not be replaced either.
@@ -59,7 +59,7 @@ pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
     let folder = path.parent().unwrap_or(Path::new("."));
     let mut new = match tempfile::Builder::new().prefix(".tmp").tempfile_in(folder) {
         Ok(new) => new,
-        // The file may be written and its folder may not.
+        // The file is writable, but its folder is not.
         Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) => {
             return std::fs::write(&path, text);
         }
@@ -70,7 +70,7 @@ pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
     new.as_file().sync_all()?;
     match new.persist(&path) {
         Ok(_) => Ok(()),
-        // A file that is mounted by itself, as in a container, cannot be renamed over. There was room for the new text.
+        // A bind-mounted file, as in a container, cannot be renamed over. The temporary file showed that the text fits.
         Err(error) if error.error.kind() == ErrorKind::ResourceBusy => std::fs::write(&path, text),
         Err(error) => Err(error.error),
     }
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_file_that_is_not_there_has_no_text() {
+    fn only_a_missing_file_reads_as_none() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("A.t.sol");
         assert_eq!(read(&file), Ok(None));
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_written_whether_it_is_there_or_not_and_nothing_stays_beside_it() {
+    fn write_creates_or_replaces_and_leaves_no_temporary_file() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("A.t.sol");
         for text in ["one", "two"] {
@@ -119,7 +119,7 @@ mod tests {
         assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o640);
 
         std::fs::set_permissions(&file, PermissionsExt::from_mode(0o440)).unwrap();
-        // Whoever may do anything may write it too.
+        // Root can write it regardless.
         let may = File::options().write(true).open(&file).is_ok();
         assert_eq!(write(&file, "newer").is_ok(), may);
         assert_eq!(read(&file), Ok(Some(if may { "newer" } else { "new" }.to_owned())));

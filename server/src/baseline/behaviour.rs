@@ -15,7 +15,8 @@ use std::{
 };
 
 impl Baseline {
-    /// What is not compared, in words: what cannot be reconstructed, and the files that only one version has. With `only`, no other file.
+    /// Notes on what the diff leaves out: files that only one version has, and parts of the baseline that cannot be
+    /// reconstructed. `only` restricts the files to that one.
     pub(crate) fn other_files(&self, project: &Project, build: &Build, only: Option<&Path>) -> Vec<String> {
         let is_asked = |path: &Path| only.is_none_or(|only| only == path);
         let sources = build.sources.iter().filter(|source| is_asked(&source.path));
@@ -26,7 +27,8 @@ impl Baseline {
         added.chain(removed).chain(self.missing.iter().cloned()).collect()
     }
 
-    /// The build to compare `build` with; `None` if no production file differs. Compiles only what it does not have.
+    /// The build to compare `build` with; `None` if no production file differs. Reuses the last build if it has the
+    /// needed files.
     pub(crate) fn build_for(
         &mut self,
         project: &Project,
@@ -46,7 +48,7 @@ impl Baseline {
             }
             return Ok(None);
         }
-        // Tests are today's on both sides.
+        // Both sides use the current tests.
         let mut texts = self.overlay(build);
         let current = build.sources.iter().filter(|it| it.is_test);
         texts.extend(current.map(|source| (source.path.clone(), source.text.clone())));

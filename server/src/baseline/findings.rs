@@ -1,4 +1,4 @@
-//! [`OldFindings`] tells the findings that the base revision has too, by replaying them there.
+//! [`OldFindings`] identifies pre-existing findings by replaying them on the base revision.
 
 use super::revision::{Baseline, commit, first_error};
 use crate::output;
@@ -25,7 +25,7 @@ pub(crate) struct OldFindings {
     project: Project,
     toolchain: Toolchain,
     trusted: bool,
-    /// By the files that were asked for.
+    /// Builds, keyed by their root files.
     builds: RefCell<BTreeMap<Vec<PathBuf>, Compiled>>,
 }
 

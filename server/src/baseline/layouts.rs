@@ -1,5 +1,5 @@
-//! [`Committed`] is what the upgradeable contracts of a project were in the base revision, compiled: the storage layouts that later ones
-//! are compared with. It is compiled only if they differ from it.
+//! [`Committed`] compiles a project's upgradeable contracts at the base revision, for storage layout comparison.
+//! Nothing is compiled if they are unchanged.
 
 use super::revision::{Baseline, commit};
 use bellwether::{
@@ -16,16 +16,16 @@ use std::{
 /// A build that may still be compiling.
 type Pending = Arc<OnceLock<Arc<Build>>>;
 
-/// The base revision of a project, as far as it was read and compiled.
+/// The base revision of a project, read and compiled on demand.
 #[derive(Debug, Default)]
 pub(crate) struct Committed {
     /// The revision; `HEAD` if none is set.
     pub(crate) revision: Option<String>,
-    /// Its commit, and what that holds.
+    /// The commit id and its sources.
     read: Option<(String, Baseline)>,
-    /// What was compiled last, from these files of that commit.
+    /// The last build and its root files.
     build: Option<(Vec<PathBuf>, Pending)>,
-    /// Whether the last answer was given without the build that it needed.
+    /// Whether the last call of `of` returned before its build was ready.
     was_early: bool,
 }
 
@@ -34,7 +34,7 @@ impl Committed {
         Self { revision, ..Self::default() }
     }
 
-    /// The revision in words.
+    /// The revision's display name.
     pub(crate) fn name(&self) -> &'static str {
         if self.revision.as_deref().is_none_or(|revision| revision == "HEAD") {
             LAST_COMMIT
@@ -43,15 +43,15 @@ impl Committed {
         }
     }
 
-    /// What could not be reconstructed of it.
+    /// The parts of the revision that could not be reconstructed.
     pub(crate) fn missing(&self) -> &[String] {
         self.read.as_ref().map_or(&[], |(_, baseline)| &baseline.missing)
     }
 
-    /// The upgradeable contracts of `build` as they were: the same build, if they did not change. `None` if there is no such revision,
-    /// as outside of a repository. `compiler` makes one that knows no other build.
+    /// The base revision's build of the upgradeable contracts of `build`, or `build` itself if they are unchanged.
+    /// `None` if there is no such revision, as outside a repository. `compiler` must create a fresh compiler.
     ///
-    /// `run` is given the compilation, if one is needed. Until it has run that, the answer is the same build.
+    /// If a compilation is needed, it is passed to `run`. Until it has finished, this returns `build`.
     pub(crate) fn of(
         &mut self,
         project: &Project,
@@ -77,7 +77,7 @@ impl Committed {
         before.or_else(|| Some(build.clone()))
     }
 
-    /// Whether the build that the last answer lacked is there now.
+    /// Whether the build that was pending at the last call of `of` has finished.
     pub(crate) fn has_arrived(&self) -> bool {
         self.was_early && self.build.as_ref().is_some_and(|(_, pending)| pending.get().is_some())
     }

@@ -20,17 +20,17 @@ pub(crate) type Texts = BTreeMap<PathBuf, Arc<str>>;
 /// The sources of an earlier version, and as much of its build as was needed.
 #[derive(Debug, Default)]
 pub(crate) struct Baseline {
-    /// What it is, in words.
+    /// The display name.
     pub(crate) name: String,
-    /// What could not be reconstructed, and is taken as it is today.
+    /// Notes on the parts that could not be reconstructed. Their current versions are used.
     pub(crate) missing: Vec<String>,
     pub(super) texts: Texts,
     configuration: Configuration,
-    /// The last build for the behaviour diff, and the files that it was asked to hold.
+    /// The last build for the behaviour diff, and its root files.
     pub(super) built: Option<(Arc<Build>, BTreeSet<PathBuf>)>,
 }
 
-/// The commit to compare with for a revision: the one at which the work tree branched off it.
+/// The commit to compare with: the merge base of the revision and the work tree.
 pub(crate) fn commit(project: &Project, revision: &str, trusted: bool) -> Result<String> {
     if revision.is_empty() || revision.starts_with('-') {
         bail!("`{revision}` is not a revision; name a branch, a tag or a commit");
@@ -49,7 +49,7 @@ impl Baseline {
         Ok(baseline)
     }
 
-    /// The same for a commit that may have no sources.
+    /// Like `of_commit`, but accepts a commit without sources.
     pub(super) fn read(project: &Project, revision: &str, commit: &str, trusted: bool) -> Result<Self> {
         let mut baseline = Self { name: revision.to_owned(), ..Self::default() };
         baseline.add(project, Repository::at(&project.root, trusted), commit)?;
@@ -98,12 +98,12 @@ impl Baseline {
         Self { name: name.to_owned(), texts, ..Self::default() }
     }
 
-    /// Whether a file has other lines in the baseline. git may change line endings on checkout.
+    /// Whether a file differs from the baseline. Ignores line endings, which git may change on checkout.
     pub(super) fn differs(&self, source: &Source) -> bool {
         self.texts.get(&source.path).is_some_and(|text| !text.lines().eq(source.text.lines()))
     }
 
-    /// Its production files that have other lines on disk.
+    /// The baseline's production files that differ on disk.
     pub(crate) fn edited(&self, project: &Project) -> impl Iterator<Item = PathBuf> {
         project.files().into_iter().filter(|path| {
             let differs = |text: &Arc<str>| read_text(path).is_ok_and(|now| !text.lines().eq(now.lines()));
@@ -127,14 +127,14 @@ impl Baseline {
             && project.remappings.iter().any(|it| source.path.starts_with(&it.path) && !earlier.remappings.contains(it))
     }
 
-    /// Its texts, but for those that `build` has with the same lines: they are compiled already.
+    /// The baseline's texts, except those that are unchanged in `build` and so already compiled.
     pub(super) fn overlay(&self, build: &Build) -> Texts {
         let mut texts = self.texts.clone();
         build.sources.iter().filter(|source| !self.differs(source)).for_each(|source| drop(texts.remove(&source.path)));
         texts
     }
 
-    /// What to compile for the earlier versions of these files of a build; `None` if they and all that they import are as they were.
+    /// The job that compiles the baseline versions of `files`; `None` if they and their imports are unchanged.
     pub(super) fn job(&self, project: &Project, build: &Build, files: &BTreeSet<SourceId>) -> Option<Job> {
         let (earlier, mut imported, mut open) =
             (self.project(project), BTreeSet::new(), Vec::from_iter(files.iter().copied()));

@@ -1,4 +1,4 @@
-//! The remappings and compiler settings of a project as an earlier configuration had them.
+//! Reconstructs a project's remappings and compiler settings from its earlier configuration files.
 
 use bellwether::project::{Project, SolcChoice, read_any_encoding};
 use std::{collections::BTreeMap, fs, path::Path};
@@ -17,7 +17,7 @@ pub(super) const FILES: [&str; 7] = [
 /// The texts of those files, by name.
 pub(super) type Configuration = BTreeMap<String, String>;
 
-/// The project with what differs in an `earlier` configuration. A compiler that it names by its path is never used.
+/// The project with the `earlier` configuration applied. A solc path in that configuration is never used.
 pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> Project {
     let (mut project, current) = (project.clone(), current(&project.root));
     let is_same = |name: &&str| {
@@ -55,7 +55,7 @@ fn load(configuration: &Configuration, root: &Path) -> Option<Project> {
     Some(project)
 }
 
-/// A note if the npm dependencies were others: the installed ones stand in for them.
+/// A note if the npm dependencies have changed, since the baseline is compiled with the installed ones.
 pub(super) fn other_packages(root: &Path, earlier: &Configuration) -> Option<String> {
     let dependencies = |configuration: &Configuration| {
         let package: serde_json::Value = serde_json::from_str(configuration.get("package.json")?).ok()?;

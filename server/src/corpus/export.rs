@@ -1,4 +1,4 @@
-//! `bellwether corpus export`: a corpus folder as forge, Echidna or Medusa keep theirs, so that they start where we are.
+//! `bellwether corpus export`: writes a corpus in the format of forge, Echidna or Medusa, to seed those fuzzers.
 
 use super::{harnesses::Subject, store::open_store};
 use crate::{output, user_file};
@@ -58,7 +58,7 @@ pub(super) fn run(Arguments { format, corpus, out, subject }: &Arguments) -> Res
     let mut read = 0;
     for (project, harnesses) in &projects {
         let store = open_store(&project.kept_in(corpus), &project.name)?;
-        // Each of several projects has a fuzzer's folder of its own.
+        // With several projects, each gets a subfolder.
         let out = if alone { out.clone() } else { out.join(&project.folder) };
         for harness in harnesses {
             read += export(format, harness, &store, &out)?;
@@ -73,7 +73,7 @@ pub(super) fn run(Arguments { format, corpus, out, subject }: &Arguments) -> Res
     Ok(())
 }
 
-/// Writes what is kept of a contract. Returns how many sequences that were.
+/// Exports a contract's corpus entries and counterexamples. Returns the number of sequences read.
 fn export(format: formats::Format, harness: &Harness, store: &CorpusStore, out: &Path) -> Result<usize> {
     let kept = store.load(&harness.key(), &harness.calls);
     let shown = kept.findings.into_iter().filter_map(|finding| finding.sequence);
@@ -99,7 +99,7 @@ fn export(format: formats::Format, harness: &Harness, store: &CorpusStore, out: 
     Ok(sequences.len())
 }
 
-/// Writes a file, into folders that are made.
+/// Writes a file, creating its parent folders.
 fn put(file: &Path, text: &str) -> Result<()> {
     let folder = file.parent().unwrap_or(file);
     std::fs::create_dir_all(folder)

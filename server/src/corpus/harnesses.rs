@@ -1,11 +1,11 @@
-//! The contracts whose corpora are read and written here.
+//! Selects and builds the harnesses for corpus import and export.
 
 use super::projects::CorpusProject;
 use anyhow::{Result, bail};
 use bellwether::{code::Programs, fuzz::Options, harness::Harness};
 use std::{path::PathBuf, sync::Arc};
 
-/// The projects whose corpus it is.
+/// The projects and contracts that a corpus belongs to.
 #[derive(Debug, clap::Args)]
 pub(super) struct Subject {
     /// The project, or a folder of projects [default: the current folder]
@@ -20,7 +20,7 @@ pub(super) struct Subject {
 }
 
 impl Subject {
-    /// Compiles the projects, and makes the worlds of their contracts. Projects without any are left out.
+    /// Compiles the projects and builds their harnesses. Skips projects with no contract to fuzz.
     pub(super) fn harnesses(&self) -> Result<Vec<(CorpusProject, Vec<Harness>)>> {
         let Self { project: given, contract, trust } = self;
         let mut all = Vec::new();

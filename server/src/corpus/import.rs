@@ -1,5 +1,5 @@
-//! `bellwether corpus import`: what forge, Echidna or Medusa kept becomes part of a corpus folder. Nothing is run: the next session
-//! does that, and keeps what reaches something.
+//! `bellwether corpus import`: adds a forge, Echidna or Medusa corpus to a corpus folder. Nothing is executed: the next
+//! campaign replays the sequences and keeps those that add coverage.
 
 use super::{harnesses::Subject, store::open_store};
 use crate::output;
@@ -75,7 +75,7 @@ pub(super) fn run(Arguments { from, corpus, subject }: &Arguments) -> Result<()>
     Ok(())
 }
 
-/// A contract that may take a sequence.
+/// A contract that an imported sequence may belong to.
 struct Candidate<'a> {
     /// The corpus of its project.
     store: Arc<CorpusStore>,
@@ -83,14 +83,14 @@ struct Candidate<'a> {
     adoption: Adoption<'a>,
 }
 
-/// What was done.
+/// The totals of an import.
 #[derive(Default)]
 struct Told {
     /// Sequences, by contract.
     kept: BTreeMap<String, u64>,
-    /// Sequences that no contract takes.
+    /// Sequences that match no contract.
     nobodys: usize,
-    /// Calls that no contract takes, in sequences that were kept.
+    /// Calls dropped from imported sequences because they match no contract.
     left_out: usize,
 }
 
@@ -111,7 +111,7 @@ impl Told {
     }
 }
 
-/// The files of a folder and of those below it that may be some of a corpus.
+/// Collects the files under `path` recursively, skipping symlinks.
 fn collect(path: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
     if path.is_dir() {
         for entry in std::fs::read_dir(path)? {
@@ -127,8 +127,8 @@ fn collect(path: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
     Ok(())
 }
 
-/// The calls of a file. forge keeps failures in files without an extension, and Echidna has text for people beside its calls, so that a
-/// file which is no JSON is none of ours; one that is, and has something wrong, is told.
+/// Parses the calls in a file. The extension says nothing: forge's failure files have none, and Echidna writes text
+/// reports beside its sequences. So non-JSON files are skipped silently, and invalid JSON files with a warning.
 fn sequence(file: &Path) -> Option<Vec<ForeignCall>> {
     let warn = |problem: &str| output::note(&format!("warning: {}: left out: {problem}", file.display()));
     let text = text(file).inspect_err(|problem| warn(&problem.to_string())).ok()?;

@@ -1,4 +1,4 @@
-//! What is not copied from one place to another.
+//! Warnings about records that a copy skipped.
 
 use crate::{
     exchange::{Address, Copied},
@@ -6,7 +6,7 @@ use crate::{
 };
 use bellwether::report::counted;
 
-/// Tells what was not copied, and why.
+/// Prints which records were skipped, and why.
 pub(super) fn tell(from: &Address, Copied { refused, of_other_version, .. }: &Copied) {
     if *refused > 0 {
         output::note(&format!(

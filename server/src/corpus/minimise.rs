@@ -1,4 +1,4 @@
-//! `bellwether corpus minimise`: a corpus is replayed, the shortest sequences first, and what reaches nothing new is removed.
+//! `bellwether corpus minimise`: replays a corpus, shortest sequence first, and removes those that add no coverage.
 
 use super::{left_out, projects::CorpusProject, store::open_store};
 use crate::{
@@ -44,8 +44,8 @@ pub(super) fn run(Arguments { corpus, project, trust }: &Arguments) -> Result<()
     remove(corpus, &gone)
 }
 
-/// Removes sequences from a folder that is called so to the user, of each project that a path means. Returns the files that were removed,
-/// as they were below the project's folder.
+/// Minimises the corpus of each project under `project`. `called` is the corpus's name in messages. Returns the removed
+/// files, relative to their project's corpus folder.
 fn minimise_all(corpus: &Path, project: &PathBuf, trusted: bool, called: &str) -> Result<Vec<PathBuf>> {
     let (mut gone, mut nothing) = (Vec::new(), true);
     for project in CorpusProject::all(project, trusted)? {
@@ -69,8 +69,8 @@ fn minimise_all(corpus: &Path, project: &PathBuf, trusted: bool, called: &str) -
     Ok(gone)
 }
 
-/// Removes the sequences of a project that reach only what shorter ones reach, and returns their files. The sequences are replayed in a
-/// copy, so that nothing is written into the folder: it may be one that is shared.
+/// Removes a project's redundant sequences and returns their files. The folder may be shared, so the replay runs on a
+/// copy and writes nothing into it.
 fn minimise(folder: &Path, before: &[PathBuf], project: &CorpusProject, trusted: bool) -> Result<Vec<PathBuf>> {
     let build = project.compile(trusted);
     let copy = tempfile::tempdir().context("a temporary folder for a copy cannot be made")?;
@@ -88,7 +88,7 @@ fn minimise(folder: &Path, before: &[PathBuf], project: &CorpusProject, trusted:
     Ok(gone)
 }
 
-/// Replays a corpus folder of a project, which keeps what reaches something.
+/// Replays a project's corpus folder, which prunes the entries that add no coverage.
 fn replay(corpus: &Path, project: &CorpusProject, build: &Arc<Build>) -> Result<()> {
     let store = open_store(corpus, &project.name)?;
     let options =
@@ -102,7 +102,7 @@ fn replay(corpus: &Path, project: &CorpusProject, build: &Arc<Build>) -> Result<
     Ok(())
 }
 
-/// The files of sequences of a project's corpus, as they are below its folder.
+/// The entry files of a project's corpus, relative to its folder.
 fn entries(corpus: &Path) -> Vec<PathBuf> {
     let inside = |folder: PathBuf| std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let contracts = inside(corpus.join(FORM));

@@ -1,4 +1,4 @@
-//! The projects that a corpus is of, and where each of them is in it.
+//! Maps projects to their subfolders in a corpus.
 
 use crate::{
     roots::{folder_in_corpus, project_name, roots},
@@ -23,12 +23,12 @@ pub(super) struct CorpusProject {
     pub(super) name: String,
     /// Its folder in a corpus folder.
     pub(super) folder: PathBuf,
-    /// Whether no other project is meant.
+    /// Whether this is the only selected project.
     alone: bool,
 }
 
 impl CorpusProject {
-    /// The projects that a path means, as `bellwether fuzz` takes it.
+    /// The projects under a path, resolved as by `bellwether fuzz`.
     pub(super) fn all(given: &PathBuf, trusted: bool) -> Result<Vec<Self>> {
         let roots = roots(slice::from_ref(given))?;
         roots.iter().map(|root| Self::open(root, roots.len() == 1, trusted)).collect()
@@ -42,14 +42,14 @@ impl CorpusProject {
         Ok(Self { project, name, folder, alone })
     }
 
-    /// Compiles it, as far as it compiles.
+    /// Compiles the project. The build may have errors.
     pub(super) fn compile(&self, trusted: bool) -> Arc<Build> {
         let Self { project, .. } = self;
         Arc::new(Compiler::new(&cache_folder(project), &project.root, trusted).build(project))
     }
 
-    /// Where its sequences are in a corpus folder. One that machines share has them at its top, wherever the project is; where several
-    /// projects are meant, those at the top are of a project around them.
+    /// The project's folder in `corpus`. A fleet's corpus stores sequences at the top level, so a single project falls
+    /// back to that. With several projects, top-level sequences belong to an enclosing project.
     pub(super) fn kept_in(&self, corpus: &Path) -> PathBuf {
         let own: PathBuf = corpus.join(&self.folder).components().collect();
         if !self.alone || own.join(FORM).is_dir() { own } else { corpus.to_owned() }

@@ -1,4 +1,4 @@
-//! Where compilers, compiled files, corpus and findings are kept, whether that can be written, and how much it is.
+//! Checks that the cache folder is writable, and reports its size.
 
 use super::check::Check;
 use bellwether::{compile::cache_folder, project::Project};
@@ -19,7 +19,7 @@ pub(super) fn checks(project: &Project, checks: &mut Vec<Check>) {
     checks.push(check);
 }
 
-/// Writes a file to it that is removed at once.
+/// Creates and removes a temporary file in the folder.
 fn try_to_write(folder: &Path) -> io::Result<()> {
     std::fs::create_dir_all(folder)?;
     tempfile::Builder::new().prefix(".tmp").tempfile_in(folder).map(drop)
@@ -40,7 +40,7 @@ fn size_of(folder: &Path) -> u64 {
     bytes
 }
 
-/// `12 KiB`, `3.4 MiB`.
+/// Formats a size, such as `12 KiB` or `3.4 MiB`.
 fn told(bytes: u64) -> String {
     match bytes {
         0..0x10_0000 => format!("{} KiB", bytes.div_ceil(0x400)),

@@ -1,28 +1,28 @@
-//! A [`Check`] is one thing that was looked at: how it is, and if it is not well, what to do.
+//! A [`Check`] is one result of `bellwether doctor`: a status, a message and, if needed, a remedy.
 
 use bellwether::finding::escape_terminal;
 use serde_json::{Value, json};
 
-/// How something is.
+/// The status of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
-    /// As it should be.
+    /// The check passed.
     Ok,
-    /// Not there, and not needed.
+    /// Something optional is missing.
     Note,
-    /// Something may go wrong, or is not done as somebody wrote it.
+    /// Something may fail, or a setting is not applied.
     Warning,
     /// Something does not work.
     Problem,
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Debug, Clone)]
 pub(super) struct Check {
-    /// A name that stays: `project`, `solc`, `cache`.
+    /// A stable name, such as `project`, `solc` or `cache`.
     pub(super) about: &'static str,
     pub(super) state: State,
-    /// How it is, in words that follow the name.
+    /// The message, printed after the name.
     pub(super) said: String,
     /// What to do; empty where nothing is to be done.
     pub(super) remedy: String,
@@ -45,7 +45,7 @@ impl Check {
         Self { about, state: State::Problem, said: said.into(), remedy: remedy.into() }
     }
 
-    /// A line, and one below it for what to do.
+    /// One line for the result, and one for the remedy if there is one.
     pub(super) fn to_text(&self, colored: bool) -> String {
         let (mark, color) = match self.state {
             State::Ok => ("✓", "32"),

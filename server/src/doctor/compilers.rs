@@ -1,4 +1,4 @@
-//! Which compilers a project needs, whether they are there, and what fetches and runs those that are not.
+//! Checks the compilers that a project needs, and Node and npm, which fetch and run missing ones.
 
 use super::{
     check::Check,
@@ -21,7 +21,7 @@ pub(super) fn checks(project: &Project, trusted: bool, programs: &Programs, chec
     of_node(missing > 0, programs, checks);
 }
 
-/// Checks one, and returns whether it has to be fetched.
+/// Checks one compiler, and returns whether it has to be downloaded.
 fn of_compiler(needed: &NeededCompiler, on_path: Option<&[u32]>, programs: &Programs, checks: &mut Vec<Check>) -> bool {
     let files = match &needed.files[..] {
         [] => String::new(),

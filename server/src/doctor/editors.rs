@@ -1,4 +1,4 @@
-//! Which editors are there, whether they are new enough, and whether they find Bellwether.
+//! Checks which editors are installed, their versions, and whether they can find Bellwether.
 
 use super::{
     check::Check,
@@ -11,7 +11,7 @@ const OLDEST_NEOVIM: [u32; 2] = [0, 11];
 /// The oldest VS Code that the extension works with.
 const OLDEST_VSCODE: [u32; 2] = [1, 91];
 
-/// Folders below the home folder in which VS Code and its kin keep extensions.
+/// The extension folders of VS Code and its variants, relative to the home folder.
 const EXTENSIONS: [&str; 5] = [
     ".vscode/extensions",
     ".vscode-server/extensions",
@@ -72,7 +72,7 @@ fn old_or_ok(about: &'static str, version: Result<String, String>, oldest: [u32;
     }
 }
 
-/// The folder name of our extension, if VS Code or one of its kin has it: `bellwether.bellwether-0.1.0`.
+/// The folder name of the installed VS Code extension, such as `bellwether.bellwether-0.1.0`.
 fn extension() -> Option<String> {
     let home = PathBuf::from(std::env::var_os(if cfg!(windows) { "USERPROFILE" } else { "HOME" })?);
     EXTENSIONS.iter().find_map(|folder| newest_in(&home.join(folder)))

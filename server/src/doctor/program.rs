@@ -1,4 +1,4 @@
-//! Programs on PATH, and their versions. Those in a project that is not trusted are not looked at.
+//! Queries the versions of programs on PATH. Programs inside an untrusted project are skipped.
 
 use bellwether::compile::command;
 use std::{
@@ -9,13 +9,13 @@ use std::{
     time::Duration,
 };
 
-/// How long a program may take to tell its version; chosen by hand: VS Code's takes a second.
+/// The timeout for `--version`. Heuristic: VS Code takes a second.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The programs on PATH.
 #[derive(Debug)]
 pub(super) struct Programs {
-    /// Not in this folder.
+    /// Programs in this folder are skipped.
     untrusted: Option<PathBuf>,
 }
 
@@ -25,7 +25,7 @@ impl Programs {
         Self { untrusted }
     }
 
-    /// What a program says of its version, if there is one of this name: the first line that has a digit.
+    /// The first line of `name --version` that contains a digit; `None` if there is no such program.
     pub(super) fn version(&self, name: &str) -> Option<Result<String, String>> {
         let folder = std::env::temp_dir();
         let mut command = command(name, &folder, self.untrusted.as_deref())?;
@@ -38,7 +38,7 @@ impl Programs {
     }
 }
 
-/// What a program writes to standard output until it ends, in time.
+/// Reads a child's standard output to the end, with a timeout.
 fn output_of(mut child: Child) -> Result<String, String> {
     let mut output = child.stdout.take().ok_or("its output cannot be read")?;
     let (send, receive) = mpsc::channel();
@@ -48,13 +48,13 @@ fn output_of(mut child: Child) -> Result<String, String> {
         let _ = send.send(result.map_err(|error| error.to_string()));
     });
     let said = receive.recv_timeout(PATIENCE).unwrap_or_else(|_| Err("it gave no answer".to_owned()));
-    // Where it has ended by itself there is nothing to kill.
+    // The child may have exited already.
     let _ = child.kill();
     let _ = child.wait();
     said
 }
 
-/// The first number with dots in a text: `NVIM v0.11.2` has 0.11.2.
+/// Parses the first version number in a text: 0.11.2 in `NVIM v0.11.2`.
 pub(super) fn number(text: &str) -> Option<Vec<u32>> {
     let start = text.find(|letter: char| letter.is_ascii_digit())?;
     let number: String = text[start..].chars().take_while(|letter| letter.is_ascii_digit() || *letter == '.').collect();
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_are_numbers_with_dots() {
+    fn parses_version_numbers() {
         for (text, version) in [
             ("NVIM v0.11.2", Some(vec![0, 11, 2])),
             ("v20.1.0", Some(vec![20, 1, 0])),

@@ -1,4 +1,4 @@
-//! Whether a project can be read, what of its settings is not followed, and whether it names anything that needs trust.
+//! Checks that a project loads, that its settings are valid, and whether it needs trust.
 
 use super::check::Check;
 use crate::{lsp::remembered_trust, trust::REMEDY};
@@ -13,7 +13,7 @@ pub(super) fn open(path: &Path) -> Result<Project, ProjectError> {
     Project::open(path, None)
 }
 
-/// Checks a project, and returns it as it is without trust where there is none.
+/// Checks a project and returns it. Unless `trusted`, the settings that need trust are removed.
 pub(super) fn checks(mut project: Project, trusted: bool, checks: &mut Vec<Check>) -> Project {
     let layout = match project.layout {
         Layout::Foundry => "Foundry",

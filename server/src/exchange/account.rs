@@ -1,24 +1,24 @@
-//! An [`Account`] is what this machine has cost, and what it knows of the cost of the others.
+//! An [`Account`] tracks this machine's cost and estimates the fleet's.
 
 use super::{bill::Bill, price::Price};
 use std::time::{Duration, Instant};
 
-/// What this machine and the others cost.
+/// The running cost of this machine and the fleet.
 #[derive(Debug)]
 pub(crate) struct Account {
     /// The id of this machine.
     id: String,
     price: Price,
-    /// Since when it costs that.
+    /// When billing started.
     since: Instant,
     bill: Bill,
-    /// When the bill was compared with that of the others last, and how many machines lived then.
+    /// When the bill was last synced. `machines` is the number of live machines at that time.
     settled: Instant,
     machines: usize,
 }
 
 impl Account {
-    /// That of a machine which costs so much an hour, since this time.
+    /// An account for a machine that is billed at an hourly `price` from `since`.
     pub(crate) fn new(id: String, price: Price, since: Instant) -> Self {
         Self { id, price, since, bill: Bill::default(), settled: since, machines: 1 }
     }
@@ -28,14 +28,14 @@ impl Account {
         self.price.of(now.saturating_duration_since(self.since))
     }
 
-    /// What all machines together have cost so far. Since they were heard of last, the others are believed to cost as much as this one.
+    /// The fleet's cost so far. For the time since the last sync, other machines are assumed to have this one's price.
     pub(crate) fn total(&self, now: Instant) -> f64 {
         let running = self.machines.saturating_sub(1) as f64;
         let others = self.bill.amount_without(&self.id);
         others + running * self.price.of(now.saturating_duration_since(self.settled)) + self.own(now)
     }
 
-    /// How long all machines that live can go on until they have cost so much.
+    /// The time until the fleet's cost reaches `amount`.
     pub(crate) fn time_until(&self, amount: f64, now: Instant) -> Duration {
         let left = (amount - self.total(now)).max(0.0);
         self.price.time_for(left / self.machines.max(1) as f64).unwrap_or(Duration::MAX)
@@ -48,7 +48,7 @@ impl Account {
         self.bill.clone()
     }
 
-    /// Takes over what the others know, of whom so many live together with this one.
+    /// Merges the shared bill. `machines` counts the live machines, including this one.
     pub(super) fn settle(&mut self, bill: &Bill, machines: usize, now: Instant) {
         self.bill.merge(bill);
         (self.settled, self.machines) = (now, machines);
@@ -62,7 +62,7 @@ mod tests {
     const HOUR: Duration = Duration::from_secs(3600);
 
     #[test]
-    fn a_machine_alone_costs_what_its_time_costs() {
+    fn single_machine_cost_is_proportional_to_time() {
         let start = Instant::now();
         let account = Account::new("a".to_owned(), Price(0.5), start);
         assert_eq!(account.total(start + 3 * HOUR), 1.5);
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn others_count_as_they_were_heard_of_and_as_this_one_since() {
+    fn other_machines_are_extrapolated_from_the_last_sync() {
         let start = Instant::now();
         let mut account = Account::new("a".to_owned(), Price(0.5), start);
         let mut bill = account.bill(start + HOUR);
@@ -79,9 +79,9 @@ mod tests {
         bill.enter("b", 0.25);
         account.settle(&bill, 2, start + HOUR);
         assert_eq!(account.total(start + HOUR), 2.75);
-        // This one half an hour more, and the one that lives beside it.
+        // Both live machines run for another half hour.
         assert_eq!(account.total(start + HOUR + HOUR / 2), 3.25);
-        // Two share what is left.
+        // The two machines share the remaining budget.
         assert_eq!(account.time_until(3.75, start + HOUR), HOUR);
         // Its own part is not counted twice.
         account.settle(&bill, 1, start + 2 * HOUR);

@@ -1,18 +1,18 @@
-//! An [`Address`] is where machines meet: a folder, a bucket of an object store, or a NATS server.
+//! An [`Address`] locates a fleet's shared store: a folder, an object store bucket or a NATS server.
 
 use super::bucket::{Bucket, Provider};
 use anyhow::{Result, anyhow, bail};
 use std::{fmt, net::IpAddr, path::PathBuf, str::FromStr};
 
-/// The campaign where an address of a NATS server names none.
+/// The default campaign name in a NATS address.
 const CAMPAIGN: &str = "bellwether";
-/// Characters of the longest name of a campaign: it is part of names that NATS bounds.
+/// The maximum length of a campaign name. It is part of NATS names, whose length is limited.
 const MAX_CAMPAIGN: usize = 64;
 
-/// Where machines meet.
+/// The location of a fleet's shared store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Address {
-    /// A folder that all of them have.
+    /// A shared folder.
     Folder(PathBuf),
     /// A bucket of an object store: `s3://bucket/prefix`.
     Bucket(Bucket),
@@ -21,7 +21,7 @@ pub(crate) enum Address {
 }
 
 impl Address {
-    /// Checks that a folder is there, for who only reads: who shares makes it.
+    /// Checks that a folder address exists. Only readers need this: writers create the folder.
     pub(super) fn check_is_there(&self) -> Result<()> {
         match self {
             Self::Folder(folder) if !folder.is_dir() => {
@@ -96,7 +96,7 @@ fn is_like_a_server(text: &str) -> bool {
     has_port || host.parse::<IpAddr>().is_ok() || first.split_once(':').is_some_and(|(scheme, _)| is_scheme(scheme))
 }
 
-/// A URL as it may be shown.
+/// The URL without its credentials, for display.
 fn without_password(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
     let (host, path) = rest.split_once('/').map_or((rest, None), |(host, path)| (host, Some(path)));

@@ -1,20 +1,20 @@
-//! A [`Bill`] says what each machine of a fleet has cost, those that have ended included.
+//! A [`Bill`] lists the cost of each machine in a fleet, including those that have stopped.
 
 use std::collections::BTreeMap;
 
-/// Machines on a bill, at most; chosen by hand: beyond that, those that cost least are left out.
+/// The maximum number of machines on a bill; the cheapest are dropped beyond it. Heuristic.
 const MAX_MACHINES: usize = 4096;
-/// Bytes of a bill that is read.
+/// The maximum size of a serialized bill.
 pub(super) const MAX_BYTES: usize = 256 << 10;
 const MILLIONTHS: f64 = 1e6;
 
-/// What each machine has cost, by its id, in millionths of the currency. A machine's cost only grows, so that bills which were written
-/// at the same time can be merged in any order and any number of times.
+/// The cost by machine id, in millionths of the currency unit. Costs only grow, so merging concurrently written bills
+/// is commutative, associative and idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Bill(BTreeMap<String, u64>);
 
 impl Bill {
-    /// Enters what a machine has cost so far.
+    /// Records a machine's cost so far.
     pub(super) fn enter(&mut self, id: &str, amount: f64) {
         self.enter_millionths(id, (amount * MILLIONTHS) as u64);
     }
@@ -24,22 +24,22 @@ impl Bill {
         *entered = cost.max(*entered);
     }
 
-    /// Enters all that another bill has.
+    /// Merges another bill, keeping each machine's higher cost.
     pub(super) fn merge(&mut self, other: &Self) {
         other.0.iter().for_each(|(id, cost)| self.enter_millionths(id, *cost));
     }
 
-    /// What all machines together have cost.
+    /// The total cost.
     pub(super) fn amount(&self) -> f64 {
         self.0.values().map(|cost| *cost as f64).sum::<f64>() / MILLIONTHS
     }
 
-    /// What all but this machine have cost.
+    /// The total cost without machine `id`.
     pub(super) fn amount_without(&self, id: &str) -> f64 {
         self.amount() - self.0.get(id).map_or(0.0, |cost| *cost as f64) / MILLIONTHS
     }
 
-    /// The bill as text.
+    /// Serializes the bill as JSON.
     pub(super) fn to_text(&self) -> String {
         let mut entries: Vec<(&String, &u64)> = self.0.iter().collect();
         entries.sort_by_key(|(_, cost)| std::cmp::Reverse(**cost));
@@ -47,7 +47,7 @@ impl Bill {
         serde_json::to_string(&BTreeMap::from_iter(entries)).unwrap_or_default()
     }
 
-    /// The bill of a text; none if that is not understood.
+    /// Parses a bill; `None` if it is invalid or too large.
     pub(super) fn read(content: &[u8]) -> Option<Self> {
         (content.len() <= MAX_BYTES).then(|| serde_json::from_slice(content).ok()).flatten().map(Self)
     }
@@ -77,19 +77,19 @@ mod tests {
         }
 
         #[test]
-        fn a_bill_is_read_as_it_was_written(bill in bill()) {
+        fn bill_round_trips(bill in bill()) {
             prop_assert_eq!(Bill::read(bill.to_text().as_bytes()), Some(bill));
         }
     }
 
     #[test]
-    fn what_is_no_bill_is_not_read() {
+    fn invalid_bills_are_rejected() {
         let wrong: [&[u8]; 5] = [b"", b"[]", b"{\"a\": -1}", b"{\"a\": 0.5}", &[b' '; MAX_BYTES + 1]];
         assert_eq!(wrong.map(Bill::read), [const { None }; 5]);
     }
 
     #[test]
-    fn a_bill_that_grows_too_long_keeps_what_costs_most() {
+    fn oversized_bill_keeps_the_costliest_machines() {
         let mut bill = Bill::default();
         (0..5000_u64).for_each(|machine| bill.enter(&format!("{machine:012x}"), machine as f64));
         let read = Bill::read(bill.to_text().as_bytes()).unwrap();

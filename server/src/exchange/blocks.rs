@@ -1,9 +1,9 @@
-//! [`Blocks`] says which blocks of a contract's code were reached. Blocks have the same numbers wherever the code is the same, so that
-//! what several machines reached is put together by the hash of the code.
+//! [`Blocks`] is a contract's basic block coverage. Identical code has identical block numbers, so the coverage of
+//! several machines is merged by code hash.
 
 use serde::{Deserialize, Serialize};
 
-/// Blocks that were reached: a bit for each block of the code, in hex digits, the lowest of a digit first.
+/// A bitmap of covered blocks, stored as hex digits, least significant bit first.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(into = "String", from = "String")]
 pub(crate) struct Blocks(Vec<u8>);
@@ -12,7 +12,7 @@ pub(crate) struct Blocks(Vec<u8>);
 const BITS: usize = 4;
 
 impl Blocks {
-    /// Those of code whose blocks were reached or not, in their order.
+    /// Builds the bitmap from one flag per block.
     pub(crate) fn of(reached: impl IntoIterator<Item = bool>) -> Self {
         let mut digits = Vec::new();
         for (at, reached) in reached.into_iter().enumerate() {
@@ -24,13 +24,13 @@ impl Blocks {
         Self(digits)
     }
 
-    /// Adds the blocks that others reached.
+    /// Merges another bitmap into this one.
     pub(crate) fn add(&mut self, others: &Self) {
         self.0.resize(self.0.len().max(others.0.len()), 0);
         self.0.iter_mut().zip(&others.0).for_each(|(digit, other)| *digit |= other);
     }
 
-    /// How many were reached.
+    /// The number of covered blocks.
     pub(crate) fn count(&self) -> u32 {
         self.0.iter().map(|digit| digit.count_ones()).sum()
     }
@@ -43,7 +43,7 @@ impl From<Blocks> for String {
 }
 
 impl From<String> for Blocks {
-    /// What is no digit is a digit of which nothing was reached.
+    /// Invalid digits are read as zero.
     fn from(digits: String) -> Self {
         Self(digits.chars().map(|digit| digit.to_digit(16).unwrap_or(0) as u8).collect())
     }
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_several_reached_is_put_together() {
+    fn coverage_of_several_machines_is_merged() {
         let reached = |blocks: &[usize]| Blocks::of((0..10).map(|at| blocks.contains(&at)));
         let mut all = reached(&[0, 5]);
         assert_eq!(String::from(all.clone()), "120");

@@ -1,5 +1,5 @@
-//! A [`Bucket`] of one of three object stores, opened with the keys and the endpoint that the environment names, as each store's own tools
-//! have them.
+//! A [`Bucket`] on S3, Google Cloud Storage or Azure. Credentials and endpoint come from each provider's standard
+//! environment variables.
 
 use object_store::{
     ClientOptions, Error, ObjectStore, RetryConfig, aws::AmazonS3Builder, azure::MicrosoftAzureBuilder,
@@ -7,10 +7,10 @@ use object_store::{
 };
 use std::{collections::BTreeMap, env, fmt, sync::Arc, time::Duration};
 
-/// How long one request may take, and be tried again.
+/// The timeout for one request, and for its retries.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Whose store it is, or like whose it speaks.
+/// The provider whose API the store implements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Provider {
     Amazon,
@@ -34,7 +34,7 @@ impl Provider {
         }
     }
 
-    /// What to look at if a bucket cannot be opened.
+    /// The advice to show if a bucket cannot be opened.
     pub(super) fn remedy(self) -> &'static str {
         match self {
             Self::Amazon => {
@@ -47,7 +47,8 @@ impl Provider {
         }
     }
 
-    /// Our timeouts, under the client options of the environment, such as `AWS_ALLOW_HTTP` and `AWS_PROXY_URL`.
+    /// Our default timeouts, overridden by client options from the environment, such as `AWS_ALLOW_HTTP` and
+    /// `AWS_PROXY_URL`.
     fn client_options(self, variables: &BTreeMap<String, String>) -> ClientOptions {
         let endpoint = self.endpoints().iter().find_map(|name| variables.get(*name));
         let ours = ClientOptions::new()
@@ -65,7 +66,7 @@ impl Provider {
         set.fold(ours, |options, (key, value)| options.with_config(key, value))
     }
 
-    /// The variables of the environment that name an endpoint of one's own.
+    /// The environment variables that set a custom endpoint.
     fn endpoints(self) -> &'static [&'static str] {
         match self {
             Self::Amazon => &["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL", "AWS_ENDPOINT"],
@@ -75,22 +76,22 @@ impl Provider {
     }
 }
 
-/// A bucket, which Azure calls a container, and a folder in it.
+/// A bucket (on Azure, a container) and a prefix in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Bucket {
     pub(super) provider: Provider,
-    /// Its name, and after a slash the folder.
+    /// `BUCKET/PREFIX`.
     path: String,
 }
 
 impl Bucket {
-    /// The bucket of this name, with the folder in it; none without a name.
+    /// Parses `BUCKET/PREFIX`; `None` if it is empty.
     pub(super) fn of(provider: Provider, path: &str) -> Option<Self> {
         let path = path.trim_start_matches('/');
         (!path.is_empty()).then(|| Self { provider, path: path.to_owned() })
     }
 
-    /// The folder in the bucket. Nothing is asked of the store yet.
+    /// Creates a client rooted at the prefix. Sends no request.
     pub(super) fn open(&self) -> Result<Arc<dyn ObjectStore>, Error> {
         let variables =
             env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));

@@ -1,5 +1,5 @@
-//! A [`Carrier`] carries records between a mailbox and the place where machines meet, on a thread of its own. If the others cannot be
-//! reached any more, this is told once, and again when they can; what is found meanwhile waits.
+//! A [`Carrier`] syncs records between a mailbox and the shared store, on its own thread. A lost connection and its
+//! recovery are each reported once; outgoing records are queued in between.
 
 use super::{
     account::Account,
@@ -15,45 +15,45 @@ use std::{
 };
 use tokio::sync::watch;
 
-/// How long what was found last may take to be shared, when everything else is done.
+/// The timeout for the final flush at shutdown.
 const CLOSE: Duration = Duration::from_secs(5);
-/// How often it is looked for records to be carried away, and how long to wait after a failure.
+/// How often to poll for outgoing records, and the delay after a failure.
 const LOOK: Duration = Duration::from_millis(100);
 const AGAIN: Duration = Duration::from_secs(1);
-/// How long to wait before a way that could not be opened is tried again; chosen by hand.
+/// The delay before retrying a link that failed to open. Heuristic.
 const REOPEN: Duration = Duration::from_secs(10);
-/// Records that are carried away at once; chosen by hand.
+/// Records sent per batch. Heuristic.
 const BATCH: usize = 256;
 
-/// What there is to tell; the words are for people.
+/// An event of the sync thread. The strings are user-facing messages.
 #[derive(Debug)]
 pub(crate) enum News {
-    /// The others cannot be reached, or something of theirs cannot be used.
+    /// The store is unreachable, or some of its records are unusable.
     Trouble(String),
-    /// They can be reached, or can be again.
+    /// The connection was established or restored.
     Reached(String),
-    /// Records of others arrived.
+    /// Records from other machines arrived.
     Arrived,
 }
 
-/// Who hears of it.
+/// A callback for sync events.
 pub(crate) type Tell = Box<dyn Fn(&News) + Send>;
 
-/// The work of a thread that carries records.
+/// The state of the sync thread.
 pub(super) struct Carrier {
     mailbox: Arc<Mailbox>,
     address: Address,
-    /// What this process says of itself, if it is a machine among others.
+    /// The status to publish, if this process is a fleet member.
     machine: Option<Arc<Mutex<Machine>>>,
-    /// What the machines cost, if this one has a limit.
+    /// The fleet's cost, if this machine has a cost limit.
     account: Option<Arc<Mutex<Account>>>,
     tell: Tell,
-    /// Whether the others could not be reached the last time.
+    /// Whether the last sync failed.
     alone: bool,
-    /// When it was last looked for records, and when this machine last said that it lives.
+    /// The times of the last poll and of the last heartbeat.
     looked: Option<Instant>,
     said: Option<Instant>,
-    /// The set of contracts of which it was last said that they are fuzzed here.
+    /// The contract set announced in the last heartbeat.
     set: Option<String>,
 }
 
@@ -68,14 +68,14 @@ impl Carrier {
         Self { mailbox, address, machine, account, tell, alone: false, looked: None, said: None, set: None }
     }
 
-    /// Opens the way to the others, and takes a number among them.
+    /// Opens the link and leases a machine number.
     pub(super) async fn begin(&self) -> Result<(Link, Place), Unusable> {
         let mut link = Link::open(&self.address).await?;
         let place = self.claim(&mut link).await.map_err(|what| Unusable { what, remedy: TRY_AGAIN })?;
         Ok((link, place))
     }
 
-    /// Opens the way to the others as often as it takes. Who only reads makes nothing there. None if the thread has to end before.
+    /// Retries until the link opens; `None` on shutdown. Creates nothing in the store unless it `shares`.
     pub(super) async fn reach(&mut self, shares: bool, closes: &mut watch::Receiver<bool>) -> Option<Link> {
         while !*closes.borrow() {
             let opened = if shares { Link::open(&self.address).await } else { Link::visit(&self.address).await };
@@ -93,18 +93,18 @@ impl Carrier {
         None
     }
 
-    /// Carries records until the thread has to end, and then what was found last.
+    /// Syncs until shutdown, then flushes the remaining records.
     pub(super) async fn run(mut self, mut link: Link, mut closes: watch::Receiver<bool>) {
         while !*closes.borrow() {
             let carried = self.carry(&mut link).await;
             let pause = if carried.is_ok() { LOOK } else { AGAIN };
             self.stand(carried);
-            // An error says that nobody is left who could close it.
+            // An error means that the sender was dropped.
             if let Ok(Err(_)) = tokio::time::timeout(pause, closes.changed()).await {
                 break;
             }
         }
-        // A fuzzer may have looked at the last ones since.
+        // A fuzzer may have rejected a record since the last poll.
         self.tell_refused();
         let rest = async {
             if self.alone {
@@ -112,7 +112,7 @@ impl Carrier {
                 let _ = link.recover().await;
             }
             let sent = self.send(&mut link).await;
-            // Whether the last seconds are on the bill makes no difference to whoever runs longer.
+            // Best effort: the last few seconds of cost do not matter to the remaining machines.
             let _ = self.settle(&link, 1).await;
             link.release().await;
             sent
@@ -125,7 +125,7 @@ impl Carrier {
         (self.tell)(&News::Trouble(format!("{}: {why}; the latest results were not shared", self.address)));
     }
 
-    /// Does what is due.
+    /// Runs one round: sends, then renews the lease and polls if they are due.
     async fn carry(&mut self, link: &mut Link) -> Result<(), String> {
         if self.alone {
             link.recover().await?;
@@ -135,7 +135,7 @@ impl Carrier {
         self.send(link).await?;
         let is_due = |at: Option<Instant>, interval: Duration| at.is_none_or(|at| at.elapsed() >= interval);
         let set = self.mailbox.contract_set();
-        // Before a subscription ends to wait, it is known who else fuzzes its contracts.
+        // Renew first, so that the peers are known by the time a subscription completes.
         if self.machine.is_some() && (is_due(self.said, link.news()) || self.set != set) {
             self.claim(link).await?;
             (self.said, self.set) = (Some(Instant::now()), set);
@@ -147,7 +147,7 @@ impl Carrier {
         Ok(())
     }
 
-    /// Carries all away that is waiting.
+    /// Sends all queued records.
     async fn send(&self, link: &mut Link) -> Result<(), String> {
         loop {
             let records = self.mailbox.take_outgoing(BATCH);
@@ -181,7 +181,7 @@ impl Carrier {
         Ok(())
     }
 
-    /// Tells of records that no fuzzer here takes.
+    /// Reports rejected records.
     fn tell_refused(&self) {
         if let Some(refused) = self.mailbox.take_refusal() {
             let words = format!("{}: {refused}; skipping this record and others like it", self.address);
@@ -189,7 +189,7 @@ impl Carrier {
         }
     }
 
-    /// Says that this machine lives.
+    /// Sends a heartbeat, which renews the lease.
     async fn claim(&self, link: &mut Link) -> Result<Place, String> {
         let set = self.mailbox.contract_set();
         let place = link.claim(&self.machine().unwrap_or_default(), set.as_deref()).await?;
@@ -198,7 +198,7 @@ impl Carrier {
         Ok(place)
     }
 
-    /// Tells what this machine has cost, and hears what the others have, of whom so many live together with it.
+    /// Syncs the bill. `machines` counts the live machines, including this one.
     async fn settle(&self, link: &Link, machines: usize) -> Result<(), String> {
         let Some(account) = &self.account else { return Ok(()) };
         let account = || account.lock().unwrap_or_else(PoisonError::into_inner);
@@ -213,7 +213,7 @@ impl Carrier {
         self.machine.as_ref().map(said)
     }
 
-    /// Tells when the others cannot be reached any more, and when they can be again.
+    /// Updates the connection state, and reports a change.
     fn stand(&mut self, carried: Result<(), String>) {
         let alone = carried.is_err();
         match carried {

@@ -1,31 +1,31 @@
-//! Copying records from one place to another: a campaign that ran becomes a corpus that lasts, and the other way round.
+//! Copies records between stores, for example to save a campaign as a corpus or to seed a campaign from one.
 
 use super::{address::Address, link::Link, record_name::RecordName, unusable::Unusable};
 use anyhow::{Context, Result, anyhow};
 use bellwether::corpus::exchange::{Exchange, Mailbox, Topic};
 use std::{path::PathBuf, time::Duration};
 
-/// Contracts whose records are held at the same time; chosen by hand.
+/// The number of contracts whose records are in memory at once. Heuristic.
 const AT_ONCE: usize = 64;
 
-/// What was copied.
+/// The totals of a copy.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Copied {
-    /// The records that there were, of each contract the latest thousand.
+    /// Records read, up to the latest thousand per contract.
     pub(crate) read: u64,
-    /// Those that were not in the other place yet.
+    /// Records that were new to the destination.
     pub(crate) new: u64,
-    /// What could not be a record.
+    /// Invalid records.
     pub(crate) refused: u64,
-    /// What was left out since another version wrote it, and what to do.
+    /// A message, with a remedy, if records in another version's format were skipped.
     pub(crate) of_other_version: Option<String>,
 }
 
-/// Copies the records that are in one place into another.
+/// Copies the records of one store into another.
 ///
 /// # Errors
 ///
-/// If one of them cannot be used, with what to do.
+/// If either store is unusable.
 pub(crate) fn copy(from: &Address, into: &Address) -> Result<Copied> {
     from.check_is_there()?;
     block_on(async {
@@ -35,11 +35,11 @@ pub(crate) fn copy(from: &Address, into: &Address) -> Result<Copied> {
     })
 }
 
-/// Copies both ways, so that each place has what either of them had. Returns what was copied into the other one, and what into this one.
+/// Copies missing records in both directions. Returns the totals for `one` to `other`, then for the reverse.
 ///
 /// # Errors
 ///
-/// If one of them cannot be used, with what to do.
+/// If either store is unusable.
 pub(crate) fn sync(one: &Address, other: &Address) -> Result<(Copied, Copied)> {
     one.check_is_there()?;
     block_on(async {
@@ -51,11 +51,11 @@ pub(crate) fn sync(one: &Address, other: &Address) -> Result<(Copied, Copied)> {
     })
 }
 
-/// Removes records, each by the path of its file below a corpus folder. Those that are not there are no error.
+/// Removes records by their paths relative to a corpus folder. Missing records are ignored.
 ///
 /// # Errors
 ///
-/// If the place cannot be written, with what to do.
+/// If the store is not writable.
 pub(crate) fn remove(from: &Address, files: &[PathBuf]) -> Result<()> {
     block_on(async {
         let link = Link::visit(from).await.map_err(|why| unusable(from, &why))?;
@@ -66,14 +66,14 @@ pub(crate) fn remove(from: &Address, files: &[PathBuf]) -> Result<()> {
     })
 }
 
-/// The record of a file below a corpus folder, by its path: `FORM/CONTRACT/KIND/ID.json`.
+/// Parses a path relative to a corpus folder: `FORM/CONTRACT/KIND/ID.json`.
 fn name_of(file: &std::path::Path) -> Option<RecordName> {
     let parts: Vec<&str> = file.iter().map(|part| part.to_str()).collect::<Option<_>>()?;
     let [_, topic, folder, name] = parts.try_into().ok()?;
     RecordName::read(topic, folder, name.strip_suffix(".json")?)
 }
 
-/// Does it on this thread.
+/// Runs a future to completion on the current thread.
 fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.context("cannot use the network")?;
@@ -82,7 +82,7 @@ fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     done
 }
 
-/// Copies the records on all contracts.
+/// Copies the records of all contracts.
 async fn copy_all((from, source): (&Address, &mut Link), (into, target): (&Address, &mut Link)) -> Result<Copied> {
     let topics = source.topics().await.map_err(|why| failed(from, &why))?;
     let mut copied = Copied::default();
@@ -100,7 +100,7 @@ async fn copy_all((from, source): (&Address, &mut Link), (into, target): (&Addre
     Ok(copied)
 }
 
-/// Copies the records on one contract.
+/// Copies the records of one contract.
 async fn copy_one(mailbox: &Mailbox, topic: &Topic, target: &mut Link, copied: &mut Copied) -> Result<(), String> {
     let there = target.taken_again(topic).await?;
     let mut since = 0;

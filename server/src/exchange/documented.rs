@@ -1,4 +1,4 @@
-//! What docs/fleet.md lists, beside what is really there.
+//! Test helpers that compare the fields listed in docs/fleet.md with the serialized ones.
 
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -14,7 +14,7 @@ pub(crate) fn fields(value: &Value) -> BTreeSet<&str> {
     }
 }
 
-/// The names in the table that follows these words on the page.
+/// The field names in the first table after the text `before`.
 pub(crate) fn documented(before: &str) -> BTreeSet<&'static str> {
     let (_, rest) = include_str!("../../../docs/fleet.md").split_once(before).expect("these words");
     let rows = rest.lines().skip_while(|line| !line.starts_with("| `")).take_while(|line| line.starts_with('|'));

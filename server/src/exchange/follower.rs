@@ -1,5 +1,5 @@
-//! A [`Follower`] carries records for an editor: it takes no contract from the machines that meet at an address, and sends what the mailbox
-//! gives it. It tries again until the address can be reached. One that does not share makes nothing there.
+//! A [`Follower`] syncs records for an editor without joining the fleet, so it takes no share of the fleet's contracts.
+//! It retries until the address is reachable, and creates nothing there unless it shares.
 
 use super::{
     address::Address,
@@ -17,11 +17,11 @@ pub(crate) struct Follower {
 }
 
 impl Follower {
-    /// Starts to follow what is shared at an address, and to share there as well if it `shares`.
+    /// Starts receiving records from an address, and sending them too if it `shares`.
     ///
     /// # Errors
     ///
-    /// If the system gives no thread.
+    /// If the thread cannot be spawned.
     pub(crate) fn start(mailbox: Arc<Mailbox>, address: Address, shares: bool, tell: Tell) -> std::io::Result<Self> {
         let (closing, mut closes) = watch::channel(false);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -32,14 +32,14 @@ impl Follower {
                     carrier.run(link, closes).await;
                 }
             });
-            // Nothing that still hangs is waited for.
+            // Do not wait for pending requests.
             runtime.shutdown_background();
         };
         let thread = std::thread::Builder::new().name("exchange".to_owned()).spawn(work)?;
         Ok(Self { closing, thread })
     }
 
-    /// Lets the thread send what was found last and end, and returns its handle to wait for that.
+    /// Asks the thread to flush and exit, and returns its handle.
     pub(crate) fn dismiss(self) -> JoinHandle<()> {
         let _ = self.closing.send(true);
         self.thread

@@ -1,5 +1,5 @@
-//! A [`Joined`] exchange is one that this process takes part in as a machine among others: its mailbox, and a thread that carries
-//! records. Only that thread waits for the network.
+//! [`Joined`] is this process's membership in a fleet: a mailbox and a sync thread. Only that thread blocks on the
+//! network.
 
 use super::{
     account::Account,
@@ -20,8 +20,7 @@ use tokio::sync::watch;
 /// How long joining may take.
 const JOIN: Duration = Duration::from_secs(20);
 
-/// An exchange that this process takes part in. When it is dropped, what was found is shared before, if that takes no longer than
-/// seconds.
+/// A fleet membership. Dropping it flushes outgoing records, for a few seconds at most.
 #[derive(Debug)]
 pub(crate) struct Joined {
     mailbox: Arc<Mailbox>,
@@ -33,12 +32,12 @@ pub(crate) struct Joined {
 }
 
 impl Joined {
-    /// Joins the machines that meet at an address, as one of them, which counts what all cost together if it has an account. A contract
-    /// waits at most for `patience` for what is known of it.
+    /// Joins the fleet at `address`, and tracks its cost if there is an `account`. A contract waits at most `patience`
+    /// for its shared records.
     ///
     /// # Errors
     ///
-    /// If the address leads nowhere, with what to do.
+    /// If the address is unusable. The message includes a remedy.
     pub(crate) fn join(
         address: &Address,
         patience: Duration,
@@ -66,7 +65,7 @@ impl Joined {
                 }
                 Err(why) => drop(opened.send(Err(why))),
             }
-            // Nothing that still hangs is waited for.
+            // Do not wait for pending requests.
             runtime.shutdown_background();
         };
         let thread = std::thread::Builder::new().name("exchange".to_owned()).spawn(work);
@@ -89,26 +88,26 @@ impl Joined {
         self.place.number
     }
 
-    /// Changes what this machine says of itself.
+    /// Updates the status that this machine publishes.
     pub(crate) fn say(&self, change: impl FnOnce(&mut Machine)) {
         change(&mut self.machine.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// What all machines have cost together, if this one has an account.
+    /// The fleet's cost, if this machine tracks it.
     pub(crate) fn account(&self) -> Option<MutexGuard<'_, Account>> {
         self.account.as_ref().map(|account| account.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// How many records went which way.
+    /// The counts of sent and received records.
     pub(crate) fn counts(&self) -> Counts {
         self.mailbox.counts()
     }
 
-    /// Shares what is still to be shared, and leaves.
+    /// Flushes outgoing records and leaves the fleet.
     pub(crate) fn leave(&mut self) {
         let _ = self.closing.send(true);
         if let Some(thread) = self.thread.take() {
-            // A panic was told where it happened.
+            // A panic has already been reported on its thread.
             let _ = thread.join();
         }
     }

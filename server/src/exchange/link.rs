@@ -1,4 +1,4 @@
-//! A [`Link`] carries records to and from the place where machines meet, whatever kind of place that is.
+//! A [`Link`] is a connection to a fleet's shared store. It dispatches to the object store or NATS backend.
 
 use super::{
     address::Address,
@@ -13,7 +13,7 @@ use super::{
 use bellwether::corpus::exchange::{Mailbox, Record, Topic};
 use std::{collections::BTreeSet, time::Duration};
 
-/// A way to the other machines.
+/// A connection to a shared store.
 #[derive(Debug)]
 pub(super) enum Link {
     Objects(Objects),
@@ -21,7 +21,7 @@ pub(super) enum Link {
 }
 
 impl Link {
-    /// Opens the way, and tries whether it leads anywhere. The place is made if it is not there.
+    /// Opens and checks the connection, creating the store if it is missing.
     pub(super) async fn open(address: &Address) -> Result<Self, Unusable> {
         install_cryptography();
         match address {
@@ -33,7 +33,7 @@ impl Link {
         }
     }
 
-    /// Opens the way to a place that is there, for who only reads: nothing is made.
+    /// Opens an existing store without creating anything.
     pub(super) async fn visit(address: &Address) -> Result<Self, Unusable> {
         install_cryptography();
         match address {
@@ -45,16 +45,16 @@ impl Link {
         }
     }
 
-    /// Whether anything is there of machines that shared.
+    /// Whether any machine has written to the store.
     pub(super) async fn is_used(&self) -> Result<bool, String> {
         match self {
             Self::Objects(objects) => objects.is_used().await,
-            // Its stream is.
+            // The stream exists.
             Self::Nats(_) => Ok(true),
         }
     }
 
-    /// How long to wait until it is looked for new records again.
+    /// The polling interval for new records.
     pub(super) fn interval(&self) -> Duration {
         match self {
             Self::Objects(objects) => objects.interval(),
@@ -62,16 +62,16 @@ impl Link {
         }
     }
 
-    /// The ids of the records on a contract that are there and would be taken a second time.
+    /// The ids of a contract's stored records that the backend would duplicate if they were sent again.
     pub(super) async fn taken_again(&mut self, topic: &Topic) -> Result<BTreeSet<String>, String> {
         match self {
-            // A file is there once.
+            // Objects are unique by name.
             Self::Objects(_) => Ok(BTreeSet::new()),
             Self::Nats(nats) => nats.ids(topic).await,
         }
     }
 
-    /// Repairs what a failure may have left. Folders and buckets need nothing.
+    /// Recovers after a failure. Folders and buckets need no recovery.
     pub(super) async fn recover(&mut self) -> Result<(), String> {
         match self {
             Self::Objects(_) => Ok(()),
@@ -79,7 +79,7 @@ impl Link {
         }
     }
 
-    /// Carries records away.
+    /// Sends records.
     pub(super) async fn send(&mut self, records: Vec<Record>) -> Sent {
         match self {
             Self::Objects(objects) => objects.send(records).await,
@@ -87,7 +87,7 @@ impl Link {
         }
     }
 
-    /// Fetches what others shared, as far as it was asked for and is not known.
+    /// Fetches new records for the mailbox's subscriptions.
     pub(super) async fn receive(&mut self, mailbox: &Mailbox) -> Result<(), String> {
         match self {
             Self::Objects(objects) => objects.receive(mailbox).await,
@@ -95,7 +95,7 @@ impl Link {
         }
     }
 
-    /// The contracts on which there is anything.
+    /// The contracts that have records.
     pub(super) async fn topics(&mut self) -> Result<Vec<Topic>, String> {
         match self {
             Self::Objects(objects) => objects.topics().await,
@@ -103,14 +103,14 @@ impl Link {
         }
     }
 
-    /// Forgets what was received: another mailbox begins at the beginning.
+    /// Resets the read position, for use with a new mailbox.
     pub(super) fn begin_again(&mut self) {
         if let Self::Nats(nats) = self {
             nats.begin_again();
         }
     }
 
-    /// Says that a machine lives and fuzzes this set of contracts, and takes a number for it if it has none any more.
+    /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
     pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
         match self {
             Self::Objects(objects) => objects.claim(machine, set).await,
@@ -118,7 +118,7 @@ impl Link {
         }
     }
 
-    /// How often to say so.
+    /// The heartbeat interval.
     pub(super) fn news(&self) -> Duration {
         match self {
             Self::Objects(objects) => objects.places.interval(),
@@ -126,7 +126,7 @@ impl Link {
         }
     }
 
-    /// Adds what machines cost, as far as this one knows, to what is known there, and returns both together.
+    /// Merges `bill` into the shared bill and returns the result.
     pub(super) async fn settle(&self, bill: Bill) -> Result<Bill, String> {
         match self {
             Self::Objects(objects) => objects.places.settle(bill).await,
@@ -134,7 +134,7 @@ impl Link {
         }
     }
 
-    /// What machines have cost, if any of them has a limit.
+    /// The shared bill, if any machine has a cost limit.
     pub(super) async fn bill(&self) -> Result<Option<Bill>, String> {
         match self {
             Self::Objects(objects) => objects.places.bill().await,
@@ -142,7 +142,7 @@ impl Link {
         }
     }
 
-    /// Gives the number of a machine back.
+    /// Releases this machine's lease.
     pub(super) async fn release(&mut self) {
         match self {
             Self::Objects(objects) => objects.places.release().await,
@@ -150,7 +150,7 @@ impl Link {
         }
     }
 
-    /// What the machines that live say, by their numbers.
+    /// The number and status of each live machine.
     pub(super) async fn machines(&self) -> Result<Vec<(u32, Machine)>, String> {
         match self {
             Self::Objects(objects) => objects.places.said().await,
@@ -166,7 +166,7 @@ impl Link {
         }
     }
 
-    /// The content of a record, if it is there and is one.
+    /// Reads a record; `None` if it is missing or invalid.
     pub(super) async fn read(&self, name: &RecordName) -> Result<Option<Record>, String> {
         match self {
             Self::Objects(objects) => objects.read(name).await,
@@ -182,7 +182,7 @@ impl Link {
         }
     }
 
-    /// The first records in a form of another version that were met, if they were not told yet.
+    /// Takes the warning about records in another version's format, which is given once.
     pub(super) fn take_other_form(&mut self) -> Option<Unusable> {
         match self {
             Self::Objects(objects) => objects.take_other_form(),
@@ -191,7 +191,7 @@ impl Link {
     }
 }
 
-/// The engine and this executable use the same cryptography; whoever comes first sets it.
+/// Installs the rustls provider. The engine installs the same one, so a second attempt may fail harmlessly.
 fn install_cryptography() {
     let _ = rustls::crypto::ring::default_provider().install_default();
 }

@@ -1,90 +1,90 @@
-//! A [`Machine`] is what one process says of itself to the others, and the number that it has among them.
+//! A [`Machine`] is the status that a process publishes to its fleet. This module also chooses machine numbers.
 
 use super::blocks::Blocks;
 use serde::{Deserialize, Serialize};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
-/// Bytes of what a machine says, at most; beyond that it leaves out contracts.
+/// The maximum size of a serialized status. Contracts and findings are truncated to fit.
 pub(super) const MAX_BYTES: usize = 128 << 10;
-/// Numbers that there are; chosen by hand.
+/// The exclusive upper bound of machine numbers. Heuristic.
 pub(super) const MAX_MACHINES: u32 = 4096;
 
-/// Points of a machine's growth, at most; chosen by hand.
+/// The maximum number of points in a progress history. Heuristic.
 const MAX_POINTS: usize = 60;
 
-/// What a machine says of itself.
+/// A machine's published status.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Machine {
-    /// Another one for each process.
+    /// Unique to the process.
     pub(crate) id: String,
     /// The version of Bellwether.
     pub(crate) version: String,
-    /// The seed of its random numbers.
+    /// The RNG seed.
     pub(crate) seed: u64,
-    /// Its threads.
+    /// The number of worker threads.
     pub(crate) workers: usize,
     /// Seconds since it began to fuzz.
     pub(crate) seconds: u64,
     /// Transactions that it ran.
     pub(crate) executions: u64,
-    /// Of those, transactions that ran again what was found before or elsewhere.
+    /// How many of those transactions replayed stored or shared sequences.
     pub(crate) replayed: u64,
-    /// What it fuzzes.
+    /// The contracts that it fuzzes.
     pub(crate) contracts: Vec<MachineContract>,
     /// The ids of its findings.
     pub(crate) findings: Vec<String>,
-    /// How far it was, from when it began until now.
+    /// Its progress since it started.
     pub(crate) growth: Growth,
 }
 
-/// How far a machine was at some times.
+/// A machine's progress over time.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Growth(Vec<GrowthPoint>);
 
-/// How far a machine was once.
+/// One sample of a machine's progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct GrowthPoint {
     /// Seconds since it began to fuzz.
     pub(crate) seconds: u64,
-    /// Edges of branches that it had reached, of all contracts together.
+    /// Covered branch edges, summed over all contracts.
     pub(crate) covered: u32,
-    /// Its findings.
+    /// The number of findings.
     pub(crate) findings: u32,
 }
 
-/// How far a machine is with a contract.
+/// A machine's progress on one contract.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct MachineContract {
     pub(crate) name: String,
     pub(crate) file: String,
     pub(crate) executions: u64,
-    /// Edges of the branches in its source that were reached, and all of them.
+    /// Covered branch edges in the contract's source, out of `known`.
     pub(crate) covered: u32,
     pub(crate) known: u32,
-    /// The hash of its deployed code, how many blocks that has, and which of them were reached.
+    /// The hash of the deployed code, its number of basic blocks, and the covered ones.
     pub(crate) code: String,
     pub(crate) blocks: u32,
     pub(crate) reached: Blocks,
 }
 
-/// The number that a machine has, and where it stands among those that live.
+/// A machine's number and its rank among the live machines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Place {
-    /// Its number: no other that lives has it, and it is given back when the machine leaves or is not heard of any more.
+    /// Unique among live machines. It is freed when the machine leaves or its lease expires.
     pub(crate) number: u32,
-    /// How many with a smaller number live and fuzz the same set of contracts.
+    /// The number of peers with a lower number.
     pub(crate) position: usize,
-    /// How many live and fuzz the same set of contracts, this one included.
+    /// The number of live machines that fuzz the same contract set, including this one.
     pub(crate) peers: usize,
-    /// How many live.
+    /// The number of live machines.
     pub(crate) machines: usize,
 }
 
-/// What a machine notes beside its news: its number, and the name of the set of contracts that it fuzzes. Others see from the names of all
-/// notes with whom they divide their work, without reading what each machine says.
+/// A marker whose name holds a machine's number and contract set. Machines find their peers by listing these names,
+/// without reading every status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Note {
     pub(super) number: u32,
@@ -92,7 +92,7 @@ pub(super) struct Note {
 }
 
 impl Growth {
-    /// Adds a point, if it says more than the last one. Where there are too many, every second one goes.
+    /// Adds a point if it differs from the last one. Drops every second point when there are too many.
     pub(crate) fn add(&mut self, point: GrowthPoint) {
         let is_same = |last: &GrowthPoint| (last.covered, last.findings) == (point.covered, point.findings);
         if self.0.last().is_some_and(is_same) {
@@ -112,8 +112,8 @@ impl Growth {
     }
 }
 
-/// The numbers that a machine tries to take, until there is one that no other takes first: the lowest that is free, and then others further
-/// and further on, so that a thousand machines which start at the same time do not all try the same ones.
+/// The order in which a machine tries to lease numbers: the lowest free one, then others at growing pseudo-random
+/// strides, so that many machines starting together do not contend for the same ones.
 pub(super) fn numbers_to_try(taken: &[u32], id: &str) -> impl Iterator<Item = u32> {
     let free: Vec<u32> = (0..MAX_MACHINES).filter(|number| !taken.contains(number)).collect();
     let hasher = BuildHasherDefault::<DefaultHasher>::default();
@@ -127,11 +127,11 @@ pub(super) fn numbers_to_try(taken: &[u32], id: &str) -> impl Iterator<Item = u3
     apart.into_iter().chain(free)
 }
 
-/// Why none could be taken.
+/// The error when no number is free.
 pub(super) const ALL_TAKEN: &str = "all machine numbers are taken";
 
 impl Place {
-    /// The place of a number among those that live, where its machine fuzzes this set of contracts. Before it fuzzes any, it has no peers.
+    /// Ranks machine `number` among the live machines that fuzz `set`. Without a set it has no peers.
     pub(super) fn among(number: u32, living: &[u32], notes: &[Note], set: Option<&str>) -> Self {
         let others = || living.iter().filter(|other| **other != number);
         let has_noted = |other: u32| notes.iter().any(|note| note.number == other && set == Some(&note.set));
@@ -146,12 +146,12 @@ impl Place {
 }
 
 impl Note {
-    /// Its name.
+    /// `NUMBER.SET`.
     pub(super) fn name(&self) -> String {
         format!("{}.{}", self.number, self.set)
     }
 
-    /// The note of a name; none if it is something else.
+    /// Parses `NUMBER.SET`.
     pub(super) fn named(name: &str) -> Option<Self> {
         let (number, set) = name.split_once('.')?;
         let number = number.parse().ok().filter(|number| *number < MAX_MACHINES)?;
@@ -161,7 +161,7 @@ impl Note {
 }
 
 impl Machine {
-    /// What is said, as text.
+    /// Serializes the status as JSON, within the size limit.
     pub(super) fn to_text(&self) -> String {
         let mut said = self.clone();
         loop {
@@ -174,7 +174,7 @@ impl Machine {
         }
     }
 
-    /// What another machine said; none if that is not understood.
+    /// Parses a status; `None` if it is invalid or too large.
     pub(super) fn read(content: &[u8]) -> Option<Self> {
         (content.len() <= MAX_BYTES).then(|| serde_json::from_slice(content).ok()).flatten()
     }
@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_is_counted_among_those_that_live_and_fuzz_the_same() {
+    fn rank_counts_live_machines_with_the_same_contracts() {
         let (here, elsewhere) = ("00000000000000aa", "00000000000000bb");
         let note = |number, set: &str| Note { number, set: set.to_owned() };
         let notes = [note(2, here), note(4, elsewhere), note(5, here), note(7, here), note(9, here)];
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_note_is_known_by_its_name() {
+    fn marker_name_round_trips() {
         let note = Note { number: 12, set: "29a30643673cf355".to_owned() };
         assert_eq!(Note::named(&note.name()), Some(note));
         for other in ["12", "12.json", "bill", "now-1-2", "4096.29a30643673cf355", "1.29a30643673cf35x", "1.2.3"] {
@@ -217,13 +217,13 @@ mod tests {
         let first = |numbers: &[u32]| numbers[1..6].to_vec();
         assert_ne!(first(&one), first(&other));
         assert!(first(&one).is_sorted() && first(&one)[0] > 1);
-        // In the end each tries all that are free.
+        // Every free number is tried eventually.
         assert!((0..MAX_MACHINES).all(|number| one.contains(&number) != [0, 2].contains(&number)));
         assert_eq!(numbers_to_try(&(0..MAX_MACHINES).collect::<Vec<u32>>(), "a").count(), 0);
     }
 
     #[test]
-    fn the_page_lists_all_that_a_machine_says() {
+    fn docs_list_all_status_fields() {
         let mut machine = Machine { contracts: vec![MachineContract::default()], ..Machine::default() };
         machine.growth.add(GrowthPoint { seconds: 0, covered: 0, findings: 0 });
         let said = serde_json::to_value(machine).unwrap();
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_machine_says_has_a_bound_and_what_it_does_not_know_is_left_out() {
+    fn status_is_bounded_and_ignores_unknown_fields() {
         let contract = MachineContract { name: "a".repeat(100), ..MachineContract::default() };
         let machine = Machine { id: "a".to_owned(), contracts: vec![contract; 10_000], ..Machine::default() };
         let text = machine.to_text();

@@ -1,5 +1,6 @@
-//! How records travel between machines: by a folder, by a bucket of an object store, or by a NATS server. The engine knows none of them:
-//! it has the [mailbox](bellwether::corpus::exchange::Mailbox) that is emptied and filled here.
+//! Corpus sync between machines, through a folder, an object store bucket or a NATS server. The engine is unaware of
+//! these backends: it sees only the [mailbox](bellwether::corpus::exchange::Mailbox), which this module drains and
+//! fills.
 
 mod account;
 mod address;

@@ -1,5 +1,6 @@
-//! NATS: records as messages of a JetStream stream, which keeps them and knows by their ids what it was sent before. The subject of a record
-//! is `bellwether.CAMPAIGN.FORM.CONTRACT.KIND.ID`, so that those in a form of another version are told from the others without being read.
+//! The NATS backend. Records are messages in a JetStream stream, which persists them and deduplicates them by id. A
+//! record's subject is `bellwether.CAMPAIGN.FORM.CONTRACT.KIND.ID`, so another version's format is recognized without
+//! reading the payload.
 
 use super::{
     machine::{Machine, Place},
@@ -36,28 +37,28 @@ use std::{
     time::Duration,
 };
 
-/// How often it is asked for new records, and, where there are many machines, how long to wait for each of them: all together then ask a
-/// thousand times a second. Chosen by hand.
+/// The minimum polling interval, and the interval per live machine, which caps a fleet at a thousand polls a second.
+/// Heuristic.
 const INTERVAL: Duration = Duration::from_millis(100);
 const INTERVAL_PER_MACHINE: Duration = Duration::from_millis(1);
 /// How long one request may take.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// Messages that are fetched at once, and published before the first of them is acknowledged; chosen by hand.
+/// Messages per fetch, and the maximum number of unacknowledged publishes. Heuristic.
 const BATCH: usize = 256;
 const AT_ONCE: usize = 64;
-/// What a stream keeps at most, the latest: chosen by hand, a year of a large campaign.
+/// The stream's retention limits; the oldest messages are discarded. Heuristic: a year of a large campaign.
 const MAX_MESSAGES: i64 = 1_000_000;
 const MAX_BYTES: i64 = 1 << 30;
-/// Bytes of headers beside a record.
+/// The allowance for a message's headers, in bytes.
 const HEADERS: usize = 1 << 10;
-/// How long the server knows by its id what it was sent before. Later, whoever is sent it again knows it, and whoever copies asks before.
+/// The server's deduplication window. After it, receivers drop duplicates, and a copy lists the stored ids first.
 const KNOWN_FOR: Duration = Duration::from_secs(60 * 60);
-/// A reader that nobody asks any more is removed after this time.
+/// The server removes a consumer that is inactive for this long.
 const ABANDONED: Duration = Duration::from_secs(60);
-/// After so many questions without an answer in a row a new reader is made: the server may have lost the old one. Chosen by hand: ten
+/// After this many empty fetches in a row the consumer is recreated, since the server may have lost it. Heuristic: ten
 /// seconds.
 const EMPTY: u32 = 100;
-/// The code of an error that says that there is no such stream.
+/// The error code for a missing stream.
 const NOT_FOUND: usize = 404;
 
 /// A stream on a NATS server.
@@ -70,20 +71,20 @@ pub(super) struct Nats {
     subject: String,
     pub(super) places: NatsPlaces,
     objection: Objection,
-    /// None for a visitor, which writes nothing.
+    /// `None` for a read-only connection.
     history: Option<History>,
     reader: Option<Consumer<pull::Config>>,
-    /// The subscription from whose beginning the stream is read.
+    /// The mailbox's subscription number. When it changes, the stream is read from the start.
     subscription: u64,
-    /// The number of the next message.
+    /// The sequence number of the next message.
     next: u64,
-    /// Questions without an answer, in a row.
+    /// Consecutive empty fetches.
     empty: u32,
     other_forms: OtherForms,
 }
 
 impl Nats {
-    /// Connects, and makes the stream of a campaign if there is none.
+    /// Connects, and creates the campaign's stream if it is missing.
     pub(super) async fn connect(server: &str, campaign: &str) -> Result<Self, Unusable> {
         let (client, context, objection) = reach(server).await?;
         let (stream, places) = create(&context, campaign, &objection).await?;
@@ -91,7 +92,7 @@ impl Nats {
         Ok(Self { history, ..Self::of((client, context, objection), campaign, stream, places) })
     }
 
-    /// Connects to the stream of a campaign that is there.
+    /// Connects to an existing campaign's stream.
     pub(super) async fn visit(server: &str, campaign: &str) -> Result<Self, Unusable> {
         let (client, context, objection) = reach(server).await?;
         let stream = context.get_stream(stream_name(campaign)).await.map_err(|error| match error.kind() {
@@ -108,7 +109,7 @@ impl Nats {
         Ok(Self::of((client, context, objection), campaign, stream, places))
     }
 
-    /// The stream of a campaign, of which nothing is read yet.
+    /// A connection that is positioned at the start of the stream.
     fn of(
         (client, context, objection): (Client, Context, Objection),
         campaign: &str,
@@ -153,7 +154,7 @@ impl Nats {
         Ok(())
     }
 
-    /// The first records in another form that were met, if they were not told yet.
+    /// Takes the warning about records in another version's format, which is given once.
     pub(super) fn take_other_form(&mut self) -> Option<Unusable> {
         self.other_forms.take()
     }
@@ -163,14 +164,14 @@ impl Nats {
         format!("{}.{FORM}.{}", self.subject, name.parts().join("."))
     }
 
-    /// The record of a subject. Those in another form are noted.
+    /// Parses a record's subject. Records in another format are remembered for a warning.
     fn named(&mut self, subject: &str) -> Option<RecordName> {
         let [_, _, form, topic, folder, id] = subject.split('.').collect::<Vec<_>>().try_into().ok()?;
         self.other_forms.see(form);
         RecordName::read(topic, folder, id).filter(|_| form == FORM)
     }
 
-    /// How long to wait until it is asked again.
+    /// The polling interval.
     pub(super) fn interval(&self) -> Duration {
         (INTERVAL_PER_MACHINE * self.places.machines() as u32).max(INTERVAL)
     }
@@ -213,12 +214,12 @@ impl Nats {
         (sent, arrived)
     }
 
-    /// Says that a machine lives and fuzzes this set of contracts, and takes a number for it if it has none any more.
+    /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
     pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
         self.places.claim(machine, set).await.map_err(|what| self.objection.because(what))
     }
 
-    /// Fetches what was published since the last time; all of it, where more was asked for since.
+    /// Fetches new messages, or the whole stream if the subscriptions have changed.
     pub(super) async fn receive(&mut self, mailbox: &Mailbox) -> Result<(), String> {
         self.check()?;
         let (_, subscription) = mailbox.subscriptions();
@@ -246,7 +247,7 @@ impl Nats {
         }
     }
 
-    /// Fetches what there is, up to a bound, and returns how much is left.
+    /// Fetches one batch, and returns the number of pending messages.
     async fn batch(&mut self, reader: &Consumer<pull::Config>, mailbox: &Mailbox) -> Result<u64, String> {
         let batch = reader.fetch().max_messages(BATCH).messages().await;
         let mut batch = batch.map_err(|error| error.to_string())?;
@@ -271,26 +272,26 @@ impl Nats {
         Ok(pending)
     }
 
-    /// The contracts on which there is anything.
+    /// The contracts that have records.
     pub(super) async fn topics(&mut self) -> Result<Vec<Topic>, String> {
         let names = self.names(format!("{}.>", self.subject)).await?;
         let topics: BTreeSet<Topic> = names.into_iter().map(|name| name.topic).collect();
         Ok(topics.into_iter().collect())
     }
 
-    /// The ids of the records on a contract.
+    /// The ids of a contract's records.
     pub(super) async fn ids(&mut self, topic: &Topic) -> Result<BTreeSet<String>, String> {
         let names = self.names(format!("{}.{FORM}.{}.>", self.subject, topic.name())).await?;
         Ok(names.into_iter().map(|name| name.id).collect())
     }
 
-    /// The records that there are, as far as their subjects match a filter.
+    /// The names of the records whose subjects match a filter.
     async fn names(&mut self, filter: String) -> Result<Vec<RecordName>, String> {
         let subjects = subjects(&self.stream, filter).await?;
         Ok(subjects.iter().filter_map(|subject| self.named(subject)).collect())
     }
 
-    /// The content of a record, if it is there and is one.
+    /// Reads a record; `None` if it is missing or invalid.
     pub(super) async fn read(&self, name: &RecordName) -> Result<Option<Record>, String> {
         match self.stream.get_last_raw_message_by_subject(&self.subject_of(name)).await {
             Ok(message) => Ok(Record::received(&name.topic, name.kind, &name.id, message.payload.to_vec()).ok()),
@@ -305,16 +306,17 @@ impl Nats {
         removed.map(drop).map_err(|error| self.objection.because(error.to_string()))
     }
 
-    /// Forgets what was received.
+    /// Resets the read position.
     pub(super) fn begin_again(&mut self) {
         (self.reader, self.subscription, self.next) = (None, 0, 1);
     }
 
-    /// The sequences and findings that there are.
+    /// The stored sequences and findings.
     pub(super) async fn stored(&mut self) -> Result<Stored, String> {
         let all = self.stream.get_info().await.map_err(|error| error.to_string())?.state.messages;
         if self.count(format!("{}.{FORM}.>", self.subject)).await? < all {
-            // What else there is shows only in the subjects. There may be a million, so otherwise they are not asked for.
+            // Other formats show only in the subjects. There may be a million, so list them only when the counts
+            // differ.
             self.names(format!("{}.>", self.subject)).await?;
         }
         let of = |kind: Kind| format!("{}.{FORM}.*.{}.*", self.subject, kind.folder());
@@ -332,7 +334,7 @@ impl Nats {
         Ok(*num_pending)
     }
 
-    /// A reader that goes on where the last one ended.
+    /// Creates a consumer that resumes at the next unread message.
     async fn begin(&mut self) -> Result<Consumer<pull::Config>, String> {
         let info = self.stream.get_info().await.map_err(|error| error.to_string())?;
         if info.created != self.stream.cached_info().created {
@@ -350,7 +352,7 @@ impl Nats {
         self.stream.create_consumer(config).await.map_err(|error| error.to_string())
     }
 
-    /// Whether the server is connected; the client connects again by itself.
+    /// Fails while disconnected. The client reconnects automatically.
     fn check(&self) -> Result<(), String> {
         match self.client.connection_state() {
             State::Connected => Ok(()),
@@ -383,7 +385,7 @@ async fn create(context: &Context, campaign: &str, objection: &Objection) -> Res
     Ok((stream, places))
 }
 
-/// How a stream is read: the server keeps nothing of it on disk, and forgets readers that are gone.
+/// The configuration of an ephemeral, in-memory consumer.
 fn reading() -> pull::Config {
     pull::Config {
         ack_policy: AckPolicy::None,
@@ -393,7 +395,7 @@ fn reading() -> pull::Config {
     }
 }
 
-/// Why nobody could connect.
+/// Explains a connection error.
 fn unusable(error: &ConnectError) -> Unusable {
     match error.kind() {
         ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation => Unusable {
@@ -412,7 +414,7 @@ fn unusable(error: &ConnectError) -> Unusable {
     }
 }
 
-/// What is wrong with the certificates, if that is why. The client tells it as an error of the connection.
+/// The TLS error behind a connection error, if any.
 fn certificates(error: &ConnectError) -> Option<&rustls::Error> {
     let first = error.source();
     let mut sources = iter::successors(first, |error: &&(dyn std::error::Error + 'static)| (*error).source());
@@ -422,12 +424,12 @@ fn certificates(error: &ConnectError) -> Option<&rustls::Error> {
     })
 }
 
-/// What the server objected to last. It tells so beside the requests, to which it gives no answer then.
+/// The server's last error. NATS sends errors out of band and leaves the offending request unanswered.
 #[derive(Debug, Default, Clone)]
 struct Objection(Arc<Mutex<Option<String>>>);
 
 impl Objection {
-    /// Has a client that connects with these options listen for it.
+    /// Registers the callback that records server errors.
     fn listen(&self, options: ConnectOptions) -> ConnectOptions {
         let last = self.0.clone();
         options.event_callback(move |event| {
@@ -438,7 +440,7 @@ impl Objection {
         })
     }
 
-    /// What went wrong, with what the server objected to meanwhile.
+    /// Appends the pending server error, if any, to a message.
     fn because(&self, what: String) -> String {
         match self.0.lock().unwrap_or_else(PoisonError::into_inner).take() {
             Some(objection) => format!("{what}: {objection}"),
@@ -447,7 +449,7 @@ impl Objection {
     }
 }
 
-/// How to connect: with the credentials and the certificates that the environment names, as NATS's own tools do.
+/// The connection options, with credentials and certificates from the same environment variables as the NATS tools.
 async fn options(server: &str) -> Result<ConnectOptions, Unusable> {
     let address: ServerAddr = server.parse().map_err(|error: std::io::Error| Unusable {
         what: error.to_string(),
@@ -482,7 +484,7 @@ async fn options(server: &str) -> Result<ConnectOptions, Unusable> {
     Ok(options)
 }
 
-/// The file that a variable of the environment names, if it names one.
+/// The file named by an environment variable, if it is set. Fails if the file is unreadable.
 fn readable(variable: &str, remedy: &'static str) -> Result<Option<PathBuf>, Unusable> {
     let Some(file) = std::env::var_os(variable) else { return Ok(None) };
     std::fs::File::open(&file)
@@ -490,7 +492,7 @@ fn readable(variable: &str, remedy: &'static str) -> Result<Option<PathBuf>, Unu
     Ok(Some(file.into()))
 }
 
-/// Connects to a server. The last value is what it objects to from then on.
+/// Connects to a server. The last value records its later errors.
 async fn reach(server: &str) -> Result<(Client, Context, Objection), Unusable> {
     let objection = Objection::default();
     let options = objection.listen(options(server).await?);
@@ -502,7 +504,7 @@ fn stream_name(campaign: &str) -> String {
     format!("bellwether-{campaign}")
 }
 
-/// What the subjects of a campaign's records begin with.
+/// The subject prefix of a campaign's records.
 fn subject(campaign: &str) -> String {
     format!("bellwether.{campaign}")
 }

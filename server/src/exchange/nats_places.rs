@@ -1,5 +1,5 @@
-//! The numbers of machines that meet on a NATS server: a key for each in a bucket whose keys go when they are not written for a while. A
-//! key is made and written by compare-and-set, so that no two machines have one number.
+//! Leases of machine numbers on NATS: one key per machine in a key-value bucket with a TTL. Keys are created and
+//! updated by compare-and-set, so no two machines hold the same number.
 
 use super::{
     bill::Bill,
@@ -14,29 +14,29 @@ use async_nats::jetstream::{
 };
 use std::time::{Duration, Instant};
 
-/// How often a machine is heard of, and after which time without news it is dead; chosen by hand.
+/// The heartbeat interval, and the TTL of a lease. Heuristic.
 const INTERVAL: Duration = Duration::from_secs(5);
 const DEAD: Duration = Duration::from_secs(30);
-/// How long to wait before it is looked again who lives, for each machine that does; chosen by hand, so that a thousand machines ask the server
-/// fifty times a second.
+/// The interval between membership listings, per live machine. Heuristic: a thousand machines make fifty requests a
+/// second.
 const LOOK_PER_MACHINE: Duration = Duration::from_millis(20);
-/// The key of what machines have cost. It goes when no machine with a limit lives any more.
+/// The key of the shared bill. It expires when no live machine has a cost limit.
 const BILL: &str = "bill";
 
-/// The numbers of machines.
+/// The leases of one campaign.
 #[derive(Debug)]
 pub(super) struct NatsPlaces {
     bucket: Store,
     /// The number of this machine, and the revision of its key.
     own: Option<(u32, u64)>,
-    /// What this machine noted last, and the revision of its key.
+    /// This machine's contract set marker, and the revision of its key.
     noted: Option<(Note, u64)>,
-    /// Who lived when it was looked last, and when that was.
+    /// The last membership listing, and its time.
     living: Living,
     looked: Option<Instant>,
 }
 
-/// Who lives.
+/// The live machines.
 #[derive(Debug, Default)]
 struct Living {
     /// Their numbers.
@@ -45,10 +45,11 @@ struct Living {
 }
 
 impl NatsPlaces {
-    /// Those of a campaign, whose bucket is made if there is none.
+    /// Opens a campaign's bucket, creating it if it is missing.
     pub(super) async fn open(context: &Context, campaign: &str) -> Result<Self, String> {
         let name = bucket_name(campaign);
-        // The client's own way to make a bucket asks for what servers before 2.10 do not tell; to those, too, a bucket is this stream.
+        // The client's bucket constructor needs information that servers before 2.10 lack, so create the underlying
+        // stream directly.
         let config = Config {
             name: format!("KV_{name}"),
             description: Some("machines of bellwether that live".to_owned()),
@@ -65,7 +66,7 @@ impl NatsPlaces {
         Self::visit(context, campaign).await
     }
 
-    /// Those of a campaign whose bucket is there.
+    /// Opens a campaign's existing bucket.
     pub(super) async fn visit(context: &Context, campaign: &str) -> Result<Self, String> {
         let bucket = context.get_key_value(bucket_name(campaign)).await.map_err(|error| error.to_string())?;
         Ok(Self { bucket, own: None, noted: None, living: Living::default(), looked: None })
@@ -75,13 +76,13 @@ impl NatsPlaces {
         INTERVAL
     }
 
-    /// Says that a machine lives and fuzzes this set of contracts, and takes a number if it has none any more.
+    /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
     pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
         let kept = match self.own {
             Some((number, revision)) => {
                 match self.bucket.update(number.to_string(), machine.to_text().into(), revision).await {
                     Ok(revision) => Some((number, revision)),
-                    // It was believed dead, and its number may be another's.
+                    // The lease has expired, and another machine may hold the number.
                     Err(error) if error.kind() == UpdateErrorKind::WrongLastRevision => None,
                     Err(error) => return Err(error.to_string()),
                 }
@@ -101,11 +102,11 @@ impl NatsPlaces {
         Ok(Place::among(number, &self.living.numbers, &self.living.notes, set))
     }
 
-    /// Notes what this machine fuzzes, and takes back what it noted before.
+    /// Writes this machine's contract set marker, replacing the previous one.
     async fn note(&mut self, note: Option<Note>) -> Result<(), String> {
         if self.noted.as_ref().map(|(noted, _)| noted) != note.as_ref() {
             self.take_note_back().await;
-            // Others may be peers now.
+            // The peers may have changed.
             self.looked = None;
         }
         if let Some(note) = note {
@@ -117,17 +118,17 @@ impl NatsPlaces {
 
     async fn take_note_back(&mut self) {
         if let Some((_, revision)) = self.noted.take() {
-            // Otherwise it goes when it was not written for a while.
+            // If this fails, the key expires.
             let _ = self.bucket.stream.delete_message(revision).await;
         }
     }
 
-    /// How many machines lived when it was looked last.
+    /// The number of live machines at the last listing.
     pub(super) fn machines(&self) -> usize {
         self.living.numbers.len()
     }
 
-    /// Takes a number that nobody has.
+    /// Leases a free number.
     async fn take(&self, machine: &Machine) -> Result<(u32, u64), String> {
         let living = self.living().await?;
         for number in numbers_to_try(&living.numbers, &machine.id) {
@@ -140,34 +141,34 @@ impl NatsPlaces {
         Err(ALL_TAKEN.to_owned())
     }
 
-    /// Gives the number back.
+    /// Releases the lease.
     pub(super) async fn release(&mut self) {
         self.take_note_back().await;
         if let Some((_, revision)) = self.own.take() {
-            // Otherwise it is given back when nothing was heard for a while.
+            // If this fails, the lease expires.
             let _ = self.bucket.stream.delete_message(revision).await;
-            // Those who meet here next begin a new bill.
+            // The next fleet starts a new bill.
             if self.living().await.is_ok_and(|living| living.numbers.is_empty()) {
                 let _ = self.bucket.delete(BILL).await;
             }
         }
     }
 
-    /// Adds what machines cost to what is known, and returns both together. What two machines write at the same time is together again
-    /// when they write the next time.
+    /// Merges `bill` into the shared bill and returns the result. An update lost to a concurrent write is restored by
+    /// the next write.
     pub(super) async fn settle(&self, mut bill: Bill) -> Result<Bill, String> {
         bill.merge(&self.bill().await?.unwrap_or_default());
         self.bucket.put(BILL, bill.to_text().into()).await.map_err(|error| error.to_string())?;
         Ok(bill)
     }
 
-    /// What machines have cost, if any of them has a limit.
+    /// The shared bill, if any machine has a cost limit.
     pub(super) async fn bill(&self) -> Result<Option<Bill>, String> {
         let said = self.bucket.get(BILL).await.map_err(|error| error.to_string())?;
         Ok(said.and_then(|said| Bill::read(&said)))
     }
 
-    /// What the machines that live say, by their numbers.
+    /// The number and status of each live machine.
     pub(super) async fn said(&self) -> Result<Vec<(u32, Machine)>, String> {
         let mut machines = Vec::new();
         for number in self.living().await?.numbers {
@@ -177,9 +178,9 @@ impl NatsPlaces {
         Ok(machines)
     }
 
-    /// Those that live.
+    /// Lists the live machines.
     async fn living(&self) -> Result<Living, String> {
-        // For the client's own list of keys, a reader would be made, and would go, each time.
+        // The client's key listing would create and delete a consumer on every call.
         let subjects = subjects(&self.bucket.stream, format!("{}>", self.bucket.prefix)).await?;
         let mut living = Living::default();
         for key in subjects.iter().filter_map(|subject| subject.strip_prefix(&self.bucket.prefix)) {

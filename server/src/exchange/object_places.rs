@@ -1,15 +1,16 @@
-//! The numbers of machines that meet in a folder or a bucket. To take a number is to make an object that nobody else made before:
+//! Leases of machine numbers in a folder or a bucket. A machine acquires a lease by creating its object exclusively:
 //!
 //! ```text
 //! machines/
-//!   3-0.json                  number 3, taken for the first time: what its machine says of itself, written again and again
-//!   4-2.json                  number 4, taken for the third time; without content it is free
-//!   3.29a30643673cf355        what the machine with number 3 fuzzes
+//!   3-0.json                  number 3, generation 0: the holder's status, rewritten at each heartbeat
+//!   4-2.json                  number 4, generation 2; an empty object is a released lease
+//!   3.29a30643673cf355        the contract set of machine 3
 //! ```
 //!
-//! All stores can make an object that is not there yet, and refuse it to all but one. Whose object was not written for a while is dead, and
-//! whoever makes the next one of its number has the number, if no other of that number is heard of afterwards. The last object of a number
-//! is never deleted: a name that comes again would be taken for a new machine's by one that lists slowly. The clock is that of the store.
+//! All stores support create-if-absent. A lease expires when its object is not rewritten in time. The machine that
+//! creates the next generation then holds the number, unless a second listing shows another live lease for it. The
+//! latest object of a number is never deleted: a machine with a stale listing could mistake a reused name for a new
+//! lease. All times come from the store's clock.
 
 use super::{
     bill::{self, Bill},
@@ -26,27 +27,27 @@ use std::{
 };
 
 const FOLDER: &str = "machines";
-/// A machine is dead after so many intervals without news; chosen by hand.
+/// A lease expires after this many missed heartbeats. Heuristic.
 const MISSED: u32 = 6;
 
-/// The numbers of machines.
+/// The leases in one store.
 #[derive(Debug)]
 pub(super) struct ObjectPlaces {
     store: Arc<dyn ObjectStore>,
     interval: Duration,
     own: Option<Claim>,
-    /// The time of the store when this machine was last heard of.
+    /// The store's timestamp of this machine's last heartbeat.
     heard: Option<i64>,
 }
 
-/// That a number was taken, after it had been taken so many times before.
+/// A lease on a machine number. Its generation counts the earlier leases on that number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Claim {
     number: u32,
     before: u64,
 }
 
-/// What is there of machines.
+/// A listing of the `machines` folder.
 #[derive(Debug, Default)]
 struct Listed {
     claims: BTreeMap<Claim, ObjectMeta>,
@@ -54,11 +55,11 @@ struct Listed {
 }
 
 impl Claim {
-    /// The claim of an object's name, if it is one.
+    /// Parses an object name.
     fn named(name: &str) -> Option<Self> {
         let (number, before) = name.strip_suffix(".json")?.split_once('-')?;
         let claim = Self { number: number.parse().ok()?, before: before.parse().ok()? };
-        // No two names are one claim.
+        // Accept only the canonical spelling, so that each lease has one name.
         (claim.number < MAX_MACHINES && claim.name() == name).then_some(claim)
     }
 
@@ -72,7 +73,7 @@ impl Claim {
 }
 
 impl Listed {
-    /// The last claim of each number, with its object: no other claim of that number counts.
+    /// The latest lease of each number, with its object. Earlier generations are void.
     fn last(&self) -> impl Iterator<Item = (Claim, &ObjectMeta)> {
         let following = self.claims.keys().skip(1).map(|claim| Some(claim.number)).chain([None]);
         let with_following = self.claims.iter().zip(following);
@@ -80,13 +81,13 @@ impl Listed {
         last.map(|((claim, meta), _)| (*claim, meta))
     }
 
-    /// The claims of a number.
+    /// The leases of a number.
     fn of_number(&self, number: u32) -> impl DoubleEndedIterator<Item = (Claim, &ObjectMeta)> {
         let claims = self.claims.range(Claim { number, before: 0 }..=Claim { number, before: u64::MAX });
         claims.map(|(claim, meta)| (*claim, meta))
     }
 
-    /// How a number is taken next; not at all if somebody made the last name that there is.
+    /// The next generation's lease on a number; `None` if the generation would overflow.
     fn next(&self, number: u32) -> Option<Claim> {
         let before = self.of_number(number).next_back().map_or(Some(0), |(last, _)| last.before.checked_add(1))?;
         Some(Claim { number, before })
@@ -94,7 +95,7 @@ impl Listed {
 }
 
 impl ObjectPlaces {
-    /// Those of a store, where machines are heard of in this interval.
+    /// The leases in `store`, with this heartbeat interval.
     pub(super) fn new(store: Arc<dyn ObjectStore>, interval: Duration) -> Self {
         Self { store, interval, own: None, heard: None }
     }
@@ -103,7 +104,7 @@ impl ObjectPlaces {
         self.interval
     }
 
-    /// Says that a machine lives and fuzzes this set of contracts, and takes a number if it has none any more.
+    /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
     pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
         self.try_to_claim(machine, set).await.map_err(|error| words(&error))
     }
@@ -141,7 +142,7 @@ impl ObjectPlaces {
         Ok(Place::among(number, &living, &listed.notes, set))
     }
 
-    /// Says that the machine of a claim lives, and lists who else does. None if somebody who believed it dead took its number.
+    /// Renews a lease and returns a fresh listing; `None` if it expired and another machine took the number.
     async fn renew(&self, own: Claim, machine: &Machine) -> Result<Option<Listed>, Error> {
         self.write(own, machine, PutMode::Overwrite).await?;
         let listed = self.listed().await?;
@@ -152,7 +153,7 @@ impl ObjectPlaces {
         Ok(None)
     }
 
-    /// Takes a number that nobody has, where this was listed at this time of the store. Returns what is listed afterwards.
+    /// Leases a number that was free in `listed` at store time `now`. Also returns a fresh listing.
     async fn take(&self, machine: &Machine, listed: &Listed, now: i64) -> Result<(Claim, Listed), Error> {
         let taken = self.living(listed, Some(now));
         for claim in numbers_to_try(&taken, &machine.id).filter_map(|number| listed.next(number)) {
@@ -167,13 +168,13 @@ impl ObjectPlaces {
             if !after.of_number(claim.number).any(is_heard) {
                 return Ok((claim, after));
             }
-            // One that was believed dead lives after all. It loses the number as well, and both take another one.
+            // The previous holder is still alive. Both machines give up this number and take another.
             self.free(claim).await?;
         }
         Err(Error::Generic { store: "machines", source: ALL_TAKEN.into() })
     }
 
-    /// Gives a number back. The object stays, so that no other machine makes one of that name.
+    /// Releases a lease by emptying its object, which stays so that its name is not reused.
     async fn free(&self, claim: Claim) -> Result<(), Error> {
         self.store.put(&claim.location(), Vec::new().into()).await.map(drop)
     }
@@ -186,26 +187,26 @@ impl ObjectPlaces {
         }
     }
 
-    /// Gives the number back.
+    /// Releases this machine's lease.
     pub(super) async fn release(&mut self) {
         let Some(own) = self.own.take() else { return };
         let Ok(listed) = self.listed().await else { return };
-        // Otherwise it is another's by now.
+        // A later generation belongs to another machine.
         if listed.of_number(own.number).all(|(claim, _)| claim <= own) {
-            // If this fails, it is free when nothing was heard for a while.
+            // If this fails, the lease expires.
             let _ = self.free(own).await;
             for note in listed.notes.iter().filter(|note| note.number == own.number) {
                 let _ = self.store.delete(&note_location(note)).await;
             }
         }
-        // Those who meet here next begin a new bill.
+        // The next fleet starts a new bill.
         if self.living(&listed, self.heard).iter().all(|number| *number == own.number) {
             let _ = self.store.delete(&bill_location()).await;
         }
     }
 
-    /// Adds what machines cost to what is known, and returns both together. What two machines write at the same time is together again
-    /// when they write the next time.
+    /// Merges `bill` into the shared bill and returns the result. An update lost to a concurrent write is restored by
+    /// the next write.
     pub(super) async fn settle(&self, mut bill: Bill) -> Result<Bill, String> {
         let settled = async {
             bill.merge(&self.read_bill(self.heard).await?.unwrap_or_default());
@@ -215,7 +216,7 @@ impl ObjectPlaces {
         settled.await.map_err(|error: Error| words(&error))
     }
 
-    /// What machines have cost, if any of them has a limit.
+    /// The shared bill, if any machine has a cost limit.
     pub(super) async fn bill(&self) -> Result<Option<Bill>, String> {
         let bill = async {
             match self.store.head(&bill_location()).await {
@@ -227,7 +228,7 @@ impl ObjectPlaces {
         bill.await.map_err(|error| words(&error))
     }
 
-    /// The bill, if it is of machines that live at a time.
+    /// The shared bill, unless it has expired by `now`.
     async fn read_bill(&self, now: Option<i64>) -> Result<Option<Bill>, Error> {
         match self.store.get(&bill_location()).await {
             Ok(object)
@@ -241,13 +242,13 @@ impl ObjectPlaces {
         }
     }
 
-    /// What the machines that live say, by their numbers.
+    /// The number and status of each live machine.
     pub(super) async fn said(&self) -> Result<Vec<(u32, Machine)>, String> {
         let listed = self.listed().await.map_err(|error| words(&error))?;
         if listed.last().all(|(_, meta)| meta.size == 0) {
             return Ok(Vec::new());
         }
-        // Who may only read does not know the time of the store: then the latest news are new.
+        // A read-only client cannot get the store's time, and uses the latest heartbeat instead.
         let living = self.living(&listed, self.now().await.ok());
         let mut machines = Vec::new();
         for (claim, _) in listed.last().filter(|(claim, _)| living.contains(&claim.number)) {
@@ -257,7 +258,7 @@ impl ObjectPlaces {
         Ok(machines)
     }
 
-    /// Whether anything is there of machines.
+    /// Whether the `machines` folder has any object.
     pub(super) async fn is_used(&self) -> Result<bool, Error> {
         let mut objects = self.store.list(Some(&Path::from(FOLDER)));
         Ok(objects.try_next().await?.is_some())
@@ -276,7 +277,7 @@ impl ObjectPlaces {
         Ok(listed)
     }
 
-    /// The time of the store: that of an object that is written now, and removed again.
+    /// Reads the store's clock from the timestamp of a temporary object.
     async fn now(&self) -> Result<i64, Error> {
         let nanoseconds = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
         let location = Path::from_iter([FOLDER, &format!("now-{}-{nanoseconds}", process::id())]);
@@ -286,13 +287,13 @@ impl ObjectPlaces {
         Ok(time(&meta?))
     }
 
-    /// The numbers of the machines that live at a time. An object without content is nobody's.
+    /// The numbers of the machines that are live at `now`.
     fn living(&self, listed: &Listed, now: Option<i64>) -> Vec<u32> {
         let Some(now) = now.or_else(|| listed.claims.values().map(time).max()) else { return Vec::new() };
         listed.last().filter(|(_, meta)| self.is_heard(meta, now)).map(|(claim, _)| claim.number).collect()
     }
 
-    /// Whether whoever wrote an object is still heard of at a time.
+    /// Whether an object is non-empty and has not expired by `now`.
     fn is_heard(&self, meta: &ObjectMeta, now: i64) -> bool {
         meta.size > 0 && now.saturating_sub(time(meta)) <= (self.interval * MISSED).as_secs() as i64
     }

@@ -1,5 +1,5 @@
-//! Objects: records as files of a folder, or as objects of a bucket, in the layout of a corpus folder. Nothing tells of a new one, so
-//! that they are listed again and again.
+//! The object store backend: records are files in a folder or objects in a bucket, laid out like a corpus folder. There
+//! are no change notifications, so the store is polled.
 
 use super::{
     bucket::Bucket,
@@ -25,19 +25,19 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How often a folder, and a bucket, is listed. A listing of a bucket is a request that is paid for: chosen by hand.
+/// The polling intervals. Heuristic: each listing of a bucket is a billed request.
 const FOLDER_INTERVAL: Duration = Duration::from_millis(500);
 const BUCKET_INTERVAL: Duration = Duration::from_secs(5);
-/// How often machines say in a folder, and in a bucket, that they live.
+/// The heartbeat intervals.
 const FOLDER_NEWS: Duration = Duration::from_secs(5);
 const BUCKET_NEWS: Duration = Duration::from_secs(15);
-/// Findings that are listed.
+/// The maximum number of findings to list.
 const MAX_LISTED: usize = 200_000;
-/// Objects that are fetched of one contract; chosen by hand, as many as a corpus folder keeps. The latest count.
+/// The maximum number of objects to fetch per contract; the latest win. Heuristic: as many as a corpus folder keeps.
 const MAX_FETCHED: usize = 1024;
-/// How often it is looked for records in other forms, which is a request more; chosen by hand.
+/// How often to check for records in other formats, which costs an extra request. Heuristic.
 const FORMS_INTERVAL: Duration = Duration::from_secs(60);
-/// Requests that run at the same time; chosen by hand.
+/// The number of concurrent requests. Heuristic.
 const AT_ONCE: usize = 16;
 
 /// A folder or a bucket.
@@ -46,15 +46,15 @@ pub(super) struct Objects {
     store: Arc<dyn ObjectStore>,
     interval: Duration,
     pub(super) places: ObjectPlaces,
-    /// The folder, if it is one.
+    /// The path, if the store is a folder.
     folder: Option<PathBuf>,
     other_forms: OtherForms,
-    /// When it was looked for other forms.
+    /// The time of the last check for other formats.
     looked: Option<Instant>,
 }
 
 impl Objects {
-    /// Opens a folder, which is made if it is not there.
+    /// Opens a folder, creating it if it is missing.
     pub(super) fn folder(folder: &std::path::Path) -> Result<Self, Unusable> {
         CorpusStore::check_folder(folder).map_err(|error| Unusable {
             what: error.to_string(),
@@ -71,7 +71,7 @@ impl Objects {
         Ok(Self::of_folder(store, folder))
     }
 
-    /// Opens a folder that is there, to look into it.
+    /// Opens an existing folder for reading.
     pub(super) fn visit_folder(folder: &std::path::Path) -> Result<Self, Unusable> {
         if !folder.is_dir() {
             return Err(Unusable { what: "no such folder".to_owned(), remedy: "give a fleet's shared folder" });
@@ -86,7 +86,7 @@ impl Objects {
         Self { folder, ..Self::new(Arc::new(store), FOLDER_INTERVAL, FOLDER_NEWS) }
     }
 
-    /// Opens a bucket, and looks whether it answers.
+    /// Opens a bucket and checks that it responds.
     pub(super) async fn bucket(bucket: &Bucket) -> Result<Self, Unusable> {
         let unusable = |error: Error| Unusable { what: words(&error), remedy: bucket.provider.remedy() };
         let store = bucket.open().map_err(unusable)?;
@@ -101,7 +101,7 @@ impl Objects {
         Self { store, interval, places, folder: None, other_forms, looked: None }
     }
 
-    /// Whether the folder is still there: what is written would otherwise make another one, which those who lost this one do not see.
+    /// Fails if the folder is gone. A write would otherwise create a new one that the other machines do not see.
     fn check(&self) -> Result<(), String> {
         match &self.folder {
             Some(folder) if !folder.is_dir() => Err("the folder is not there any more".to_owned()),
@@ -109,18 +109,18 @@ impl Objects {
         }
     }
 
-    /// Says that a machine lives and fuzzes this set of contracts, and takes a number for it if it has none any more.
+    /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
     pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
         self.check()?;
         self.places.claim(machine, set).await
     }
 
-    /// The first records in another form that were met, if they were not told yet.
+    /// Takes the warning about records in another version's format, which is given once.
     pub(super) fn take_other_form(&mut self) -> Option<Unusable> {
         self.other_forms.take()
     }
 
-    /// Looks for records in other forms.
+    /// Checks for records in other formats.
     async fn look_for_other_forms(&mut self) -> Result<(), Error> {
         let listed = self.store.list_with_delimiter(None).await?;
         self.looked = Some(Instant::now());
@@ -128,7 +128,7 @@ impl Objects {
         Ok(())
     }
 
-    /// How long to wait until it is looked at again.
+    /// The polling interval.
     pub(super) fn interval(&self) -> Duration {
         self.interval
     }
@@ -165,7 +165,7 @@ impl Objects {
         }
     }
 
-    /// Fetches what was asked for and is not known.
+    /// Fetches new records for the mailbox's subscriptions.
     pub(super) async fn receive(&mut self, mailbox: &Mailbox) -> Result<(), String> {
         self.check()?;
         if self.looked.is_none_or(|looked| looked.elapsed() >= FORMS_INTERVAL) {
@@ -209,7 +209,7 @@ impl Objects {
         }
     }
 
-    /// The content of a record, if it is there and is one.
+    /// Reads a record; `None` if it is missing or invalid.
     pub(super) async fn read(&self, name: &RecordName) -> Result<Option<Record>, String> {
         let location = location(name);
         let size = match self.store.head(&location).await {
@@ -228,14 +228,14 @@ impl Objects {
         }
     }
 
-    /// The contracts on which there is anything.
+    /// The contracts that have records.
     pub(super) async fn topics(&mut self) -> Result<Vec<Topic>, String> {
         self.look_for_other_forms().await.map_err(|error| words(&error))?;
         let listed = self.store.list_with_delimiter(Some(&Path::from(FORM))).await.map_err(|error| words(&error))?;
         Ok(listed.common_prefixes.iter().filter_map(|path| Topic::named(path.filename()?)).collect())
     }
 
-    /// Whether anything is there of machines that shared.
+    /// Whether any machine has written to the store.
     pub(super) async fn is_used(&self) -> Result<bool, String> {
         let used = async {
             let mut records = self.store.list(Some(&Path::from(FORM)));
@@ -244,7 +244,7 @@ impl Objects {
         used.await.map_err(|error: Error| words(&error))
     }
 
-    /// The sequences and findings that there are.
+    /// The stored sequences and findings.
     pub(super) async fn stored(&mut self) -> Result<Stored, String> {
         self.look_for_other_forms().await.map_err(|error| words(&error))?;
         let mut listed = self.store.list(Some(&Path::from(FORM)));
@@ -261,7 +261,7 @@ impl Objects {
         Ok(stored)
     }
 
-    /// The objects to be fetched, of each contract the oldest first: what was found first is the easiest to build on.
+    /// The objects to fetch, oldest first within each contract: early sequences are the easiest to build on.
     async fn wanted(&self, mailbox: &Mailbox) -> Result<Vec<Wanted>, Error> {
         let mut listed = self.store.list(Some(&Path::from(FORM)));
         let mut wanted: BTreeMap<Topic, Vec<Wanted>> = BTreeMap::new();
@@ -292,16 +292,16 @@ fn keep_latest(objects: &mut Vec<Wanted>) {
     objects.drain(..objects.len().saturating_sub(MAX_FETCHED));
 }
 
-/// An object that was asked for.
+/// An object to fetch.
 type Wanted = (RecordName, ObjectMeta);
 
-/// Where a record is.
+/// The object path of a record.
 fn location(name: &RecordName) -> Path {
     let [topic, folder, id] = name.parts();
     Path::from_iter([FORM, topic, folder, &format!("{id}.json")])
 }
 
-/// The record at a location, by its name; none if it is something else.
+/// Parses an object path; `None` if it is not a record's.
 fn named(location: &Path) -> Option<RecordName> {
     let parts: Vec<String> = location.parts().map(|part| part.as_ref().to_owned()).collect();
     let [_, topic, folder, file] = parts.try_into().ok()?;

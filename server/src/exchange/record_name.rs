@@ -1,4 +1,4 @@
-//! A [`RecordName`] says which record an object or a message is, and [`OtherForms`] which records are of another version.
+//! A [`RecordName`] identifies a stored record. [`OtherForms`] detects records in another version's format.
 
 use super::unusable::Unusable;
 use bellwether::corpus::{
@@ -6,10 +6,10 @@ use bellwether::corpus::{
     store::{FORM, Kind},
 };
 
-/// Digits of the longest form that is shown; chosen by hand.
+/// The maximum number of digits in a format version. Heuristic.
 const MAX_FORM: usize = 9;
 
-/// Which record it is.
+/// The key of a record in a store.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RecordName {
     pub(super) topic: Topic,
@@ -25,19 +25,19 @@ impl RecordName {
         Self { topic: topic.clone(), kind: *kind, id: id.clone() }
     }
 
-    /// By the names of its contract, of the folder of its kind, and its own.
+    /// Parses the contract's topic, the kind's folder and the id.
     pub(super) fn read(topic: &str, folder: &str, id: &str) -> Option<Self> {
         let kind = Kind::ALL.into_iter().find(|kind| kind.folder() == folder)?;
         Some(Self { topic: Topic::named(topic)?, kind, id: Some(id).filter(|id| Record::is_id(id))?.to_owned() })
     }
 
-    /// The names of its contract, of the folder of its kind, and its own.
+    /// The contract's topic, the kind's folder and the id.
     pub(super) fn parts(&self) -> [&str; 3] {
         [self.topic.name(), self.kind.folder(), &self.id]
     }
 }
 
-/// The first form of another version that was met.
+/// Remembers the first format version seen that is not ours.
 #[derive(Debug, Default)]
 pub(super) struct OtherForms {
     first: Option<String>,
@@ -45,7 +45,7 @@ pub(super) struct OtherForms {
 }
 
 impl OtherForms {
-    /// Notes a name that stands where that of a form does.
+    /// Records the format component of a path or subject.
     pub(super) fn see(&mut self, name: &str) {
         let is_form = name.len() <= MAX_FORM && !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_digit());
         if is_form && name != FORM {
@@ -53,7 +53,7 @@ impl OtherForms {
         }
     }
 
-    /// What was met, if it was not told yet.
+    /// The warning about another format, at most once.
     pub(super) fn take(&mut self) -> Option<Unusable> {
         if self.is_told {
             return None;
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_is_known_by_its_parts() {
+    fn record_name_round_trips() {
         let id = "0123456789abcdef0123456789abcdef";
         let name = RecordName::read("Vault-0", "findings", id).unwrap();
         assert_eq!((name.kind, name.parts()), (Kind::Finding, ["Vault-0", "findings", id]));
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn another_form_is_told_once() {
+    fn other_format_is_reported_once() {
         let mut forms = OtherForms::default();
         for name in [FORM, "machines", "packages", "", "1x", "12345678901234567890"] {
             forms.see(name);

@@ -1,18 +1,18 @@
-//! What became of records that were to be carried away, and what is kept at a place.
+//! The results of sending records and of listing a store.
 
 use super::record_name::RecordName;
 use bellwether::corpus::exchange::Record;
 
-/// What became of records.
+/// The result of sending records.
 #[derive(Debug, Default)]
 pub(super) struct Sent {
     /// How many arrived.
     pub(super) count: u64,
-    /// How many of those had been there before.
+    /// How many of those were duplicates.
     pub(super) known_there: u64,
     /// Those that did not arrive.
     pub(super) failed: Vec<Record>,
-    /// Why the first of them did not.
+    /// The first error.
     pub(super) why: Option<String>,
 }
 
@@ -28,11 +28,11 @@ impl Sent {
     }
 }
 
-/// What was shared at a place.
+/// The contents of a store.
 #[derive(Debug, Default)]
 pub(super) struct Stored {
-    /// How many sequences.
+    /// The number of sequences.
     pub(super) entries: u64,
-    /// The records of findings, each finding as often as it was told anew.
+    /// The finding records. A finding has one for each time it was updated.
     pub(super) findings: Vec<RecordName>,
 }

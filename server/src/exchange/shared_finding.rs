@@ -1,9 +1,9 @@
-//! A [`SharedFinding`] is what a record says of a finding: enough to name it to people.
+//! A [`SharedFinding`] is the part of a finding's record that is needed to list it.
 
 use bellwether::corpus::exchange::Record;
 use serde::Deserialize;
 
-/// A finding that a machine shared. Nobody has checked what it says.
+/// A finding that a machine shared. It has not been verified.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct SharedFinding {
@@ -13,12 +13,12 @@ pub(crate) struct SharedFinding {
     pub(crate) oracle: String,
     /// The contract that was fuzzed.
     pub(crate) contract: String,
-    /// The hash that names it, on all machines the same.
+    /// The finding's id, which is the same on all machines.
     pub(crate) id: String,
 }
 
 impl SharedFinding {
-    /// The finding of a record; none if that says nothing of one.
+    /// Parses a record; `None` if it is not a finding.
     pub(super) fn read(record: &Record) -> Option<Self> {
         serde_json::from_str(&record.text).ok().filter(|finding: &Self| !finding.id.is_empty())
     }

@@ -3,7 +3,7 @@
 use async_nats::jetstream::stream::Stream;
 use futures_util::TryStreamExt;
 
-/// The subjects of the messages that a stream has, as far as they match a filter: one question, however many there are.
+/// Lists a stream's subjects that match a filter, in one query.
 pub(super) async fn subjects(stream: &Stream, filter: String) -> Result<Vec<String>, String> {
     let told = stream.info_with_subjects(filter).await.map_err(|error| error.to_string())?;
     let told: Vec<(String, usize)> = told.try_collect().await.map_err(|error| error.to_string())?;

@@ -1,9 +1,9 @@
-//! Why a meeting place, or something that is there, cannot be used.
+//! The error for a shared store, or records in it, that cannot be used.
 
-/// What to do where nothing is wrong on this side.
+/// The remedy for a failure on the remote side.
 pub(super) const TRY_AGAIN: &str = "try again, or leave the option out";
 
-/// Why a meeting place cannot be used, and what to do.
+/// Why a shared store cannot be used, and the remedy.
 #[derive(Debug)]
 pub(super) struct Unusable {
     pub(super) what: String,
@@ -11,7 +11,7 @@ pub(super) struct Unusable {
 }
 
 impl Unusable {
-    /// Nothing is there of machines that shared.
+    /// The error for a store that no machine has written to.
     pub(super) fn unused() -> Self {
         Self {
             what: "no fleet data at this location".to_owned(),

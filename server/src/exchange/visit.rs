@@ -1,4 +1,4 @@
-//! A [`Visitor`] looks who meets at an address, and what was shared there, without taking part.
+//! A [`Visitor`] reads a fleet's status and shared records without joining it.
 
 use super::{
     address::Address, link::Link, machine::Machine, record_name::RecordName, shared_finding::SharedFinding,
@@ -11,48 +11,47 @@ use std::{
     time::Duration,
 };
 
-/// How long a visit may take.
+/// The timeout for reading a fleet's status.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Records of findings that are read at one visit, and at the same time; chosen by hand.
+/// The maximum number of finding records read per snapshot, and concurrently. Heuristic.
 const MAX_READ: usize = 1024;
 const AT_ONCE: usize = 16;
 
-/// Who meets somewhere.
+/// A snapshot of a fleet.
 #[derive(Debug)]
 pub(crate) struct Fleet {
-    /// The machines that live, by their numbers.
+    /// The number and status of each live machine.
     pub(crate) machines: Vec<(u32, Machine)>,
-    /// The sequences that were shared.
+    /// The number of shared sequences.
     pub(crate) entries: u64,
-    /// The records of findings, each finding as often as it was told anew.
+    /// The number of finding records. A finding has one for each time it was updated.
     pub(crate) findings: u64,
-    /// The findings that were shared, as far as their records were read.
+    /// The findings whose records have been read.
     pub(crate) found: BTreeSet<SharedFinding>,
-    /// What its machines have cost, those that have ended included, if they have a limit.
+    /// The total cost, including stopped machines, if there is a cost limit.
     pub(crate) cost: Option<f64>,
-    /// What cannot be read since another version wrote it, and what to do.
+    /// A message, with a remedy, if there are records in another version's format.
     pub(crate) of_other_version: Option<String>,
 }
 
-/// Who looks at an address, once or again and again.
+/// Takes snapshots of the fleet at an address.
 #[derive(Debug)]
 pub(crate) struct Visitor<'a> {
     address: &'a Address,
-    /// Records of findings that were read before: what they say never changes.
+    /// A cache of finding records, which are immutable.
     read: BTreeMap<RecordName, Option<SharedFinding>>,
 }
 
 impl<'a> Visitor<'a> {
-    /// One that looks at an address.
     pub(crate) fn new(address: &'a Address) -> Self {
         Self { address, read: BTreeMap::new() }
     }
 
-    /// Looks who meets there.
+    /// Takes a snapshot.
     ///
     /// # Errors
     ///
-    /// If the address leads nowhere, with what to do.
+    /// If the address is unusable. The message includes a remedy.
     pub(crate) fn look(&mut self) -> Result<Fleet> {
         let address = self.address;
         address.check_is_there()?;

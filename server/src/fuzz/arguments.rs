@@ -1,4 +1,4 @@
-//! What `bellwether fuzz` can be told.
+//! The options of `bellwether fuzz`.
 
 use super::{cost::CostLimit, wanted::Wanted};
 use crate::{exchange::Address, fork_arguments::ForkArguments, roots::roots, user_file};
@@ -192,7 +192,7 @@ impl Arguments {
         self.check_files()
     }
 
-    /// Checks that the files of the result can be written: after an hour of fuzzing it would be late to say so.
+    /// Checks that the output files are writable, so that a long run does not fail at the end.
     fn check_files(&self) -> Result<()> {
         let files = [("--out", &self.out), ("--lcov", &self.lcov), ("--html", &self.html)];
         let files: Vec<(&str, &PathBuf)> =
@@ -222,19 +222,19 @@ impl Arguments {
         Ok(())
     }
 
-    /// Whether it is asked for what was reached of each file.
+    /// Whether an output needs per-file coverage.
     pub(crate) fn wants_coverage(&self) -> bool {
         self.lcov.is_some() || self.html.is_some()
     }
 
-    /// The contracts of a file that are asked for, in the form of `--contract`.
+    /// The selected contracts of a file, in `--contract` syntax.
     pub(super) fn contracts_in(&self, file: &Path) -> Vec<String> {
         let names = self.contract.iter().map(|it| it.rsplit_once(':').map_or(it.as_str(), |(_, name)| name));
         let names = names.chain(self.contract.is_empty().then_some("*"));
         names.map(|name| format!("{}:{name}", file.display())).collect()
     }
 
-    /// The projects that the paths mean.
+    /// The project roots under the given paths.
     pub(crate) fn roots(&self) -> Result<Vec<PathBuf>> {
         if self.paths.is_empty() { roots(&[PathBuf::from(".")]) } else { roots(&self.paths) }
     }
@@ -244,7 +244,7 @@ impl Arguments {
         self.target.iter().map(|target| target.parse()).collect()
     }
 
-    /// The time to fuzz in all, if limited, where so much went by since the start.
+    /// The total time budget, if any. `gone` is the time since startup, which counts against `--max-cost`.
     pub(crate) fn time(&self, gone: Duration) -> Option<Duration> {
         let unlimited = self.executions.is_some() || self.until_quiet.is_some() || self.max_cost.is_some();
         let seconds = self.seconds.or((!unlimited).then_some(60)).filter(|seconds| *seconds > 0);
@@ -263,12 +263,12 @@ impl Arguments {
             && self.wanted()?.is_empty())
     }
 
-    /// Threads.
+    /// The number of worker threads.
     pub(crate) fn workers(&self) -> usize {
         self.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from)).max(1)
     }
 
-    /// How the campaign of one project is to fuzz.
+    /// The campaign options for one project.
     pub(crate) fn options(&self, seed: u64, executions: Option<u64>) -> Result<Options> {
         let mut techniques = Techniques::default();
         if let Some(name) = &self.lookahead_config {
@@ -298,7 +298,7 @@ impl Arguments {
         })
     }
 
-    /// The settings that were given, to lay over the project's own.
+    /// The settings from the command line, which override the project's.
     pub(crate) fn config(&self) -> Result<Config> {
         let mut config =
             Config { seed: self.seed, workers: self.workers, solc: self.solc.clone(), ..Config::default() };
@@ -322,7 +322,7 @@ impl Arguments {
         Ok(config)
     }
 
-    /// Adds the settings that were given to those of a project. Lists of patterns are added to, others go over the project's own.
+    /// Applies the command line to a project. Glob lists are extended; other settings are overridden.
     pub(crate) fn configure(&self, project: &mut Project) -> Result<()> {
         let joined = |own: &Option<Vec<String>>, more: &[String]| {
             (!more.is_empty()).then(|| own.iter().flatten().chain(more).cloned().collect())
@@ -363,7 +363,7 @@ impl Arguments {
         }
     }
 
-    /// How progress is shown here.
+    /// The effective progress style.
     pub(crate) fn progress(&self) -> ProgressStyle {
         match self.progress {
             _ if self.quiet => ProgressStyle::None,

@@ -1,8 +1,8 @@
-//! A [`Budget`] is what a run may still use. Projects take shares of it, one after the other.
+//! A [`Budget`] is a run's remaining transactions and time. Each project in turn takes a share.
 
 use std::time::Duration;
 
-/// The transactions and the time that are left, each if it is limited.
+/// The remaining transactions and time; `None` is unlimited.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Budget {
     pub(super) executions: Option<u64>,
@@ -19,12 +19,12 @@ impl Budget {
         }
     }
 
-    /// Allows no more than this time.
+    /// Caps the remaining time.
     pub(super) fn allow(&mut self, time: Duration) {
         self.time = Some(self.time.map_or(time, |left| left.min(time)));
     }
 
-    /// Takes off what was used.
+    /// Deducts the transactions and time used.
     pub(super) fn spend(&mut self, executions: u64, time: Duration) {
         self.executions = self.executions.map(|left| left.saturating_sub(executions));
         self.time = self.time.map(|left| left.saturating_sub(time));

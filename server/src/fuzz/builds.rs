@@ -19,7 +19,7 @@ pub(super) struct Builds {
     ready: mpsc::Receiver<()>,
     /// The files with findings on a fast build.
     to_confirm: BTreeSet<String>,
-    /// Whether there are more of them than at the last build.
+    /// Whether `to_confirm` has grown since the last build.
     has_more_to_confirm: bool,
 }
 
@@ -29,7 +29,7 @@ impl Builds {
         let (send, ready) = mpsc::channel();
         let listener = move |event| {
             if event == CompilerEvent::Ready {
-                // Nobody listens once the run is over.
+                // The receiver is gone once the run is over.
                 let _ = send.send(());
             }
         };
@@ -45,12 +45,12 @@ impl Builds {
         self.has_more_to_confirm || self.compiling().is_some()
     }
 
-    /// What is being compiled, in words.
+    /// A description of the background compilation, if any.
     pub(super) fn compiling(&self) -> Option<&str> {
         self.compiler.in_background()
     }
 
-    /// Orders the via-IR build that a finding needs. Returns whether it is confirmed without one.
+    /// Requests the via-IR build that a finding needs. Returns true if it needs none.
     pub(super) fn confirm(&mut self, finding: &Finding, project: &Project) -> bool {
         let files = finding.awaits_via_ir(project);
         self.has_more_to_confirm |= !files.is_subset(&self.to_confirm);

@@ -1,4 +1,4 @@
-//! What changed: the lines of Solidity files that differ from a commit, compared here with the files as they are on disk.
+//! `--target changed`: diffs the Solidity files on disk against the last commit.
 
 use crate::repository::{Repository, names};
 use anyhow::{Context, Result};
@@ -9,8 +9,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The lines of Solidity files below a folder that differ from the last commit; files that are not part of it, and are not ignored, count
-/// whole. Where lines are gone, those on both sides of the gap count.
+/// The lines of Solidity files under `root` that differ from HEAD. New files count in full unless git ignores them. A
+/// deletion marks the lines on both sides.
 pub(super) fn changed(root: &Path, trusted: bool) -> Result<Vec<(PathBuf, RangeInclusive<usize>)>> {
     let repository = Repository::at(root, trusted);
     let commit = repository.commit("HEAD").context(
@@ -33,7 +33,7 @@ pub(super) fn changed(root: &Path, trusted: bool) -> Result<Vec<(PathBuf, RangeI
     Ok(changed)
 }
 
-/// The new lines where two texts differ, from 1. Line endings do not count: git converts them.
+/// The changed line ranges in `new`, 1-based. Ignores line endings, which git converts.
 fn hunks(old: &[u8], new: &[u8]) -> Vec<RangeInclusive<usize>> {
     let (old, new) = (String::from_utf8_lossy(old), String::from_utf8_lossy(new));
     let mut input = InternedInput::default();

@@ -1,13 +1,13 @@
-//! A [`CostLimit`] is what a run may cost, on one machine or on all that share with it.
+//! A [`CostLimit`] caps the cost of a run, on one machine or across a fleet.
 
 use crate::exchange::Price;
 use anyhow::{Error, bail};
 use std::{str::FromStr, time::Duration};
 
-/// What may be spent.
+/// The value of `--max-cost`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct CostLimit {
-    /// The amount, in whatever currency.
+    /// The amount, in any currency.
     pub(crate) amount: f64,
     pub(crate) price: Price,
     /// The time after which this machine alone has cost the amount.
@@ -17,7 +17,7 @@ pub(crate) struct CostLimit {
 impl FromStr for CostLimit {
     type Err = Error;
 
-    /// `AMOUNT@PRICE`: the amount, and what an hour of the machine costs, in whatever currency.
+    /// Parses `AMOUNT@PRICE`, where `PRICE` is per machine hour.
     fn from_str(text: &str) -> Result<Self, Error> {
         let numbers =
             text.split_once('@').and_then(|(amount, price)| Some((amount.parse().ok()?, price.parse().ok()?)));
@@ -43,12 +43,12 @@ mod tests {
     }
 
     #[test]
-    fn an_amount_is_the_time_that_it_pays_for() {
+    fn amount_is_converted_to_time() {
         assert_eq!(["2.50@0.50", "1@4", "0@1"].map(seconds), [Some(18_000), Some(900), Some(0)]);
     }
 
     #[test]
-    fn what_is_no_amount_at_a_price_is_refused() {
+    fn invalid_limits_are_rejected() {
         let wrong = ["2.50", "@", "2@", "@1", "x@1", "1@0", "1@-1", "-1@1", "NaN@1", "1@NaN", "1e300@1e-300", "1@1@1"];
         assert_eq!(wrong.map(seconds), [None; 12]);
     }

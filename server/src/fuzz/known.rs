@@ -1,5 +1,5 @@
-//! Findings that are known: those of an earlier run (`--baseline`), and those that a base revision has too
-//! (`--new-since`). They are told apart, and fail no build.
+//! Known findings: those of an earlier run (`--baseline`), and those that also fail on a base revision (`--new-since`).
+//! They are reported separately and do not affect the exit code.
 
 use super::arguments::Arguments;
 use crate::baseline::OldFindings;
@@ -46,7 +46,7 @@ fn saved_findings(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     Ok(files.into_iter().filter(|file| file.extension().is_some_and(|extension| extension == "json")).collect())
 }
 
-/// The ids of a report's findings and of their further places, or of one finding.
+/// The finding ids in a report or a single finding, including those of secondary locations.
 fn ids_of(json: &Value) -> Option<Vec<String>> {
     let id = |json: &Value| json.get("id").and_then(Value::as_str).map(str::to_owned);
     let of_one = |finding: &Value| {

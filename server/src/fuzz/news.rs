@@ -1,4 +1,4 @@
-//! What a run says of itself to the machines that it shares with.
+//! Collects the status that a run publishes to its fleet.
 
 use crate::exchange::{Blocks, GrowthPoint, Joined, Machine, MachineContract};
 use bellwether::{
@@ -8,26 +8,26 @@ use bellwether::{
 };
 use std::time::{Duration, Instant};
 
-/// How often it is gathered, chosen by hand: more often than it is sent.
+/// How often the status is collected. Heuristic: more often than it is sent.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// What a run says of itself, of all its projects together.
+/// Updates this machine's status with the totals of all projects.
 #[derive(Debug)]
 pub(super) struct News {
     seed: u64,
     started: Instant,
     told: Option<Instant>,
-    /// How far the projects are that had their turn.
+    /// The totals of the finished projects.
     before: Reached,
 }
 
 impl News {
-    /// Of a run with this seed, which begins to fuzz.
+    /// Starts the clock for a run with this seed.
     pub(super) fn new(seed: u64) -> Self {
         Self { seed, started: Instant::now(), told: None, before: Reached::default() }
     }
 
-    /// Tells how far a campaign is, if it is time to.
+    /// Publishes a campaign's progress if an update is due.
     pub(super) fn tell(&mut self, joined: &Joined, campaign: &Campaign) {
         if self.told.is_none_or(|told| told.elapsed() >= INTERVAL) {
             self.told = Some(Instant::now());
@@ -35,7 +35,7 @@ impl News {
         }
     }
 
-    /// Tells how far a campaign came at its end.
+    /// Publishes a campaign's final progress.
     pub(super) fn end(&mut self, joined: &Joined, campaign: &Campaign) {
         self.before = Reached::by(campaign).and(&self.before);
         self.say(joined, self.before.clone());
@@ -49,18 +49,18 @@ impl News {
     }
 }
 
-/// How far projects are.
+/// The progress of one or more projects.
 #[derive(Debug, Clone, Default)]
 struct Reached {
     contracts: Vec<MachineContract>,
-    /// Transactions that ran again what was found before or elsewhere.
+    /// Transactions that replayed stored or shared sequences.
     replayed: u64,
     /// The ids of findings.
     findings: Vec<String>,
 }
 
 impl Reached {
-    /// How far a campaign is.
+    /// The progress of a campaign.
     fn by(campaign: &Campaign) -> Self {
         let (progress, survey) = (campaign.progress(), campaign.survey());
         let contracts = progress.iter().map(|progress| {
@@ -86,7 +86,7 @@ impl Reached {
         }
     }
 
-    /// Both together. Where there is too much to be said, what comes first is said.
+    /// Appends `other`, which is truncated first if the status is too large.
     fn and(mut self, other: &Self) -> Self {
         self.contracts.extend_from_slice(&other.contracts);
         self.replayed += other.replayed;
@@ -94,7 +94,7 @@ impl Reached {
         self
     }
 
-    /// Enters it into what a machine says, so long after it began to fuzz.
+    /// Writes the totals into a machine's status. `since` is the time spent fuzzing.
     fn enter(self, since: Duration, machine: &mut Machine) {
         machine.seconds = since.as_secs();
         machine.growth.add(GrowthPoint {

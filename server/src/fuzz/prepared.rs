@@ -1,4 +1,5 @@
-//! A [`Prepared`] project is compiled and can be fuzzed. What becomes of it goes into the report.
+//! A [`Prepared`] project is compiled and ready to fuzz. This module runs its campaign and adds the results to the
+//! report.
 
 use super::{arguments::Arguments, budget::Budget, builds::Builds, news::News, progress::Progress};
 use crate::{
@@ -33,7 +34,7 @@ use std::{
 
 /// The stack of a main thread, in bytes.
 const MAIN_STACK: usize = 8 << 20;
-/// Why a contract had no turn, where nothing else is the reason.
+/// The default reason why a contract was not fuzzed.
 const TOO_LITTLE: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
 
 /// A project that was compiled.
@@ -48,25 +49,25 @@ pub(super) struct Prepared {
     builds: Option<Builds>,
     /// The number of contracts that are to be fuzzed.
     pub(super) contracts: u64,
-    /// Their names in the form of `--contract`, where they are not all of the project.
+    /// The selected contracts in `--contract` syntax; `None` selects all.
     pub(super) chosen: Option<Vec<String>>,
-    /// What is to be reached.
+    /// The target lines.
     pub(super) targets: Vec<Lines>,
 }
 
-/// What holds for all projects of a run.
+/// The state shared by all projects of a run.
 pub(super) struct Run<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) seed: u64,
     pub(super) interrupted: &'a Arc<AtomicBool>,
     /// Why a finding is known, if it is.
     pub(super) known: &'a dyn Fn(&Finding) -> Option<Known>,
-    /// Where what is found is shared, if it is.
+    /// The fleet, with `--join`.
     pub(super) joined: Option<&'a Joined>,
 }
 
 impl Run<'_> {
-    /// How long the machines that share can go on until they have cost what they may, if that is limited.
+    /// The time until the fleet reaches `--max-cost`, if that is set.
     pub(super) fn affordable(&self) -> Option<Duration> {
         let (limit, account) = (self.arguments.max_cost?, self.joined?.account()?);
         Some(account.time_until(limit.amount, Instant::now()))
@@ -76,7 +77,7 @@ impl Run<'_> {
         self.affordable().is_some_and(|time| time.is_zero())
     }
 
-    /// Why the run has to end before all of its projects had their turn, if it has to.
+    /// The reason to skip the remaining projects, if any.
     pub(super) fn why_ended(&self, report: &Report) -> Option<&'static str> {
         if self.interrupted.load(Ordering::SeqCst) {
             Some("the run was interrupted before its turn")
@@ -91,7 +92,7 @@ impl Run<'_> {
 }
 
 impl Prepared {
-    /// Compiles the project at `given`, and reports what cannot be.
+    /// Compiles the project at `given`, and reports the files that fail.
     pub(super) fn new(
         arguments: &Arguments,
         toolchain: &Toolchain,
@@ -129,7 +130,7 @@ impl Prepared {
         Ok(prepared)
     }
 
-    /// How its campaign is to fuzz.
+    /// The campaign options for this project.
     pub(super) fn options(&self, arguments: &Arguments, seed: u64, executions: Option<u64>) -> Result<Options> {
         let options = arguments.options(seed, executions)?;
         let contracts = self.chosen.clone().unwrap_or(options.contracts);
@@ -173,7 +174,7 @@ impl Prepared {
         let Run { arguments, seed, interrupted, known, .. } = *run;
         let (send, events) = mpsc::channel();
         let listener = Arc::new(move |event| {
-            // Nobody listens any more once the run is over.
+            // The receiver is gone once the run is over.
             let _ = send.send(event);
         });
         let mut options = self.options(arguments, seed, share.executions)?;
@@ -265,7 +266,7 @@ impl Prepared {
         }
     }
 
-    /// Reports that none of its contracts had a turn.
+    /// Reports all of the project's contracts as not fuzzed.
     pub(super) fn skip(&self, arguments: &Arguments, why: &str, report: &mut Report) -> Result<()> {
         let contracts = self.options(arguments, 0, None)?.contracts_of(&self.build);
         self.report_coverage(arguments, &contracts, None, report);
@@ -278,7 +279,7 @@ impl Prepared {
         Ok(())
     }
 
-    /// Tells a campaign what its upgradeable contracts were in the base revision.
+    /// Gives the campaign the base revision's build, for storage layout comparison.
     fn set_base(&self, campaign: &Campaign, arguments: &Arguments) {
         let (root, cache, trusted) = (self.project.root.clone(), cache_folder(&self.project), arguments.trust);
         let configured = || DiffSettings::default().over_file(&root.join(CONFIG_FILE)).base;
@@ -291,7 +292,7 @@ impl Prepared {
         }
     }
 
-    /// Where its corpus and findings are kept, if that was asked for.
+    /// The corpus store, with `--corpus`.
     fn archive(&self, arguments: &Arguments) -> Result<Option<Arc<CorpusStore>>> {
         let Some(folder) = &arguments.corpus else { return Ok(None) };
         let folder = folder.join(folder_in_corpus(&self.project, &self.name));
@@ -326,7 +327,7 @@ fn rebase(
     })
 }
 
-/// Whether an event says something about the build of this generation. A panic always counts.
+/// Whether an event belongs to the current build generation. Panics always do.
 fn is_current(event: &Event, current: u64) -> bool {
     match event {
         Event::Undeployable { generation, .. }

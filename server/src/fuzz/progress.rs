@@ -1,5 +1,4 @@
-//! How far a run is, while it runs: a live line on a terminal, or plain lines, on standard error. What it counts is what the result
-//! counts.
+//! Progress output on standard error: a live line on a terminal, or plain lines. The counts match the final report's.
 
 use super::arguments::{Arguments, ProgressStyle};
 use crate::output;
@@ -19,21 +18,21 @@ use std::{
 /// Shows progress on standard error.
 pub(super) struct Progress {
     style: ProgressStyle,
-    /// What a line that goes with time begins with: `vault: `, or nothing where there is one project only.
+    /// The prefix of progress lines, such as `vault: `. Empty if there is only one project.
     label: String,
     shown: Option<Instant>,
-    /// The places of findings that were told, each with its oracle: another contract may lead to the same one.
+    /// The location and oracle of each printed finding, since several contracts may hit the same one.
     told: BTreeSet<(PathBuf, Span, &'static str)>,
 }
 
 impl Progress {
-    /// Of one project; `alone` if there is no other to be told from.
+    /// Progress for one project; `alone` if it is the only one.
     pub(super) fn new(arguments: &Arguments, project: &str, alone: bool) -> Self {
         let label = if alone { String::new() } else { format!("{project}: ") };
         Self { style: arguments.progress(), label, shown: None, told: BTreeSet::new() }
     }
 
-    /// Who hears what compiling the project is busy with.
+    /// A listener that shows the compiler's stages.
     pub(super) fn compiling(&self) -> Listener {
         let (style, label) = (self.style, self.label.clone());
         let last = Mutex::new(String::new());
@@ -47,7 +46,7 @@ impl Progress {
         })
     }
 
-    /// Tells a finding in one line, the first time that it comes. It may come again with fewer calls: the result has those.
+    /// Prints a finding the first time it is seen. Shrunk versions appear only in the report.
     pub(super) fn found(&mut self, project: &str, finding: &Finding) {
         if self.style == ProgressStyle::None
             || finding.ignored.is_some()
@@ -60,7 +59,7 @@ impl Progress {
         output::note(&format!("{level}[{oracle}] {place}: {}", finding.message));
     }
 
-    /// Shows how far a campaign is, if it is time to. `before` is what earlier ones came to.
+    /// Shows a campaign's progress if an update is due. `before` has the results of earlier projects.
     pub(super) fn tick(&mut self, campaign: &Campaign, before: &Report, started: Instant, compiling: Option<&str>) {
         let due = match self.style {
             ProgressStyle::None => return,
@@ -75,7 +74,7 @@ impl Progress {
         }
     }
 
-    /// Leaves no live line behind.
+    /// Clears the live line.
     pub(super) fn end(&self) {
         output::rewrite("");
     }
@@ -89,7 +88,7 @@ fn show(style: ProgressStyle, line: &str) {
     }
 }
 
-/// How far a campaign is, what matters most first: a narrow terminal shows the beginning.
+/// The progress line, most important part first because a narrow terminal truncates it.
 fn standing(campaign: &Campaign, before: &Report, elapsed: Duration) -> String {
     let contracts = campaign.progress();
     let all = contracts.len() as u64;

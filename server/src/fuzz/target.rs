@@ -1,4 +1,4 @@
-//! `--target`: which lines are to be reached, and which contracts compile them in.
+//! `--target`: resolves target lines and selects the contracts that contain their code.
 
 use super::{arguments::Arguments, changed::changed, prepared::Prepared, wanted::Wanted};
 use anyhow::{Result, bail};
@@ -11,7 +11,7 @@ use bellwether::{
 };
 use std::{ops::RangeInclusive, path::Path, sync::Arc};
 
-/// Tells each project which of its lines are to be reached, and leaves out the contracts that have none of them.
+/// Sets each project's target lines, and deselects the contracts that contain none.
 pub(super) fn choose(arguments: &Arguments, mut projects: Vec<Prepared>) -> Result<Vec<Prepared>> {
     let wanted = arguments.wanted()?;
     if wanted.is_empty() {
@@ -45,7 +45,7 @@ pub(super) fn choose(arguments: &Arguments, mut projects: Vec<Prepared>) -> Resu
     Ok(projects)
 }
 
-/// The contracts that would be fuzzed. What cannot be linked is told when it is to be.
+/// The harnesses that would be fuzzed. Link errors are reported later, by the campaign.
 fn harnesses(options: &Options, build: &Arc<Build>, config: &Config) -> Vec<Harness> {
     let programs = Arc::new(Programs::of(build));
     let ids = options.contracts_of(build).into_iter();

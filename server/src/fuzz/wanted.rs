@@ -6,9 +6,9 @@ use std::{ops::RangeInclusive, str::FromStr};
 /// The value of one `--target`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Wanted {
-    /// Lines of a file, from 1.
+    /// Lines of a file, 1-based.
     Lines { file: String, lines: RangeInclusive<usize> },
-    /// What differs from git HEAD.
+    /// The lines that differ from git HEAD.
     Changed,
 }
 
@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_target_is_lines_or_what_changed() {
+    fn parses_line_ranges_and_changed() {
         let lines = |file: &str, lines| Wanted::Lines { file: file.to_owned(), lines };
         assert_eq!("src/A.sol:7".parse::<Wanted>().unwrap(), lines("src/A.sol", 7..=7));
         assert_eq!("C:\\a\\A.sol:7-19".parse::<Wanted>().unwrap(), lines("C:\\a\\A.sol", 7..=19));

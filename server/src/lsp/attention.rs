@@ -1,6 +1,5 @@
-//! [`Attention`] holds the files that the user works on: the file in the active editor, and the one that changed last. The
-//! protocol does not tell the former, so it is inferred from the client's requests; once a client reports it by
-//! `bellwether/activeEditor`, nothing is inferred any more.
+//! [`Attention`] tracks the file in the active editor and the file that changed last. LSP does not report the active
+//! editor, so it is inferred from requests until the client sends `bellwether/activeEditor`.
 
 use super::uri::path_of;
 use bellwether::fuzz::Focus;
@@ -23,7 +22,7 @@ pub(super) struct ActiveEditor {
 #[derive(Debug, Default)]
 pub(super) struct Attention {
     focus: Focus,
-    /// The client names the active editor itself.
+    /// Whether the client reports the active editor.
     told: bool,
 }
 
@@ -33,27 +32,27 @@ impl Attention {
         &self.focus
     }
 
-    /// Notes the active editor, as the client reports it. An editor that shows no file counts as none.
+    /// Records the active editor that the client reports. An editor without a file counts as none.
     pub(super) fn tell(&mut self, editor: &ActiveEditor) {
         self.told = true;
         self.focus.looked = editor.uri.as_ref().and_then(path_of);
     }
 
-    /// Notes a message about a file that a client sends only for a file that is looked at.
+    /// Infers the active editor from a message that clients send only for visible files.
     pub(super) fn notice(&mut self, path: &Path) {
         if !self.told && self.focus.looked.as_deref() != Some(path) {
             self.focus.looked = Some(path.to_owned());
         }
     }
 
-    /// Notes that a file was closed.
+    /// Records that a file was closed.
     pub(super) fn closed(&mut self, path: &Path) {
         if !self.told && self.focus.looked.as_deref() == Some(path) {
             self.focus.looked = None;
         }
     }
 
-    /// Notes that a file was written.
+    /// Records that a file was written.
     pub(super) fn changed(&mut self, path: PathBuf) {
         self.focus.changed = Some(path);
     }
@@ -73,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_guessed_until_it_is_told() {
+    fn active_editor_is_inferred_until_reported() {
         let (a, b) = (Path::new("/p/A.sol"), Path::new("/p/B.sol"));
         let mut attention = Attention::default();
         assert_eq!(looked(&attention), None);

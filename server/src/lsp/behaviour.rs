@@ -1,4 +1,4 @@
-//! What the editor shows of the behaviour diff: a diagnostic on each edit that changes behaviour, and its hover.
+//! The behaviour diff in the editor: a diagnostic and a hover on each edit that changes behaviour.
 
 use super::{documents::Documents, project::results::Results};
 use bellwether::{diff::Change, finding::BEHAVIOUR, project::Level};

@@ -1,5 +1,5 @@
-//! Coverage: which lines of a file were reached, and which call of a finding runs them. It is answered as a request
-//! (`requests/coverage.rs`), and told of open files by `coverage_news.rs`.
+//! Line coverage for the editor, including the lines that failing calls execute. `requests/coverage.rs` answers
+//! requests for it, and `coverage_news.rs` pushes it for open files.
 
 use super::{client::coverage::FileCoverage, documents::Documents, project::results::Results};
 use bellwether::{
@@ -15,7 +15,7 @@ use std::{
 };
 use tower_lsp_server::ls_types::Range;
 
-/// The coverage of a file of which nothing is shown.
+/// Empty coverage for a file.
 pub(super) fn none(documents: &Documents, path: &Path) -> Option<FileCoverage> {
     Some(FileCoverage {
         uri: documents.uri(path)?,
@@ -27,7 +27,7 @@ pub(super) fn none(documents: &Documents, path: &Path) -> Option<FileCoverage> {
     })
 }
 
-/// The state of a line, the one first that hides the others.
+/// The state of a line. Earlier variants take precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum LineState {
     Failing,
@@ -46,7 +46,7 @@ impl From<BlockState> for LineState {
     }
 }
 
-/// The coverage of the files that `is_wanted` holds for, dependencies left out, in the order of their paths.
+/// The coverage of the files that satisfy `is_wanted`, excluding dependencies.
 pub(super) fn of_files(
     projects: &[Arc<Results>],
     documents: &Documents,
@@ -93,15 +93,15 @@ fn is_own(results: &Results, path: &Path) -> bool {
 /// A line that no run reached.
 #[derive(Debug)]
 pub(super) struct UnreachedLine<'a> {
-    /// The results that know of it.
+    /// The results of its project.
     pub(super) results: &'a Results,
-    /// The line in the text that was compiled, from 1.
+    /// The 1-based line in the compiled text.
     pub(super) line: u32,
-    /// What is on it, where that is now.
+    /// The current range of its code.
     pub(super) range: Range,
 }
 
-/// The line of a file that is at this place now, from 0, if no run of any project reached it, and it was not edited since.
+/// The line now at 0-based line `place`, if it is unedited and no project covers it.
 pub(super) fn unreached_at<'a>(
     projects: &'a [Arc<Results>],
     documents: &Documents,
@@ -124,7 +124,7 @@ pub(super) fn unreached_at<'a>(
     here?.into_iter().next()
 }
 
-/// The lines that the failing calls of findings run, by file, from 1.
+/// The 1-based lines that the failing calls of findings execute, by file.
 fn failing_lines(results: &Results) -> BTreeMap<&Path, BTreeSet<u32>> {
     let mut lines: BTreeMap<&Path, BTreeSet<u32>> = BTreeMap::new();
     for finding in results.findings() {
@@ -135,7 +135,7 @@ fn failing_lines(results: &Results) -> BTreeMap<&Path, BTreeSet<u32>> {
     lines
 }
 
-/// The lines of the functions in a file whose verdict is that they break tests, from 1.
+/// The 1-based line ranges of the functions in a file that are blamed for failing tests.
 fn breaking_functions(results: &Results, path: &Path) -> Vec<RangeInclusive<u32>> {
     let (measured, _) = results.measured_in(path);
     let contracts = measured.survey.contracts.iter().filter(|_| measured.counts.failed > 0);
@@ -149,7 +149,7 @@ fn breaking_functions(results: &Results, path: &Path) -> Vec<RangeInclusive<u32>
     breaking.collect()
 }
 
-/// Adds lines where they are now, from 0.
+/// Maps compiled lines to current 0-based lines and adds them to `placed`.
 fn place(
     documents: &Documents,
     source: &Source,

@@ -1,5 +1,5 @@
-//! [`CoverageNews`] decides which coverage the client is told of its own accord: that of open files in projects with
-//! `bellwether.coverage`, where it is something else than before, and at most once a second.
+//! [`CoverageNews`] pushes the coverage of open files in projects that enable `bellwether.coverage`: only when it
+//! changes, and at most once a second.
 
 use super::{
     client::coverage::FileCoverage,
@@ -10,19 +10,19 @@ use super::{
 };
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Instant};
 
-/// What the client was last told.
+/// Tracks the coverage that the client has.
 #[derive(Debug, Default)]
 pub(super) struct CoverageNews {
-    /// The coverage of each file of which it was told any.
+    /// The last coverage sent for each file.
     told: BTreeMap<PathBuf, FileCoverage>,
-    /// The results and documents that this was made of.
+    /// The results and documents that it was computed from.
     seen: (Vec<Arc<Results>>, Arc<Documents>),
-    /// When to tell that there are others.
+    /// The rate limit.
     pace: Pace,
 }
 
 impl CoverageNews {
-    /// The coverage to tell now.
+    /// The coverage to send now.
     pub(super) fn tell(
         &mut self,
         now: Instant,
@@ -37,7 +37,7 @@ impl CoverageNews {
             return Vec::new();
         }
         let mut shown = coverage::of_files(&results, documents, |path| documents.get(path).is_some());
-        // What is not shown any more is taken back.
+        // Clear coverage that is no longer shown.
         for path in self.told.keys().filter(|path| documents.get(path).is_some()) {
             if !shown.contains_key(path) {
                 shown.extend(coverage::none(documents, path).map(|none| (path.clone(), none)));
@@ -50,7 +50,7 @@ impl CoverageNews {
         news
     }
 
-    /// When there is something to tell, if there is.
+    /// The time of the next pending notification, if any.
     pub(super) fn due(&self) -> Option<Instant> {
         self.pace.due()
     }

@@ -1,6 +1,5 @@
-//! A defect is a panic of our own. It must not end the server, so it is caught where work begins: for each event on the thread
-//! of the state, for each request in its task, and on the thread of each builder. [`Defects`] shows the first one to the user,
-//! and logs all.
+//! A panic must not end the server, so panics are caught for each event, each request and each builder thread.
+//! [`Defects`] logs them all and shows the first to the user.
 
 use super::client::outbox::{Outbox, Outgoing};
 use std::{
@@ -12,7 +11,7 @@ use std::{
 };
 use tower_lsp_server::ls_types::MessageType;
 
-/// Reports defects. All clones together show one to the user.
+/// Reports panics. Across all clones, only the first is shown to the user.
 #[derive(Debug, Clone)]
 pub(super) struct Defects {
     outbox: Outbox,
@@ -20,7 +19,6 @@ pub(super) struct Defects {
 }
 
 impl Defects {
-    /// A reporter that has not shown a defect yet.
     pub(super) fn new(outbox: Outbox) -> Self {
         Self { outbox, apologised: Arc::default() }
     }

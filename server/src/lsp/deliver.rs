@@ -20,7 +20,7 @@ use tower_lsp_server::{
     },
 };
 
-/// The time that work waits for the client's settings; chosen by hand.
+/// How long work waits for the client's settings. Heuristic.
 const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Sends every message to the client, for as long as the server runs.

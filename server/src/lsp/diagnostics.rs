@@ -1,5 +1,4 @@
-//! Makes the protocol's diagnostics of findings, of the compiler's messages, and of problems of a project's configuration.
-//! `publish` sends them.
+//! Converts findings, compiler messages and configuration problems to LSP diagnostics. `publish` sends them.
 
 use super::{
     behaviour,
@@ -34,12 +33,12 @@ const OURS: &str = "bellwether";
 /// The source of the compiler's diagnostics.
 const SOLC: &str = "solc";
 
-/// The code of what is told of targets.
+/// The code of diagnostics about target lines.
 const TARGET: &str = "target";
 /// The code of diagnostics about contracts that are not fuzzed.
 const NOT_FUZZED: &str = "not-fuzzed";
 
-/// Follows the calls of a finding that may still become fewer.
+/// The suffix for a finding that is still being shrunk.
 const NOT_SHRUNK: &str = " (not shortened yet)";
 
 /// The data that diagnostics are made of.
@@ -47,7 +46,8 @@ const NOT_SHRUNK: &str = " (not shortened yet)";
 pub(super) struct DiagnosticsContext<'a> {
     pub(super) documents: &'a Documents,
     pub(super) capabilities: &'a Capabilities,
-    /// Whether it stands beside the hover, which does not tell then what was compared and what each call changed.
+    /// Whether the client shows diagnostics inside hovers. They then carry the compared values and state changes, and
+    /// the hover omits them.
     pub(super) is_beside_hover: bool,
 }
 
@@ -79,7 +79,7 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
     files
 }
 
-/// The facts of a project by file, indexed once for all files.
+/// A project's results, indexed by file.
 pub(super) struct ByFile<'a> {
     results: &'a Results,
     targets: Option<&'a TargetLines>,
@@ -144,8 +144,7 @@ impl DiagnosticsContext<'_> {
         diagnostics
     }
 
-    /// The diagnostic of a finding; `None` if its lines are gone. If they were edited, nobody knows whether it still fails, and
-    /// the message says so.
+    /// The diagnostic of a finding; `None` if its lines are gone. If they were edited, the message marks it as stale.
     pub(super) fn of_finding(self, results: &Results, pattern: &Pattern<'_>) -> Option<Diagnostic> {
         let Pattern { finding, copies } = pattern;
         let place = results.locate(finding, self.documents)?;

@@ -1,5 +1,5 @@
-//! [`Documents`] holds the texts that the client has open, with the edits since they were last saved, so that a place in the
-//! saved text can be found in the current one. It reads nothing from disk.
+//! [`Documents`] holds the client's open texts and their recent edits, to map spans in a saved text to the current one.
+//! It reads nothing from disk.
 
 pub(super) mod edit;
 pub(super) mod position;
@@ -16,17 +16,17 @@ use std::{
 };
 use tower_lsp_server::ls_types::{Position, Range, TextDocumentContentChangeEvent, Uri};
 
-/// Edits that are tracked of one document; chosen by hand. With more, places are found by a comparison of the two texts.
+/// The maximum number of edits tracked per document. Beyond it, spans are mapped by comparing the texts. Heuristic.
 const MAX_EDITS: usize = 1_000;
-/// Saved texts that are kept of one document; chosen by hand. Places in an older one are found less exactly.
+/// The number of saved texts kept per document. Spans in older ones are mapped less precisely. Heuristic.
 const MAX_BASES: usize = 8;
 
-/// The current range of a place in a text that may have changed since.
+/// The current range of a span from an earlier version of a text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct TrackedRange {
     /// The range. If its lines were edited, what is left of them.
     pub(super) range: Range,
-    /// Whether its lines were edited: then nobody knows whether what was found there is still true.
+    /// Whether its lines were edited, which makes a finding there stale.
     pub(super) edited: bool,
 }
 
@@ -40,9 +40,9 @@ impl TrackedRange {
 /// One open text.
 #[derive(Debug, Clone)]
 pub(super) struct Document {
-    /// Its address, as the client writes it.
+    /// The URI, as the client spells it.
     pub(super) uri: Uri,
-    /// The client's number of this state.
+    /// The client's document version.
     pub(super) version: i32,
     text: Rope,
     /// Whether it was edited since it was opened or saved.
@@ -90,7 +90,7 @@ impl Document {
         self.text.insert(from, &change.text);
     }
 
-    /// Notes that the current text will be compiled.
+    /// Keeps the current text as a base, because it will be compiled.
     fn keep_base(&mut self) {
         self.bases.push((self.text.to_string().into(), self.edits.len()));
         if self.bases.len() > MAX_BASES {
@@ -120,7 +120,7 @@ impl Document {
     }
 }
 
-/// Finds places of a text in what became of it.
+/// Maps spans of an earlier text to the current one.
 #[derive(Debug)]
 pub(super) struct Tracker<'a> {
     encoding: Encoding,
@@ -151,7 +151,7 @@ fn place(encoding: Encoding, now: &Rope, before: &str, found: Anchor, anchor: An
         let start = anchor.lines.start + (found.span.start - found.lines.start);
         return Some(TrackedRange { range: encoding.range(now, start..start + found.span.len()), edited: false });
     }
-    // As many lines as there were: one edit may have brought a whole file.
+    // Limit the range to its original line count: one edit may have pasted a whole file.
     let height = before[found.lines].split_inclusive('\n').count().max(1);
     let text = lines.trim_start();
     let start = anchor.lines.start + (lines.len() - text.len());
@@ -160,7 +160,7 @@ fn place(encoding: Encoding, now: &Rope, before: &str, found: Anchor, anchor: An
     (length > 0).then(|| TrackedRange { range: encoding.range(now, start..start + length), edited: true })
 }
 
-/// All open texts. A copy shares them, and what is changed afterwards is changed in one of the two.
+/// All open documents. Clones are copy-on-write.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Documents {
     /// How the client counts columns.
@@ -187,7 +187,7 @@ impl Documents {
         true
     }
 
-    /// Notes that the client wrote it to disk.
+    /// Records that the client saved a document.
     pub(super) fn save(&mut self, path: &Path) {
         if let Some(document) = self.open.get_mut(path).map(Arc::make_mut) {
             document.keep_base();
@@ -195,7 +195,7 @@ impl Documents {
         }
     }
 
-    /// Notes that the unsaved texts will be compiled as they are.
+    /// Keeps the unsaved texts as bases, because they will be compiled.
     pub(super) fn keep_unsaved(&mut self) {
         self.open.values_mut().filter(|it| it.is_unsaved).for_each(|document| Arc::make_mut(document).keep_base());
     }
@@ -205,7 +205,7 @@ impl Documents {
         self.open.iter().filter(|(_, document)| document.is_unsaved).map(|(path, document)| (path, &**document))
     }
 
-    /// Closes it.
+    /// Closes a document.
     pub(super) fn close(&mut self, path: &Path) {
         self.open.remove(path);
     }
@@ -222,12 +222,12 @@ impl Documents {
         Some(text.get_byte_slice(start..end)?.to_string())
     }
 
-    /// The address of a file, as the client writes it if the file is open.
+    /// The URI of a file, as the client spells it if the file is open.
     pub(super) fn uri(&self, path: &Path) -> Option<Uri> {
         self.get(path).map(|document| document.uri.clone()).or_else(|| super::uri::uri_of(path))
     }
 
-    /// The paths of all that are open.
+    /// The paths of the open documents.
     pub(super) fn paths(&self) -> impl Iterator<Item = &PathBuf> {
         self.open.keys()
     }
@@ -238,7 +238,7 @@ impl Documents {
         self.tracker(path, text, on_disk).locate(span)
     }
 
-    /// The same for many spans of one text.
+    /// Like `locate`, for many spans of one text.
     pub(super) fn tracker<'a>(&'a self, path: &Path, text: &'a str, on_disk: Option<&str>) -> Tracker<'a> {
         let (now, edits) = match self.open.get(path) {
             Some(document) => (Cow::Borrowed(&document.text), document.edits_since(text)),

@@ -47,12 +47,12 @@ pub(super) enum ServerEvent {
     Fetched,
     /// Other machines shared something.
     Received,
-    /// The machines that share cannot be reached, or something of theirs cannot be used, in words for people.
+    /// A user-facing message: the shared store is unreachable, or some of its records are unusable.
     ExchangeTrouble(String),
     /// Something happened to a project.
     Project { project: ProjectId, event: ProjectEvent },
 
-    /// Makes the state panic, as a defect would.
+    /// Triggers a panic, to test recovery.
     #[cfg(test)]
     Defect,
 }
@@ -62,7 +62,7 @@ pub(super) struct Generating(Sender<ServerEvent>, &'static str);
 
 impl Generating {
     pub(super) fn begin(events: Sender<ServerEvent>, work: &'static str) -> Self {
-        // Nobody listens any more when the server ends.
+        // The receiver is gone once the server has shut down.
         let _ = events.send(ServerEvent::Generating(work, true));
         Self(events, work)
     }

@@ -11,9 +11,9 @@ use std::{
     time::Instant,
 };
 
-/// Events of one batch, at most; chosen by hand.
+/// The maximum number of events per batch. Heuristic.
 const BATCH: usize = 256;
-/// Defects in a row after which the server gives up; chosen by hand.
+/// The number of consecutive panics after which the server exits. Heuristic.
 const MAX_DEFECTS: usize = 16;
 
 /// The thread that owns the state.
@@ -23,7 +23,7 @@ pub(super) struct EventLoop {
     /// The number of the client's messages that were handled.
     messages_handled: u64,
     defects: Defects,
-    /// Defects since the last event without one.
+    /// Consecutive panics.
     in_a_row: usize,
 }
 
@@ -33,7 +33,7 @@ impl EventLoop {
         Self { state, views, messages_handled: 0, defects, in_a_row: 0 }
     }
 
-    /// Handles events until the shutdown, or until [`MAX_DEFECTS`] defects in a row: then the server has to end.
+    /// Handles events until shutdown, or until more than [`MAX_DEFECTS`] consecutive panics.
     pub(super) fn run(mut self, events: &Receiver<ServerEvent>) {
         loop {
             let first = match self.state.due() {
@@ -45,9 +45,9 @@ impl EventLoop {
             }
             for event in first.into_iter().chain(std::iter::from_fn(|| events.try_recv().ok())).take(BATCH) {
                 let is_last = matches!(event, ServerEvent::Shutdown { .. });
-                // Also where it is lost by a defect.
+                // Count the message even if its handler panics.
                 self.messages_handled += u64::from(matches!(event, ServerEvent::Client(_)));
-                // Unanswered, a request is answered with an error.
+                // A request whose reply is dropped gets an error.
                 self.guard(|state| state.handle(event));
                 if is_last {
                     return;
@@ -99,7 +99,7 @@ mod tests {
     use std::sync::mpsc::{Sender, channel};
     use tower_lsp_server::ls_types::MessageType;
 
-    /// A state on its thread.
+    /// Starts an event loop on its own thread.
     fn start() -> (Sender<ServerEvent>, Views, Deliveries, std::thread::JoinHandle<()>) {
         let (events, received) = channel();
         let (outbox, deliveries) = Outbox::new();
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_defect_is_told_once_and_what_follows_is_answered() {
+    fn panic_is_shown_once_and_later_requests_are_answered() {
         let (events, _, deliveries, thread) = start();
         for _ in 0..10 {
             let (reply, answer) = tokio::sync::oneshot::channel();
@@ -133,14 +133,14 @@ mod tests {
         );
     }
 
-    /// The newest view that has this much of what was said.
+    /// The newest view, once it reflects this many client messages.
     fn see(views: &Views, said: u64) -> Option<Arc<View>> {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         runtime.block_on(views.clone().with(said))
     }
 
     #[test]
-    fn a_view_has_all_that_was_said_before_and_what_was_shown_stays_as_it_is() {
+    fn view_reflects_earlier_messages_and_is_immutable() {
         let (events, views, _deliveries, thread) = start();
         let open = |uri: &str| {
             let document = serde_json::json!({ "uri": uri, "languageId": "solidity", "version": 1, "text": "" });

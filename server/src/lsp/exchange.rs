@@ -1,5 +1,5 @@
-//! An [`EditorExchange`] is the editor's part in what machines share: the mailbox of all projects, and who carries records to and from the
-//! address in the user's settings. Without an address the mailbox is empty.
+//! [`EditorExchange`] connects the editor to a fleet: one mailbox for all projects, and a thread that syncs it with the
+//! address in the user's settings. Without an address the mailbox stays empty.
 
 use super::event::ServerEvent;
 use crate::exchange::{Address, Follower, News};
@@ -18,7 +18,7 @@ use std::{
 #[derive(Debug)]
 pub(super) struct EditorExchange {
     mailbox: Arc<Mailbox>,
-    /// What is followed.
+    /// The configured address, if any.
     following: Option<Following>,
     events: Sender<ServerEvent>,
 }
@@ -26,17 +26,17 @@ pub(super) struct EditorExchange {
 /// An address in the settings.
 #[derive(Debug)]
 struct Following {
-    /// As it is written there, and whether what is found here goes there.
+    /// The setting's text, and whether local results are sent there.
     written: String,
     shares: bool,
-    /// Who follows it, if it is one.
+    /// The sync thread, if the address is valid.
     follower: Option<Follower>,
 }
 
 impl EditorExchange {
-    /// Without an address; what happens goes to `events`.
+    /// Starts without an address. Sync events go to `events`.
     pub(super) fn new(events: Sender<ServerEvent>) -> Self {
-        // An editor waits for nobody: what others found comes when it comes.
+        // In an editor, fuzzing never waits for the shared corpus.
         let mailbox = Arc::new(Mailbox::new(Duration::ZERO));
         mailbox.set_shares(false);
         Self { mailbox, following: None, events }
@@ -47,7 +47,7 @@ impl EditorExchange {
         self.mailbox.clone()
     }
 
-    /// Follows the address in the settings. Returns a complaint if it is none.
+    /// Follows the address in the settings. Returns a warning if it is invalid.
     pub(super) fn configure(&mut self, config: &Config) -> Option<String> {
         let shares = config.share_findings.unwrap_or(false) && config.exchange.is_some();
         self.mailbox.set_shares(shares);
@@ -77,14 +77,14 @@ impl EditorExchange {
                 News::Reached(words) => return tracing::info!("exchange: {words}"),
                 News::Arrived => ServerEvent::Received,
             };
-            // Nobody listens any more when the server ends.
+            // The receiver is gone once the server has shut down.
             let _ = events.send(event);
         });
         Follower::start(self.mailbox.clone(), address, shares, tell)
             .map_err(|error| format!("cannot start the thread that shares findings: {error}"))
     }
 
-    /// Ends; the handle waits until what was found last was sent.
+    /// Stops syncing. Join the handle to wait for the final flush.
     pub(super) fn dismiss(&mut self) -> Option<JoinHandle<()>> {
         self.following.take()?.follower.map(Follower::dismiss)
     }

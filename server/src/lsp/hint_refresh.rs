@@ -1,5 +1,5 @@
-//! [`HintRefresh`] decides when the client is to ask for inlay hints again: when findings are others, or values are shown elsewhere, and
-//! at most once a second. After an edit the client asks by itself.
+//! [`HintRefresh`] requests an inlay hint refresh when the findings or the setting for values change, at most once a
+//! second. After an edit the client refreshes by itself.
 
 use super::{
     pace::{Pace, are_same},
@@ -7,17 +7,17 @@ use super::{
 };
 use std::{collections::BTreeSet, sync::Arc, time::Instant};
 
-/// What the client was last told to ask for.
+/// Tracks the inlay hints that the client has.
 #[derive(Debug, Default)]
 pub(super) struct HintRefresh {
-    /// The findings, and whether each is shown with all its values and whether it is the shortest.
+    /// For each finding: its id, whether all values are shown, and whether it is shrunk.
     known: BTreeSet<(String, bool, bool)>,
     seen: Vec<Arc<Results>>,
     pace: Pace,
 }
 
 impl HintRefresh {
-    /// Whether the client is to ask now.
+    /// Whether to request a refresh now.
     pub(super) fn tell(&mut self, now: Instant, results: Vec<Arc<Results>>) -> bool {
         if !are_same(&self.seen, &results) {
             self.pace.set_news(shown(&results) != self.known);
@@ -30,7 +30,7 @@ impl HintRefresh {
         tells
     }
 
-    /// When the client can be told to ask, if it has to be.
+    /// The time of the next pending refresh, if any.
     pub(super) fn due(&self) -> Option<Instant> {
         self.pace.due()
     }

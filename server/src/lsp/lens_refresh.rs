@@ -1,5 +1,5 @@
-//! [`LensRefresh`] decides when the client is to ask for lenses again: when those of an open file say something else, and at most
-//! once a second. After an edit or a save the client asks by itself.
+//! [`LensRefresh`] requests a code lens refresh when the titles in an open file change, at most once a second. After an
+//! edit or a save the client refreshes by itself.
 
 use super::{
     documents::Documents,
@@ -17,19 +17,19 @@ use std::{
 
 type Titles = BTreeMap<PathBuf, BTreeSet<(Span, String)>>;
 
-/// What the client was last told to ask for.
+/// Tracks the lenses that the client has.
 #[derive(Debug, Default)]
 pub(super) struct LensRefresh {
-    /// What lenses said when the client last had reason to ask.
+    /// The titles at the last refresh.
     known: Titles,
-    /// The results that were looked at last.
+    /// The last results examined.
     seen: Vec<Arc<Results>>,
-    /// When to tell that they say something else than what is known.
+    /// The rate limit.
     pace: Pace,
 }
 
 impl LensRefresh {
-    /// Whether the client is to ask now.
+    /// Whether to request a refresh now.
     pub(super) fn tell(&mut self, now: Instant, results: Vec<Arc<Results>>, documents: &Documents) -> bool {
         self.look(results, documents);
         let tells = self.pace.tell(now);
@@ -39,7 +39,7 @@ impl LensRefresh {
         tells
     }
 
-    /// When the client can be told to ask, if it has to be.
+    /// The time of the next pending refresh, if any.
     pub(super) fn due(&self) -> Option<Instant> {
         self.pace.due()
     }

@@ -1,5 +1,5 @@
-//! The lenses of a file: what was and was not done, above its contracts and functions. `requests/code_lens.rs` places them,
-//! `lens_refresh.rs` has the client ask for them again.
+//! Code lenses that show verdicts and coverage above contracts, functions, tests and annotations.
+//! `requests/code_lens.rs` positions them, and `lens_refresh.rs` requests refreshes.
 
 mod words;
 
@@ -30,13 +30,13 @@ pub(super) struct Lens<'a> {
     pub(super) span: Span,
     /// The code that it is about. An edit there makes it stale.
     pub(super) subject: Span,
-    /// What it says.
+    /// The displayed text.
     pub(super) title: String,
     /// The id of the finding that a click shows.
     pub(super) finding: Option<&'a str>,
     /// What a click shows if there is no finding.
     pub(super) explanation: String,
-    /// Whether it describes other code than that on disk.
+    /// Whether the code on disk has changed since.
     pub(super) is_stale: bool,
 }
 
@@ -91,14 +91,14 @@ fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Len
     })
 }
 
-/// What the lenses of one file are made of.
+/// The inputs for the lenses of one file.
 struct File<'a> {
     path: &'a Path,
     measured: &'a Measured,
     findings: Vec<&'a Finding>,
 }
 
-/// What is known of one function in each contract that has it.
+/// A function's coverage in each contract that contains it.
 type InContracts<'a> = Vec<(&'a ContractSurvey, &'a FunctionSurvey)>;
 
 impl<'a> File<'a> {
@@ -236,7 +236,8 @@ impl<'a> Found<'a> {
     }
 }
 
-/// Of the contracts that have a function, the one in which most of it was reached, as in the gutter; its own if they are equal.
+/// Among the contracts that contain a function, the one that covers it best, as in the gutter. Ties go to the defining
+/// contract.
 fn most_telling<'a>(
     span: Span,
     source: &Source,
@@ -256,7 +257,7 @@ pub(super) fn head(source: &Source, span: Span) -> Span {
     Span::new(span.start, span.start + line.len() as u32)
 }
 
-/// What the lenses of these files say, by file.
+/// The lens titles of these files.
 pub(super) fn titles<'a>(
     results: impl Iterator<Item = &'a Results> + Clone,
     paths: impl Iterator<Item = &'a Path>,

@@ -3,14 +3,14 @@
 //! ```text
 //! stdin ─▶ wire ─▶ server ─── events ──▶ event loop, with the state (one thread owns everything)
 //!                    ▲                      │   │   ▲
-//!                    └── requests ◀─ view ──┘   │   └── what builders and campaigns say, as events
+//!                    └── requests ◀─ view ──┘   │   └── events from builders and campaigns
 //! stdout ◀── deliver ◀── outbox ◀───────────────┤
-//!                                               └── orders ─▶ builder of each project: compiles, turns the campaign to the new build
+//!                                               └── orders ─▶ each project's builder: compiles, rebases the campaign
 //! ```
 //!
-//! No two files here import each other, not even by way of others; `tests/cli/layers.rs` reads the imports. From the bottom up: what the client
-//! is and what is said to it (`client/`, `documents`); a project and all of them (`project/`, `projects`); what is shown of them
-//! (`diagnostics`, `publish`, `lenses`, `view`, `requests/`); what changes all that (`state`, `event_loop`); the protocol (`server`).
+//! There are no import cycles, which `tests/cli/layers.rs` checks. The layers, from the bottom up: the client and its
+//! documents (`client/`, `documents`); projects (`project/`, `projects`); presentation (`diagnostics`, `publish`,
+//! `lenses`, `view`, `requests/`); state changes (`state`, `event_loop`); the protocol (`server`).
 
 mod attention;
 mod behaviour;
@@ -68,11 +68,11 @@ use tokio::{io::DuplexStream, sync::oneshot};
 use tower_lsp_server::LspService;
 use view::Views;
 
-/// The time for sending the last messages at the end, and again for the shutdown itself; chosen by hand.
+/// The timeout for flushing the last messages, and again for the shutdown itself. Heuristic.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(1_900);
-/// Requests that wait for an answer at the same time, at most; chosen by hand. Each is answered soon, so few do.
+/// The maximum number of concurrent requests. Heuristic: responses are quick, so few are pending.
 const MAX_REQUESTS: usize = 64;
-/// The size of the buffer between the wire and the codec, in bytes; chosen by hand.
+/// The size of the buffer between the wire and the codec. Heuristic.
 const PIPE_BYTES: usize = 64 << 10;
 
 /// Options of `bellwether lsp`.
@@ -83,7 +83,7 @@ pub(crate) struct Arguments {
     log: String,
 }
 
-/// Runs the server until the client ends it. The exit code is 0 if it said `shutdown` before, as the protocol has it.
+/// Runs the server until the client exits. As LSP specifies, the exit code is 0 only after a `shutdown` request.
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let (outbox, deliveries) = Outbox::new();
     let log = log::start(&arguments.log, outbox.clone())?;
@@ -110,7 +110,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             tokio::pin!(served);
             tokio::select! {
                 () = &mut served => {}
-                // All that came is handed over, or the codec has ended; either way, so does the service.
+                // The backlog is drained or the codec has ended. Either way the service ends too.
                 _ = feeder.feed(pipe) => served.await,
             }
         };
@@ -121,7 +121,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 if let Err(error) = ended {
                     tracing::warn!("the client cannot be read: {error}");
                 }
-                // The end does not wait for a client that does not read.
+                // Do not wait forever for a client that does not read.
                 let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, served).await;
             }
             () = told(parent_ended) => tracing::warn!("the client's process ended"),
@@ -161,15 +161,14 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
         .await;
 }
 
-/// Ends when it is notified; never, if the sender is gone.
+/// Resolves when notified, and never if the sender is dropped.
 async fn told(event: oneshot::Receiver<()>) {
     if event.await.is_err() {
         std::future::pending::<()>().await;
     }
 }
 
-/// Ends when the state's thread ends without having been asked to. Nothing is answered any more then, and an editor starts the
-/// server again.
+/// Resolves if the state thread ends without a shutdown. The server then exits, so that the editor restarts it.
 async fn fallen(state_ended: oneshot::Receiver<Infallible>, shut_down: &AtomicBool) {
     let _ = state_ended.await;
     if shut_down.load(Ordering::SeqCst) {

@@ -1,4 +1,4 @@
-//! A [`Pace`] is when the client is told of news that results bring: while there is some, and at most once a second.
+//! A [`Pace`] limits one kind of update to the client to once a second.
 
 use super::project::results::Results;
 use std::{
@@ -6,10 +6,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The least time between two times of telling.
+/// The minimum time between two updates.
 const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// When the client was last told, and whether there is news since.
+/// The time of the last update, and whether another is pending.
 #[derive(Debug, Default)]
 pub(super) struct Pace {
     told: Option<Instant>,
@@ -17,12 +17,12 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    /// Notes whether there is news.
+    /// Sets whether an update is pending.
     pub(super) fn set_news(&mut self, has_news: bool) {
         self.has_news = has_news;
     }
 
-    /// Whether there is news to be told now; then it counts as told.
+    /// Whether to send an update now. If so, records it as sent.
     pub(super) fn tell(&mut self, now: Instant) -> bool {
         let tells = self.has_news && self.due().is_none_or(|due| now >= due);
         if tells {
@@ -31,7 +31,7 @@ impl Pace {
         tells
     }
 
-    /// When there is something to tell, if there is.
+    /// The time at which the pending update, if any, may be sent.
     pub(super) fn due(&self) -> Option<Instant> {
         self.told.filter(|_| self.has_news).map(|told| told + MIN_INTERVAL)
     }
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn news_is_told_once_a_second_at_most() {
+    fn updates_are_sent_at_most_once_a_second() {
         let start = Instant::now();
         let mut pace = Pace::default();
         for (milliseconds, has_news, tells, due) in [

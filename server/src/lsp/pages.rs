@@ -1,5 +1,5 @@
-//! The pages of the oracles, for editors that open what a finding's code leads to. They are part of the executable, so that they fit its
-//! version and need no network, and are written to the user's cache folder when the first of them is asked for.
+//! The oracle documentation that diagnostic codes link to. It is embedded in the executable, so it matches its version
+//! and works offline, and is written to the user's cache folder on first use.
 
 use bellwether::compile::default_cache;
 use std::{
@@ -47,7 +47,7 @@ const PAGES: &[(&str, &str)] = &[
     ("oracles/uninitialized-storage.md", include_str!("../../../docs/oracles/uninitialized-storage.md")),
 ];
 
-/// Where the page of an oracle is; none if there is no such oracle, or if the cache folder cannot be written.
+/// The URI of an oracle's page; `None` if the oracle is unknown or the cache folder is not writable.
 pub(crate) fn of_oracle(oracle: &str) -> Option<Uri> {
     static FOLDER: OnceLock<Option<PathBuf>> = OnceLock::new();
     let page = format!("oracles/{oracle}.md");
@@ -61,7 +61,7 @@ pub(crate) fn of_oracle(oracle: &str) -> Option<Uri> {
     Uri::from_file_path(folder.as_ref()?.join(page))
 }
 
-/// Writes the pages that are not there as they are here. Another process sees a page whole or not at all.
+/// Writes the missing and outdated pages, each atomically.
 fn write(folder: &Path) -> io::Result<()> {
     std::fs::create_dir_all(folder.join("oracles"))?;
     for (path, text) in PAGES {
@@ -82,7 +82,7 @@ mod tests {
     use bellwether::oracle;
 
     #[test]
-    fn each_oracle_has_a_page_that_leads_only_to_others() {
+    fn each_oracle_has_a_page_whose_links_resolve() {
         let folder = tempfile::tempdir().unwrap();
         write(folder.path()).unwrap();
         for oracle in oracle::all() {

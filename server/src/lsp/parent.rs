@@ -1,16 +1,16 @@
-//! Watches the parent, the process that started the server or that the client names in `initialize`. Once it has ended, nobody
-//! is left to serve, even if another process still holds our standard input open.
+//! Watches the client process named in `initialize`. The server exits when it ends, even if another process still holds
+//! standard input open.
 
 use tokio::sync::oneshot::Sender;
 
-/// Notifies `ended` when the process ends. A process that cannot be seen is not watched: a client in another container names a
-/// number that means nothing here.
+/// Notifies `ended` when the process exits. An invisible process is not watched: a PID from another container means
+/// nothing here.
 pub(super) fn watch(process: u32, ended: Sender<()>) {
-    // Looked up at once: later the number may be another process's.
+    // Look it up now, before the PID can be reused.
     let Some(seen) = WatchedProcess::find(process) else { return };
     let watching = move || {
         if seen.wait_for_end() {
-            // Nobody listens any more when the server ends.
+            // The receiver is gone once the server has shut down.
             let _ = ended.send(());
         }
     };
@@ -21,10 +21,10 @@ pub(super) fn watch(process: u32, ended: Sender<()>) {
 
 /// A process that existed when the server started.
 enum WatchedProcess {
-    /// A handle that is notified of its end.
+    /// A pidfd.
     #[cfg(target_os = "linux")]
     Handle(rustix::fd::OwnedFd),
-    /// Its number, which is polled.
+    /// A PID, which is polled.
     #[cfg(unix)]
     Number(rustix::process::Pid),
 }
@@ -52,13 +52,13 @@ impl WatchedProcess {
         pid(process).filter(|pid| !is_gone(*pid)).map(Self::Number)
     }
 
-    /// The end of the input has to serve there.
+    /// Other platforms rely on the end of standard input.
     #[cfg(not(unix))]
     fn find(_: u32) -> Option<Self> {
         None
     }
 
-    /// Waits until the process ends; false if that cannot be told.
+    /// Waits until the process exits; false if it cannot be watched.
     fn wait_for_end(self) -> bool {
         match self {
             #[cfg(target_os = "linux")]
@@ -105,7 +105,7 @@ mod tests {
     use std::process::{Command, Stdio};
 
     #[test]
-    fn the_end_of_a_process_is_told_and_a_number_without_one_is_not() {
+    fn process_exit_is_detected_and_unknown_pids_are_ignored() {
         let mut process = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
         let (ended, mut told) = tokio::sync::oneshot::channel();
         watch(process.id(), ended);

@@ -1,19 +1,19 @@
-//! [`Power`] tells whether the machine runs on its battery. It looks at most once a minute, and only while somebody asks:
-//! without `pauseOnBattery`, or without anything to fuzz, it costs nothing.
+//! [`Power`] detects whether the machine is on battery. It checks on demand and at most once a minute, so it costs
+//! nothing without `pauseOnBattery` or while idle.
 
 use std::time::{Duration, Instant};
 
-/// The time for which an answer is reused; chosen by hand.
+/// How long the power state is cached. Heuristic.
 const ANSWER_LIFETIME: Duration = Duration::from_secs(60);
 
-/// The last answer.
+/// The cached power state.
 #[derive(Debug, Default)]
 pub(super) struct Power {
     seen: Option<(Instant, bool)>,
 }
 
 impl Power {
-    /// Whether the machine runs on its battery. Looks, where the last answer is too old.
+    /// Whether the machine is on battery. Checks again if the cached state has expired.
     pub(super) fn is_battery(&mut self, now: Instant) -> bool {
         self.ask(now, on_battery)
     }
@@ -25,12 +25,12 @@ impl Power {
         }
     }
 
-    /// Drops the last answer.
+    /// Clears the cached state.
     pub(super) fn forget(&mut self) {
         self.seen = None;
     }
 
-    /// The time at which the answer expires.
+    /// The time at which the cached state expires.
     pub(super) fn due(&self) -> Option<Instant> {
         self.seen.map(|(at, _)| at + ANSWER_LIFETIME)
     }
@@ -43,14 +43,13 @@ use linux::on_battery;
 mod linux {
     use std::path::{Path, PathBuf};
 
-    /// Reads the kernel's list of power supplies. `SYSFS_PATH` names another place for its file system, as for other programs
-    /// that read it.
+    /// Reads the kernel's list of power supplies. As in other tools, `SYSFS_PATH` overrides the sysfs mount point.
     pub(super) fn on_battery() -> bool {
         let sys = std::env::var_os("SYSFS_PATH").map_or_else(|| PathBuf::from("/sys"), PathBuf::from);
         supplied_by_battery(&sys.join("class/power_supply"))
     }
 
-    /// Whether a battery of the machine's own is being emptied, and nothing else supplies it.
+    /// Whether a system battery is discharging and no other supply is online.
     pub(super) fn supplied_by_battery(supplies: &Path) -> bool {
         let supplies: Vec<PathBuf> =
             std::fs::read_dir(supplies).into_iter().flatten().filter_map(|entry| Some(entry.ok()?.path())).collect();
@@ -78,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_serves_for_a_minute() {
+    fn power_state_is_cached_for_a_minute() {
         let start = Instant::now();
         let mut power = Power::default();
         assert_eq!(power.due(), None, "nobody asked");
@@ -93,7 +92,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_battery_that_is_emptied_counts_where_nothing_else_supplies() {
+    fn discharging_battery_counts_unless_mains_is_online() {
         let battery = |status| vec![("type", "Battery"), ("status", status)];
         let mains = |online| vec![("type", "Mains"), ("online", online)];
         let mouse = vec![("type", "Battery"), ("status", "Discharging"), ("scope", "Device")];

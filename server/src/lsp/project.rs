@@ -48,12 +48,12 @@ pub(super) const SETTINGS_CHANGED: &str = "the settings changed";
 pub(super) struct FuzzedProject {
     id: ProjectId,
     extent: Extent,
-    /// The folder that is trusted as a whole, or not.
+    /// The folder that trust applies to.
     pub(super) workspace: PathBuf,
     trusted: bool,
     builder: Builder,
     queue: BuildQueue,
-    /// What the current build compiles, and what the background does, in words.
+    /// Descriptions of the foreground and background compilations.
     compiling: Option<String>,
     in_background: Option<String>,
     /// The files whose via-IR build was last ordered to confirm findings.
@@ -71,7 +71,7 @@ pub(super) struct FuzzedProject {
     /// Whether the next build becomes the baseline.
     accepts: Option<bool>,
     budget: FuzzingTime,
-    /// Whether the campaign was last told to halt.
+    /// The pause state last sent to the campaign.
     halted: Option<bool>,
     focus: Option<Focus>,
     open: Option<PathBuf>,
@@ -79,12 +79,12 @@ pub(super) struct FuzzedProject {
     ordered_open: Option<PathBuf>,
     pace: Option<Pace>,
     targets: TargetLines,
-    /// The version of the campaign's targets that these are.
+    /// The campaign's version number for `targets`.
     targets_version: Option<u64>,
     shows_targets: bool,
     /// The last complete texts of its files that have unsaved edits.
     unsaved: Unsaved,
-    /// Whether the campaign has yet to turn to the last build.
+    /// Whether the rebase onto the last build is unfinished.
     is_turning: bool,
 }
 
@@ -95,7 +95,7 @@ pub(super) struct Pace {
     pub(super) at: Instant,
     /// The number of contracts that are fuzzed.
     pub(super) contracts: usize,
-    /// The number of contracts that are not, although they should be.
+    /// The number of contracts that could not be fuzzed.
     pub(super) not_fuzzed: usize,
     /// Transactions a second.
     pub(super) per_second: u64,
@@ -172,12 +172,12 @@ impl FuzzedProject {
         }
     }
 
-    /// The folder or the file that it is.
+    /// The project's folder or single file.
     pub(super) fn path(&self) -> &Path {
         self.extent.path()
     }
 
-    /// Whether it is exactly this.
+    /// Whether the project has this extent.
     pub(super) fn is(&self, extent: &Extent) -> bool {
         self.extent == *extent
     }
@@ -201,7 +201,7 @@ impl FuzzedProject {
         self.results.compiled.as_ref().map(|compiled| &compiled.project.config)
     }
 
-    /// Its results, for a change. If a view holds them, that keeps the old ones, and this is a copy.
+    /// Mutable access to the results, copy-on-write if a view holds them.
     fn results_mut(&mut self) -> &mut Results {
         Arc::make_mut(&mut self.results)
     }
@@ -220,7 +220,7 @@ impl FuzzedProject {
     /// Starts the requested build, if it is time.
     pub(super) fn order(&mut self, settings: &ClientSettings, paused: bool, now: Instant) {
         if let Some((generation, reason)) = self.queue.begin(now) {
-            // A request to fuzz concerned the text as it was then.
+            // A manual request to fuzz does not outlive an edit.
             self.asked &= reason == SETTINGS_CHANGED || reason == BACKGROUND;
             self.to_confirm = self.results.awaiting_via_ir();
             let to_confirm = self.to_confirm.clone();
@@ -266,7 +266,7 @@ impl FuzzedProject {
                     self.results_mut().set_fuzzed(harnesses);
                 }
                 self.replayed(generation, findings, now);
-                // What arrived while it turned to the build.
+                // Run the shared records that arrived during the rebase.
                 self.receive();
             }
             ProjectEvent::Compiler(event) => {
@@ -408,7 +408,7 @@ impl FuzzedProject {
             Fuzzed::Quiet { generation } if generation == self.generation => {
                 tracing::info!(project = %place, "quiet");
                 self.quiet = true;
-                // Nothing moves any more, unless the campaign turns to another build: then it does not answer.
+                // The results are final. A campaign cannot be queried while it is being rebased.
                 let mut changed = self.shows_targets;
                 if !self.queue.busy() {
                     self.measure(now);
@@ -416,7 +416,7 @@ impl FuzzedProject {
                 }
                 return changed;
             }
-            // Of a build that is no longer the newest.
+            // Events from an older generation.
             Fuzzed::Found { .. }
             | Fuzzed::Shrunk { .. }
             | Fuzzed::Fixed { .. }
@@ -428,7 +428,7 @@ impl FuzzedProject {
         false
     }
 
-    /// Updates the ignores that match nothing, and what there is to say beside findings. Returns whether they are others than before.
+    /// Updates the unused suppressions, notes and hints. Returns whether they changed.
     fn update_remarks(&mut self) -> bool {
         let idle = self.campaign.as_ref().map(|campaign| campaign.idle_ignores()).unwrap_or_default();
         let remarks = Vec::from_iter(self.campaign.iter().flat_map(|campaign| {
@@ -466,12 +466,12 @@ impl FuzzedProject {
         self.path() == path || self.results.has_source(path)
     }
 
-    /// Whether what is built goes with this folder.
+    /// Whether the build has a source under this folder.
     pub(super) fn builds_below(&self, folder: &Path) -> bool {
         self.results.has_source_below(folder)
     }
 
-    /// Has what other machines shared run, also where its contracts rest.
+    /// Runs the records that other machines shared, even on idle contracts.
     pub(super) fn receive(&self) {
         if let Some(campaign) = &self.campaign {
             campaign.receive();
@@ -620,7 +620,7 @@ impl FuzzedProject {
         }
     }
 
-    /// The time of the next measurement. `None` while the campaign turns to a new build, and does not answer.
+    /// The time of the next measurement; `None` during a rebase, when the campaign cannot be queried.
     pub(super) fn measured_again_at(&self) -> Option<Instant> {
         let measurable = self.is_active() && !self.queue.busy();
         measurable.then(|| self.pace.map(|pace| pace.at + Duration::from_secs(1)))?

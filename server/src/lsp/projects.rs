@@ -30,8 +30,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The time that the shutdown waits for builders, and for what was found last to be shared; chosen by hand. A compilation that takes longer
-/// ends with the process.
+/// How long shutdown waits for the builders and the final corpus sync. Heuristic. A longer compilation ends with the
+/// process.
 const CLOSING_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 /// All projects.
@@ -46,15 +46,15 @@ pub(super) struct Projects {
     /// Whether the user paused fuzzing.
     paused: bool,
     power: Power,
-    /// Whether the machine was on battery when it was last asked about.
+    /// Whether the machine was on battery at the last check.
     on_battery: bool,
     focus: Focus,
-    /// Messages about compilers without an answer that were shown, until they answer.
+    /// The messages already shown about compilers that are still unresponsive.
     unanswered: BTreeSet<String>,
 }
 
 impl Projects {
-    /// No projects, with this toolchain. What happens to what they share goes to `events`.
+    /// An empty set of projects. Corpus sync events go to `events`.
     pub(super) fn new(toolchain: Toolchain, events: Sender<ServerEvent>) -> Self {
         Self {
             open: BTreeMap::new(),
@@ -71,12 +71,12 @@ impl Projects {
         }
     }
 
-    /// All of them.
+    /// All open projects.
     pub(super) fn iter(&self) -> impl Iterator<Item = &FuzzedProject> {
         self.open.values()
     }
 
-    /// One of them, unless it was closed meanwhile.
+    /// A project, unless it has been closed.
     pub(super) fn get(&self, id: ProjectId) -> Option<&FuzzedProject> {
         self.open.get(&id)
     }
@@ -94,7 +94,7 @@ impl Projects {
         let id = ProjectId(self.next);
         self.next += 1;
         let events = events.clone();
-        // Nobody listens any more when the server ends.
+        // The receiver is gone once the server has shut down.
         let sink = EventSink::new(move |event| drop(events.send(ServerEvent::Project { project: id, event })));
         let workspace = enclosing.trusted_as.clone();
         let (toolchain, pool, exchange) = (self.toolchain.clone(), self.pool.clone(), self.exchange.mailbox());
@@ -119,7 +119,7 @@ impl Projects {
 
     /// Ends all threads, and waits for them for a while.
     pub(super) fn close(&mut self) {
-        // Also those that do not answer: builders do not wait for them any longer.
+        // This also stops unresponsive compilers, which unblocks the builders.
         self.toolchain.stop();
         let builders = std::mem::take(&mut self.open).into_values().map(FuzzedProject::close);
         let threads: Vec<_> = builders.chain(self.exchange.dismiss()).collect();
@@ -144,13 +144,13 @@ impl Projects {
         &self.settings
     }
 
-    /// Sets them, without a new build. Returns a complaint if they name no place where machines share.
+    /// Sets the settings without rebuilding. Returns a warning if the `exchange` address is invalid.
     pub(super) fn set_settings(&mut self, settings: ClientSettings) -> Option<String> {
         self.settings = settings;
         self.exchange.configure(&self.settings.config)
     }
 
-    /// Has what other machines shared run.
+    /// Runs the records that other machines shared.
     pub(super) fn receive(&self) {
         self.iter().for_each(FuzzedProject::receive);
     }
@@ -224,7 +224,7 @@ impl Projects {
         self.open.values_mut().for_each(FuzzedProject::ask_to_fuzz);
     }
 
-    /// Drops the last answer on whether the machine is on battery.
+    /// Clears the cached power state.
     pub(super) fn forget_power(&mut self) {
         self.power.forget();
     }
@@ -256,7 +256,7 @@ impl Projects {
         self.iter().filter_map(FuzzedProject::target_counts).reduce(Counts::with)
     }
 
-    /// New messages about compilers that gave no answer.
+    /// New messages about unresponsive compilers.
     pub(super) fn newly_unanswered(&mut self) -> Vec<String> {
         let unanswered = self.iter().flat_map(|project| project.results().unanswered());
         let now: BTreeSet<String> = unanswered.map(str::to_owned).collect();
@@ -267,7 +267,7 @@ impl Projects {
 
     /// Does everything that is due. Returns whether any project was measured.
     pub(super) fn settle(&mut self, now: Instant) -> bool {
-        // Asked only where the answer counts.
+        // Check the battery only if it could pause a project.
         let asks = !self.paused && self.iter().any(|project| project.is_active() && project.pauses_on_battery());
         if !asks {
             self.power.forget();

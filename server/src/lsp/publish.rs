@@ -87,7 +87,7 @@ impl Published {
                 diagnostic.message.clone(),
             )
         });
-        // Two projects may say the same of a file that both use.
+        // Two projects may report the same diagnostic for a shared file.
         diagnostics.dedup();
         let mut sending = Vec::new();
         match self.files.get(path) {
@@ -112,7 +112,7 @@ impl Published {
         self.files.keys()
     }
 
-    /// The number of shown diagnostics that are meant.
+    /// The number of published diagnostics that satisfy the predicate.
     fn count(&self, is_meant: impl Fn(&Diagnostic) -> bool) -> usize {
         self.files.values().flat_map(|(_, diagnostics)| diagnostics).filter(|diagnostic| is_meant(diagnostic)).count()
     }
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_differs_is_sent_sorted_and_once() {
+    fn only_changes_are_sent_sorted_and_deduplicated() {
         let uri = "file:///p/A.sol";
         assert_eq!(
             sent(&[
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_can_be_counted() {
+    fn published_diagnostics_are_counted() {
         let mut published = Published::default();
         let uri: Uri = "file:///p/A.sol".parse().unwrap();
         published.update(Path::new("/p/A.sol"), uri, None, vec![diagnostic(1, "a"), diagnostic(2, "b")]);

@@ -1,7 +1,7 @@
-//! The [`Server`] implements the protocol. Each handler acts once, before it awaits anything, so that everything happens in the
-//! order of the client's messages. A message that changes the state becomes an event for the thread that owns it, and a request
-//! among these waits for its answer. A request that only reads is answered on a thread of its own, from the newest view with
-//! everything that the client said before, and does not wait for events.
+//! The [`Server`] implements the protocol. Each handler acts before its first await, which preserves the order of the
+//! client's messages. A message that changes the state becomes an event for the state thread; if it is a request, it
+//! waits for the reply. A read-only request runs on its own thread, on the newest view that reflects all earlier client
+//! messages, and waits for no other events.
 
 use super::{
     attention::ActiveEditor,
@@ -121,7 +121,7 @@ impl Server {
         .await
     }
 
-    /// Inserts the suggestions by a later view than that of their search, since the user may type meanwhile.
+    /// Searches, then inserts the suggestions using a newer view, since the user may have typed meanwhile.
     async fn suggest(&self, arguments: Vec<Value>) -> Result<()> {
         let interrupt = Interrupt::default();
         let interrupted = interrupt.0.clone();
@@ -151,7 +151,7 @@ impl Server {
         answer.await.unwrap_or_else(|_| Err(Error::internal_error()))
     }
 
-    /// Answers from a view with everything that was said before. A panic becomes an error, and is reported.
+    /// Answers from a view that reflects all earlier client messages. A panic is reported and becomes an error.
     async fn read<T: Send + 'static>(&self, answer: impl FnOnce(&View) -> T + Send + 'static) -> Result<T> {
         let said = self.said.load(Ordering::SeqCst);
         let view = self.views.clone().with(said).await.ok_or_else(Error::internal_error)?;
@@ -164,7 +164,7 @@ impl Server {
         })
     }
 
-    /// Notes that the user looks at a file, as this request shows.
+    /// Records a request's file as the one that the user is viewing.
     fn look(&self, uri: &Uri) {
         if let Some(path) = path_of(uri) {
             self.send(ServerEvent::Looked(path));
@@ -273,7 +273,7 @@ mod tests {
     use serde_json::json;
     use std::sync::{Arc, mpsc::Receiver};
 
-    /// A server whose events nobody handles, and whose views nobody shows.
+    /// A server without an event loop.
     fn server() -> (Server, Receiver<ServerEvent>, ViewSender, Deliveries) {
         let (events, received) = std::sync::mpsc::channel();
         let (outbox, deliveries) = Outbox::new();
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "current_thread")]
-    async fn who_reads_does_not_wait_for_the_state() {
+    async fn read_request_does_not_wait_for_the_state() {
         let (server, received, _showing, _deliveries) = server();
         let at = json!({ "textDocument": { "uri": "file:///p/A.sol" }, "position": { "line": 0, "character": 0 } });
         assert_eq!(server.hover(serde_json::from_value(at).unwrap()).await, Ok(None));
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "current_thread")]
-    async fn who_reads_sees_what_was_said_before_and_waits_for_no_more() {
+    async fn read_request_waits_only_for_earlier_messages() {
         let (server, _received, showing, _deliveries) = server();
         change(&server).await;
         let read = server.read(|view| view.messages_handled);
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "current_thread")]
-    async fn a_request_that_panics_is_an_error_and_told_once() {
+    async fn panicking_request_is_an_error_and_reported_once() {
         let (server, _received, _showing, deliveries) = server();
         for _ in 0..3 {
             let answer: Result<()> = server.read(|_| panic!("on purpose")).await;

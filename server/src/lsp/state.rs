@@ -76,7 +76,6 @@ impl GlobalState {
     /// The state before the first message.
     pub(super) fn new(events: Sender<ServerEvent>, outbox: Outbox) -> Self {
         let fetched = events.clone();
-        // Nobody listens any more when the server ends.
         let shared = events.clone();
         let toolchain = Toolchain::telling(Timeouts::default(), move || drop(fetched.send(ServerEvent::Fetched)));
         Self {
@@ -143,7 +142,7 @@ impl GlobalState {
         }
     }
 
-    /// Carries out the consequences of the events so far, and what is due. Returns whether there is more to see in a view.
+    /// Runs the work that follows from the handled events or is due. Returns whether the view has changed.
     pub(super) fn settle(&mut self, now: Instant) -> bool {
         self.projects.focus(self.attention.focus());
         let fuzzes_unsaved =
@@ -159,7 +158,7 @@ impl GlobalState {
         measured || ignored || fuzzes_unsaved
     }
 
-    /// Tells the client what changed.
+    /// Sends the client its pending updates.
     pub(super) fn tell(&mut self, now: Instant) {
         let context = DiagnosticsContext {
             documents: &self.documents,
@@ -203,7 +202,7 @@ impl GlobalState {
     }
 
     fn hear(&mut self, message: ClientMessage) {
-        // Whoever waits for an answer may have given up: then it goes nowhere.
+        // A reply is dropped if its request was cancelled.
         match message {
             ClientMessage::Initialize { params, reply } => drop(reply.send(Ok(self.initialize(&params)))),
             ClientMessage::Initialized => self.initialized(),
@@ -246,7 +245,7 @@ impl GlobalState {
             self.outbox.send(Outgoing::Register(vec![workspace::watchers()]));
         }
         if self.capabilities.configuration && !self.workspace.has_options {
-            // Nothing is built with settings that are not the user's.
+            // Wait for the user's settings before the first build.
             self.workspace.awaits_settings = true;
             self.outbox.send(Outgoing::PullConfiguration);
         } else {
@@ -414,8 +413,8 @@ impl GlobalState {
         self.projects.open(extent, enclosing, trusted, &self.events);
     }
 
-    /// Builds the projects that depend on this file again, or on what was in this folder, if it is gone. A new configuration file makes
-    /// another project.
+    /// Rebuilds the projects that depend on a file, or on a deleted folder. A new configuration file may define a new
+    /// project.
     fn rebuild_for(&mut self, path: &Path, reason: &'static str) {
         if !workspace::is_input(path) {
             if !path.exists() {

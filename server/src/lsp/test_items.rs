@@ -77,7 +77,7 @@ fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Op
     }
 }
 
-/// What the client was last sent. It gets the whole list when that changes, at most once a second.
+/// Tracks the test list that the client has. The whole list is sent when it changes, at most once a second.
 #[derive(Debug, Default)]
 pub(super) struct TestNews {
     sent: TestItems,
@@ -106,7 +106,7 @@ impl TestNews {
         })
     }
 
-    /// When there is something to send, if there is.
+    /// The time of the next pending notification, if any.
     pub(super) fn due(&self) -> Option<Instant> {
         self.pace.due()
     }

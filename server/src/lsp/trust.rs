@@ -1,6 +1,6 @@
-//! [`Trust`] decides whether programs that a workspace names may be executed: by the client's own word, or else by the user's
-//! answer, which is remembered. A workspace without either is not trusted. The question is asked once for each workspace that
-//! names anything, and its answer comes as an event.
+//! [`Trust`] decides whether programs named by a workspace may run. The client's `trusted` option takes precedence,
+//! then the user's stored answer; the default is untrusted. The user is asked once for each workspace that needs trust,
+//! and the answer arrives as an event.
 
 use bellwether::compile;
 use serde_json::{Value, json};
@@ -9,7 +9,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The advice on how to allow what was not executed.
+/// The advice on how to grant trust.
 pub(super) const REMEDY: &str = "To allow it, trust the workspace in the editor where it has such a setting, or set `trusted` to `true` in \
                                  the `initializationOptions` that it sends.";
 
@@ -20,12 +20,12 @@ pub(super) const NO: &str = "Don't Trust";
 /// The trust in workspaces.
 #[derive(Debug)]
 pub(super) struct Trust {
-    /// The client's word, for all of them.
+    /// The client's `trusted` option, which applies to all workspaces.
     told: Option<bool>,
-    /// The folder of the answers, which is never one that a workspace names.
+    /// The folder of stored answers. A workspace cannot configure it.
     folder: PathBuf,
     answers: BTreeMap<PathBuf, bool>,
-    /// Workspaces about which the user was asked in this session, or was told that they cannot be asked.
+    /// The workspaces that the user has been asked or warned about since startup.
     raised: BTreeSet<PathBuf>,
 }
 
@@ -41,7 +41,7 @@ impl Default for Trust {
 }
 
 impl Trust {
-    /// Sets the client's word in `initialize`, if there is one.
+    /// Sets the `trusted` option from `initialize`.
     pub(super) fn set_told(&mut self, told: Option<bool>) {
         self.told = told;
     }
@@ -51,7 +51,7 @@ impl Trust {
         self.told.or_else(|| self.answer_of(workspace)) == Some(true)
     }
 
-    /// Whether the user has to be asked about a workspace that names something. True once for each.
+    /// Whether to ask the user about a workspace. True at most once for each.
     pub(super) fn raise(&mut self, workspace: &Path) -> bool {
         let is_open = self.told.is_none() && self.answer_of(workspace).is_none();
         is_open && self.raised.insert(workspace.to_owned())
@@ -84,12 +84,12 @@ impl Trust {
     }
 }
 
-/// What the user answered about a workspace in an editor that has no such setting; none if nobody was asked.
+/// The user's stored answer about a workspace, if any.
 pub(crate) fn remembered_trust(workspace: &Path) -> Option<bool> {
     Trust::default().answer_of(workspace)
 }
 
-/// Asks for trust in a workspace that names these things.
+/// The trust prompt, which lists the blocked programs and settings.
 pub(super) fn question(workspace: &Path, held_back: &[String]) -> String {
     format!(
         "Bellwether: do you trust the authors of {}? The workspace brings programs of its own, which are not run until you do. {}",
@@ -98,9 +98,9 @@ pub(super) fn question(workspace: &Path, held_back: &[String]) -> String {
     )
 }
 
-/// Says that a workspace is not trusted, and what that means for these things.
+/// The warning for an untrusted workspace, which lists the blocked programs and settings.
 pub(super) fn warning<'a>(workspace: &Path, held_back: impl Iterator<Item = &'a String>) -> String {
-    // Several projects of a workspace name the same.
+    // Several projects may report the same item.
     let held_back: BTreeSet<&str> = held_back.map(String::as_str).collect();
     let held_back: Vec<&str> = held_back.into_iter().collect();
     format!("Bellwether: {} is not trusted. {}", workspace.display(), held_back.join(" "))
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_who_said_nothing_said_yes() {
+    fn workspace_is_untrusted_by_default() {
         let folder = tempfile::tempdir().unwrap();
         let (a, b) = (Path::new("/w/a"), Path::new("/w/b"));
         let mut trust = trust(folder.path());
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_remembered_by_workspace_and_the_client_has_the_last_word() {
+    fn answers_persist_and_the_client_overrides_them() {
         let folder = tempfile::tempdir().unwrap();
         let (a, b) = (Path::new("/w/a"), Path::new("/w/b"));
         let mut first = trust(folder.path());
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_cannot_be_read_is_none() {
+    fn unreadable_answer_is_ignored() {
         let folder = tempfile::tempdir().unwrap();
         let workspace = Path::new("/w/a");
         let mut trust = trust(folder.path());

@@ -1,14 +1,13 @@
-//! A [`View`] is an immutable snapshot of the state, for requests. The thread that owns the state publishes a new one after
-//! each batch of events. Requests that only read are answered from the newest one, on tasks of their own, whatever that thread
-//! is doing.
+//! A [`View`] is an immutable snapshot of the state. The state thread publishes one after each batch of events.
+//! Read-only requests are answered from the newest one, on their own tasks, even while that thread is busy.
 //!
-//! Three invariants hold:
+//! Invariants:
 //!
-//! - **A request sees all that the client said before it.** What the client says is counted where it is sent and where it is handled, and a
-//!   view knows how much of it is in it. A request waits for a view with everything that was sent before it. Where all of that is handled
-//!   already, it waits for nothing: neither for what our own threads say, nor for what follows from an event.
-//! - **A request knows no less than what is shown.** A view is shown before the diagnostics that follow from its events are sent.
-//! - **Whoever reads keeps nothing running.** A view holds values, no thread and no campaign.
+//! - **A request sees all earlier client messages.** Messages are counted when sent and when handled, and a view
+//!   carries the handled count. A request waits only for that count, not for events from our own threads or for
+//!   follow-up work.
+//! - **A view is at least as new as the diagnostics.** It is published before the diagnostics from its events are sent.
+//! - **A view keeps nothing running.** It holds plain data, without threads or campaigns.
 
 use super::{client::capabilities::Capabilities, documents::Documents, project::results::Results};
 use std::sync::Arc;
@@ -21,7 +20,7 @@ pub(super) struct View {
     pub(super) messages_handled: u64,
     /// The client's capabilities.
     pub(super) capabilities: Capabilities,
-    /// Whether the client shows diagnostics, with what belongs to them, in the same place as hovers.
+    /// Whether the client shows diagnostics and their related information inside hovers.
     pub(super) diagnostics_in_hover: bool,
     /// Whether the client has commands that show a finding's trace and copy it.
     pub(super) finding_commands: bool,

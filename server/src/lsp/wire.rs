@@ -19,12 +19,12 @@ use tokio::{
 
 /// The method that replaces an unreadable body, so that the client gets an error. See `Server::malformed`.
 pub(super) const MALFORMED: &str = "$bellwether/malformed";
-/// The method that replaces a request that only some servers know. It does not exist, so the request is answered with an error;
-/// the protocol's library would leave it unanswered.
+/// The method that replaces an optional `$/` request. It does not exist, so the client gets an error; the LSP library
+/// would leave the original unanswered.
 const UNKNOWN: &str = "$bellwether/unknown";
 
-/// Bytes of messages that may wait for the codec, which reads no further while the client does not read its answers. As long as the
-/// longest frame; chosen by hand.
+/// The maximum size of the backlog. The codec stalls while the client does not read its responses. Heuristic: the size
+/// of the largest frame.
 const MAX_BACKLOG_BYTES: usize = 64 << 20;
 
 /// The queue of messages that were read and not yet taken by the codec. Reading goes on while they wait, so that the end of the
@@ -48,9 +48,9 @@ pub(super) struct Feeder {
 }
 
 impl Reader {
-    /// Reads messages until the input ends or the client says `exit`. Notes whether it said `shutdown`: one that is followed by an
-    /// `exit` at once may be cancelled before anybody else hears of it. Where the backlog is full, nothing is read until there is room,
-    /// or `abandoned` says that nobody writes to the input any more.
+    /// Reads messages until the input ends or the client sends `exit`. Sets `shut_down` here, because a `shutdown`
+    /// followed at once by `exit` may be cancelled before its handler runs. With a full backlog, waits until there is
+    /// room or `abandoned` resolves.
     ///
     /// # Errors
     ///
@@ -93,7 +93,7 @@ impl Reader {
     }
 
     async fn put(&self, body: Vec<u8>) {
-        // Neither is ever closed while somebody takes messages; else nobody misses them.
+        // These fail only once the feeder is gone, when the message no longer matters.
         if let Ok(room) = self.room.acquire_many(weight(&body)).await {
             room.forget();
             let _ = self.messages.send(body);
@@ -118,7 +118,7 @@ impl Feeder {
     }
 }
 
-/// The room that a message takes in the queue, at most all of it.
+/// The bytes that a message takes in the backlog, capped at its capacity.
 fn weight(body: &[u8]) -> u32 {
     body.len().min(MAX_BACKLOG_BYTES) as u32
 }
@@ -148,14 +148,14 @@ fn message(frame: Frame) -> Option<(Vec<u8>, String)> {
     }
 }
 
-/// The replacement of a message that waits for an answer.
+/// Replaces a `$/` request with one that gets an error; `None` for a notification.
 fn stand_in_for_request(body: &[u8]) -> Option<Vec<u8>> {
     let message: Value = serde_json::from_slice(body).ok()?;
     let stand_in = json!({ "jsonrpc": "2.0", "id": message.get("id")?, "method": UNKNOWN });
     Some(stand_in.to_string().into_bytes())
 }
 
-/// A `shutdown` that came with parameters, without them: it has none, and the protocol's library refuses the empty object of lsp-mode.
+/// Strips the parameters from `shutdown`: the LSP library rejects the empty object that lsp-mode sends.
 fn without_params(body: &[u8]) -> Option<Vec<u8>> {
     let mut message: Value = serde_json::from_slice(body).ok()?;
     message.as_object_mut()?.remove("params")?;

@@ -35,7 +35,7 @@ pub(super) struct Workspace {
 }
 
 impl Workspace {
-    /// The folders of `initialize`, in any of the ways in which clients have told them over time.
+    /// Reads the folders from `workspaceFolders`, or the deprecated `rootUri` or `rootPath`.
     pub(super) fn of(params: &InitializeParams) -> Self {
         #[allow(deprecated, reason = "older clients know no workspace folders")]
         let root =
@@ -65,7 +65,7 @@ impl Workspace {
             if roots.is_empty() {
                 roots.push(Project::find_root(&folder, Some(&folder)));
             }
-            // Nobody listens any more when the server ends.
+            // The receiver is gone once the server has shut down.
             let _ = events.send(ServerEvent::Discovered { folder, roots });
         };
         match std::thread::Builder::new().name("discover".to_owned()).spawn(search) {
@@ -83,7 +83,7 @@ impl Workspace {
         }
     }
 
-    /// Notes that a folder was searched. Returns whether it is still open.
+    /// Records that a folder's search has finished. Returns whether it is still open.
     pub(super) fn discovered(&mut self, folder: &Path) -> bool {
         self.searching -= 1;
         self.folders.iter().any(|open| open == folder)
@@ -99,7 +99,7 @@ impl Workspace {
         }
     }
 
-    /// Closes folders. The result tells whether a path was in one of them and is in no other one.
+    /// Closes folders. Returns a predicate for the paths that have left the workspace.
     pub(super) fn remove(&mut self, folders: &[WorkspaceFolder]) -> impl Fn(&Path) -> bool {
         let removed = paths_of(folders);
         self.folders.retain(|folder| !removed.contains(folder));
@@ -126,7 +126,7 @@ impl Workspace {
         }
     }
 
-    /// The surroundings of a project.
+    /// The workspace around a project.
     pub(super) fn enclosing(&self, extent: &Extent) -> Enclosing {
         let folder = self.around(extent.path()).cloned();
         let own = match extent {
@@ -155,7 +155,7 @@ pub(super) fn watchers() -> Registration {
         watcher(format!("**/{{{},hardhat.config.*,*.toml,.env}}", CONFIGURATION.join(",")), None),
         watcher("**/*{echidna,Echidna,medusa,Medusa}*.{yaml,yml,json}".to_owned(), None),
         watcher("**/*{echidna,Echidna}*/*.{yaml,yml}".to_owned(), None),
-        // A folder that is deleted is told as one event, whatever is in it.
+        // A deleted folder produces one event, and none for its files.
         watcher("**".to_owned(), Some(WatchKind::Delete)),
     ];
     let options = serde_json::to_value(DidChangeWatchedFilesRegistrationOptions { watchers })
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn folders_are_told_in_three_ways_and_the_newest_counts() {
+    fn workspace_folders_override_root_uri_and_root_path() {
         let folder = |path: &str| json!({ "uri": format!("file://{path}"), "name": "x" });
         for (params, found) in [
             (
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn options_that_say_nothing_are_none() {
+    fn empty_options_are_not_settings() {
         for (options, has) in [
             (json!(null), false),
             (json!({}), false),
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn some_files_start_work_and_others_do_not() {
+    fn only_sources_and_configuration_are_build_inputs() {
         for (name, starts) in [
             ("A.sol", true),
             ("A.t.sol", true),

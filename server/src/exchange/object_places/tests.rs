@@ -1,4 +1,4 @@
-//! Who gets which number, in memory, in a folder, and on a server like S3.
+//! Tests of leases in memory, in a folder and on an S3-compatible server.
 
 #[allow(clippy::duplicate_mod, unreachable_pub, reason = "other tests use them too, and a bench that has this module")]
 #[path = "../../../tests/servers/mod.rs"]
@@ -31,7 +31,7 @@ async fn names(store: &Arc<dyn ObjectStore>) -> Vec<String> {
     listed.iter().map(|meta| meta.location.to_string()).collect()
 }
 
-/// News that were written at these times of the store.
+/// A listing of leases that were last renewed at these times, by the store's clock.
 fn written(times: &[i64]) -> Listed {
     let meta = |claim: Claim, seconds: i64| ObjectMeta {
         location: claim.location(),
@@ -45,7 +45,7 @@ fn written(times: &[i64]) -> Listed {
 }
 
 #[test]
-fn who_lives_is_told_by_the_clock_of_the_store() {
+fn liveness_uses_the_clock_of_the_store() {
     let places = places(&store());
     // The store's clock may differ from that of each machine: only its own times are compared.
     for now in [HOUR, 24 * HOUR, 1_000_000 * HOUR] {
@@ -53,14 +53,14 @@ fn who_lives_is_told_by_the_clock_of_the_store() {
         assert_eq!(places.living(&written(&times), Some(now)), [0, 1, 2], "{now}");
         assert_eq!(places.living(&written(&times), None), [0, 1, 2], "the latest news are new");
     }
-    // Where several file servers write the times, a machine on one that is ahead lives, and so do those beside it.
+    // With several file servers, one whose clock is ahead must not expire the leases on the others.
     let ahead = [2 * HOUR + 40, 2 * HOUR, 2 * HOUR - 31];
     assert_eq!(places.living(&written(&ahead), Some(2 * HOUR)), [0, 1]);
     assert!(places.living(&Listed::default(), None).is_empty());
 }
 
 #[test]
-fn a_claim_is_known_by_its_name() {
+fn lease_name_round_trips() {
     let claim = Claim { number: 12, before: 3 };
     assert_eq!(Claim::named(&claim.name()), Some(claim));
     for other in [
@@ -78,8 +78,8 @@ fn a_claim_is_known_by_its_name() {
     }
 }
 
-/// Two machines that see the same dead one try to take its number, and only one gets it. The dead one, which lives after all, sees that it
-/// lost its number.
+/// Two machines race for an expired lease, and only one wins. The previous holder, which is still running, notices that
+/// it lost its number.
 async fn one_of_two_gets_the_number_of_a_dead_machine(store: Arc<dyn ObjectStore>) {
     let [mut dead, one, other] = [(); 3].map(|()| places(&store));
     assert_eq!(dead.claim(&machine("dead"), None).await.unwrap().number, 0);
@@ -112,7 +112,7 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
         return;
     }
     let server = servers::s3("corpora");
-    // Whoever comes first sets it.
+    // Another test may have installed it.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let store = AmazonS3Builder::new()
         .with_endpoint(format!("http://127.0.0.1:{}", server.port()))
@@ -125,13 +125,13 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
     one_of_two_gets_the_number_of_a_dead_machine(Arc::new(store.unwrap())).await;
 }
 
-/// One that was believed dead says that it lives just when another takes its number: neither has it then.
+/// If an expired lease is renewed just as another machine takes it over, both lose it.
 #[tokio::test]
-async fn a_number_whose_machine_is_heard_of_again_is_nobodys() {
+async fn takeover_fails_if_the_lease_is_renewed_meanwhile() {
     let store = store();
     let [mut slow, other] = [(); 2].map(|()| places(&store));
     slow.claim(&machine("slow"), None).await.unwrap();
-    // As if it had been dead when this was listed, and had written since.
+    // Simulate a lease that had expired at the time of the listing and was renewed since.
     let mut seen = slow.listed().await.unwrap();
     seen.claims.values_mut().for_each(|meta| meta.last_modified -= Duration::from_secs(HOUR as u64));
     let now = slow.now().await.unwrap();
@@ -141,9 +141,9 @@ async fn a_number_whose_machine_is_heard_of_again_is_nobodys() {
     assert_eq!(names(&store).await, ["machines/0-2.json".to_owned(), taken.location().to_string()]);
 }
 
-/// Who lists slowly may make a name that was there before. The machine that has the number keeps it.
+/// A machine with a stale listing may recreate an old lease file. The current holder keeps its number.
 #[tokio::test]
-async fn a_claim_that_comes_late_takes_no_number_from_a_machine() {
+async fn stale_listing_does_not_steal_a_lease() {
     let store = store();
     let [mut first, mut second, late] = [(); 3].map(|()| places(&store));
     let seen = late.listed().await.unwrap();
@@ -168,7 +168,7 @@ async fn machines_that_fuzz_the_same_contracts_are_counted_together() {
     assert_eq!(counted(b.claim(&machine("b"), Some(ONE)).await.unwrap()), (1, 1, 2, 2));
     assert_eq!(counted(c.claim(&machine("c"), Some(OTHER)).await.unwrap()), (2, 0, 1, 3));
     assert_eq!(counted(a.claim(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 2, 3));
-    // Another project's turn.
+    // `b` moves on to another project.
     assert_eq!(counted(b.claim(&machine("b"), Some(OTHER)).await.unwrap()), (1, 0, 2, 3));
     assert_eq!(counted(a.claim(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 1, 3));
     b.release().await;
@@ -177,20 +177,20 @@ async fn machines_that_fuzz_the_same_contracts_are_counted_together() {
         names(&store).await,
         ["machines/0-0.json", "machines/0.00000000000000aa", "machines/1-0.json", "machines/2-0.json"]
     );
-    // What one left that was killed.
+    // A marker left by a killed machine.
     store.put(&note_location(&Note { number: 7, set: ONE.to_owned() }), Vec::new().into()).await.unwrap();
     assert_eq!(counted(a.claim(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 1, 1));
     a.release().await;
     let free = ["machines/0-0.json", "machines/1-0.json", "machines/2-0.json"];
     assert_eq!(names(&store).await, free);
     assert_eq!(a.said().await, Ok(Vec::new()));
-    // Who comes next takes the first of them, for the second time.
+    // The next machine leases the first free number, in its second generation.
     assert_eq!(counted(b.claim(&machine("b"), None).await.unwrap()), (0, 0, 1, 1));
     assert_eq!(names(&store).await, ["machines/0-1.json", free[1], free[2]]);
 }
 
 #[tokio::test]
-async fn who_only_looks_leaves_nothing() {
+async fn reader_leaves_no_files() {
     let store = store();
     let visitor = places(&store);
     assert_eq!((visitor.said().await, visitor.bill().await), (Ok(Vec::new()), Ok(None)));

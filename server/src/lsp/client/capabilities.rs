@@ -1,5 +1,5 @@
-//! [`Capabilities`] is the set of features that this client supports, resolved once into flags, and the answer in which we
-//! offer ours. Nothing else reads the client's tree of options.
+//! [`Capabilities`] resolves the client's capabilities once into flags, and builds the server's. Nothing else reads the
+//! raw client capabilities.
 
 use super::command::{
     Control, EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE, WRITE_TEST,
@@ -18,39 +18,39 @@ use tower_lsp_server::ls_types::{
 pub(crate) struct Capabilities {
     /// The encoding in which it counts columns.
     pub(crate) encoding: Encoding,
-    /// Shows the calls below a diagnostic.
+    /// Shows related information, which holds the call sequence.
     pub(crate) related_information: bool,
-    /// Gives a diagnostic's `data` back with it.
+    /// Preserves a diagnostic's `data`.
     pub(crate) diagnostic_data: bool,
-    /// Whether a diagnostic's code may lead to a page.
+    /// Links a diagnostic's code to its documentation.
     pub(crate) code_description: bool,
     /// Renders Markdown in a hover.
     pub(crate) hover_markdown: bool,
     /// Takes code actions with an edit, not only commands.
     pub(crate) code_action_literals: bool,
-    /// Shows a code action that cannot be taken now, with why.
+    /// Shows disabled code actions with their reason.
     pub(crate) disabled_actions: bool,
-    /// Asks for the edit of a code action when the action is chosen.
+    /// Resolves a code action's edit lazily.
     pub(crate) resolve_edits: bool,
-    /// Applies an edit that the server sends by itself.
+    /// Supports `workspace/applyEdit`.
     pub(crate) apply_edit: bool,
-    /// Takes edits of versioned documents.
+    /// Supports versioned document edits.
     pub(crate) document_changes: bool,
-    /// Creates a file when an edit says so.
+    /// Supports file creation in workspace edits.
     pub(crate) create_file: bool,
     /// Shows lenses.
     pub(crate) code_lens: bool,
-    /// Asks for lenses again when it is told to.
+    /// Supports `workspace/codeLens/refresh`.
     pub(crate) code_lens_refresh: bool,
     /// Shows inlay hints.
     pub(crate) inlay_hints: bool,
-    /// Asks for inlay hints again when it is told to.
+    /// Supports `workspace/inlayHint/refresh`.
     pub(crate) inlay_hint_refresh: bool,
-    /// Opens a document when it is asked to.
+    /// Supports `window/showDocument`.
     pub(crate) show_document: bool,
-    /// Shows progress that we start.
+    /// Supports server-initiated progress.
     pub(crate) progress: bool,
-    /// Shows questions with answers to choose from.
+    /// Supports `window/showMessageRequest`.
     pub(crate) questions: bool,
     /// Watches files for us.
     pub(crate) watched_files: bool,
@@ -85,7 +85,7 @@ impl Capabilities {
             apply_edit: workspace.and_then(|workspace| workspace.apply_edit).unwrap_or(false),
             document_changes: edit.and_then(|edit| edit.document_changes).unwrap_or(false),
             create_file: operations.contains(&ResourceOperationKind::Create),
-            // lsp-mode says only that it asks for lenses again.
+            // lsp-mode declares only the workspace capability.
             code_lens: text_document.is_some_and(|text| text.code_lens.is_some())
                 || workspace.is_some_and(|workspace| workspace.code_lens.is_some()),
             code_lens_refresh: workspace
@@ -107,7 +107,7 @@ impl Capabilities {
         }
     }
 
-    /// Whether a code action has to be a command of ours, upon which we have the client apply the edit.
+    /// Whether code actions must be sent as commands, which then trigger `workspace/applyEdit`.
     pub(crate) fn actions_are_commands(self) -> bool {
         self.apply_edit && !self.code_action_literals
     }
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_that_says_nothing_can_nothing() {
+    fn missing_capabilities_are_unsupported() {
         assert_eq!(resolve(json!({})), Capabilities::default());
         assert_eq!(
             resolve(json!({ "textDocument": {}, "workspace": { "workspaceEdit": {} }, "window": {} })),
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn each_answer_has_its_own_place() {
+    fn each_capability_sets_its_flag() {
         let full = resolve(json!({
             "general": { "positionEncodings": ["utf-16", "utf-8"] },
             "textDocument": {

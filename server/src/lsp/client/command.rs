@@ -1,47 +1,46 @@
-//! Commands are the names that `workspace/executeCommand` accepts. A [`Control`] changes what the server does; the others
-//! belong to code actions, and have the client do something. The VS Code extension has commands of its own for those of its
-//! palette, which share these names.
+//! The commands of `workspace/executeCommand`. A [`Control`] changes the server's state; the others back code actions
+//! and lenses, and send a request to the client. The VS Code extension's palette commands share these names.
 
-/// The command that has the client write the regression test of the finding whose id is the argument.
+/// Writes a regression test. Argument: the finding's id.
 pub(crate) const WRITE_TEST: &str = "bellwether.writeRegressionTest";
 
-/// The command that has the client write the comment that ignores the finding whose id is the argument.
+/// Inserts a suppression comment. Argument: the finding's id.
 pub(crate) const WRITE_IGNORE: &str = "bellwether.writeIgnoreComment";
 
-/// The command that has the client open the file that is the first argument at the position that is the second.
+/// Opens a regression test. Arguments: a file and a position.
 pub(crate) const SHOW_TEST: &str = "bellwether.showRegressionTest";
 
-/// The command that has the client show the finding whose id is the argument.
+/// Shows a finding. Argument: its id.
 pub(crate) const SHOW_FINDING: &str = "bellwether.showFinding";
 
-/// The command that has the client show its argument as a message. Lenses without a finding have it.
+/// Shows its argument as a message. Used by lenses without a finding.
 pub(crate) const EXPLAIN: &str = "bellwether.explain";
 
-/// The command that has the client write a test for one side of a change. Arguments: its id, and `before` or `after`.
+/// Writes a test for one side of a behaviour change. Arguments: the change's id, and `before` or `after`.
 pub(crate) const PIN_BEHAVIOUR: &str = "bellwether.pinBehaviour";
 
-/// The command that has the client write the comment that ignores the change whose id is the argument.
+/// Inserts a comment that suppresses a behaviour change. Argument: the change's id.
 pub(crate) const IGNORE_CHANGE: &str = "bellwether.ignoreChange";
 
-/// The command that has the client insert suggested annotations. Arguments: a file, and the name of a contract in it.
+/// Inserts suggested annotations. Arguments: a file and the name of a contract in it.
 pub(crate) const SUGGEST: &str = "bellwether.suggestAnnotations";
 
-/// A client's own command that shows the trace of the finding whose id is the argument.
+/// Client-side: shows a finding's trace. Argument: its id.
 pub(crate) const OPEN_TRACE: &str = "bellwether.openTrace";
 
-/// A client's own command that copies the finding whose id is the argument as JSON.
+/// Client-side: copies a finding as JSON. Argument: its id.
 pub(crate) const COPY_FINDING: &str = "bellwether.copyFinding";
 
 /// A command that changes what the server does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Control {
-    /// Fuzzes nothing until `Resume`.
+    /// Pauses fuzzing until `Resume`.
     Pause,
-    /// Fuzzes on. In manual mode this is how fuzzing is asked for.
+    /// Resumes fuzzing, or starts it in manual mode.
     Resume,
-    /// Forgets findings and corpus.
+    /// Clears the findings and the corpus.
     Clear,
-    /// Shows or hides the lines that the last save made worth reaching.
+    /// Shows or hides the target lines of the last save.
     ShowTargets,
     /// Makes the current build the baseline of the behaviour diff.
     AcceptBehaviour,
@@ -66,7 +65,7 @@ impl Control {
         }
     }
 
-    /// The one of this name.
+    /// Parses a command name.
     pub(crate) fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|control| control.name() == name)
     }

@@ -1,4 +1,4 @@
-//! The coverage of a file as the client gets it: the answer to `bellwether/coverage`, and the notification of that name.
+//! The wire format of `bellwether/coverage`, which is both a request and a notification.
 
 use serde::{Deserialize, Serialize};
 use tower_lsp_server::ls_types::{Uri, notification};
@@ -6,24 +6,24 @@ use tower_lsp_server::ls_types::{Uri, notification};
 /// The name of the request, and of the notification.
 pub(crate) const METHOD: &str = "bellwether/coverage";
 
-/// The lines of a file that have code, from 0, each in one list. Lines that were edited since the code was compiled are in none.
+/// The 0-based lines of a file that have code, each in one list. Lines edited since the build are omitted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FileCoverage {
     /// The file.
     pub(crate) uri: Uri,
-    /// The client's number of the text that the lines are of; none if the file is not open.
+    /// The document version; `None` if the file is not open.
     pub(crate) version: Option<i32>,
-    /// Lines that a run entered.
+    /// Covered lines.
     pub(crate) reached: Vec<u32>,
     /// Lines that are neither reached nor proved to be unreachable.
     pub(crate) open: Vec<u32>,
-    /// Lines that no call reaches, which is proved.
+    /// Lines proved to be unreachable.
     pub(crate) unreachable: Vec<u32>,
     /// Lines that the failing call of a finding runs.
     pub(crate) failing: Vec<u32>,
 }
 
-/// The notification of that name.
+/// The `bellwether/coverage` notification.
 #[derive(Debug)]
 pub(crate) enum Notification {}
 
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_of_the_protocol_says_what_is_sent() {
+    fn protocol_docs_match_the_fields() {
         let page = include_str!("../../../../docs/protocol.md");
         assert!(page.contains(&format!("\n## `{METHOD}`\n")));
         let (_, table) = page.split_once("\n| of a file |").unwrap();

@@ -19,17 +19,17 @@ use tracing_subscriber::{
     util::SubscriberInitExt,
 };
 
-/// The tracing target of messages that are no warnings but still go to the client.
+/// The tracing target for informational messages that also go to the client.
 pub(crate) const TOLD: &str = "bellwether::told";
 
-/// Lines that wait for standard error. Further ones are lost; chosen by hand.
+/// The capacity of the log queue; further lines are dropped. Heuristic.
 const MAX_LINES: usize = 1_024;
 
 /// Starts logging.
 ///
 /// # Errors
 ///
-/// If the level is none, or there is no thread to write on.
+/// If the level is invalid, or the thread cannot be spawned.
 pub(crate) fn start(level: &str, outbox: Outbox) -> anyhow::Result<Log> {
     let filter = EnvFilter::builder()
         .parse(level)
@@ -37,7 +37,7 @@ pub(crate) fn start(level: &str, outbox: Outbox) -> anyhow::Result<Log> {
     let (lines, waiting) = sync_channel(MAX_LINES);
     std::thread::Builder::new().name("log".to_owned()).spawn(move || write(&waiting))?;
     let log = Log { lines: lines.clone() };
-    // A standard error that nobody reads any more must not end the server, so that failing to write to it is not told there.
+    // Do not report write errors: doing so on a closed standard error would end the server.
     let stderr = tracing_subscriber::fmt::layer()
         .with_writer(move || LineWriter { lines: lines.clone() })
         .with_ansi(false)
@@ -58,7 +58,7 @@ enum LogEntry {
 }
 
 impl Log {
-    /// Waits until everything is written, at most for `patience`: it may be that nothing reads it.
+    /// Waits until the queue is written, for at most `patience`, since the client may not be reading.
     pub(crate) fn flush(&self, patience: Duration) {
         let (written, told) = sync_channel(1);
         if self.lines.try_send(LogEntry::Flush(written)).is_ok() {
@@ -67,14 +67,14 @@ impl Log {
     }
 }
 
-/// Takes one line of the log.
+/// Queues log lines.
 struct LineWriter {
     lines: SyncSender<LogEntry>,
 }
 
 impl std::io::Write for LineWriter {
     fn write(&mut self, text: &[u8]) -> std::io::Result<usize> {
-        // Lost where too many wait already.
+        // Dropped if the queue is full.
         let _ = self.lines.try_send(LogEntry::Line(text.to_owned()));
         Ok(text.len())
     }
@@ -88,7 +88,7 @@ impl std::io::Write for LineWriter {
 fn write(waiting: &Receiver<LogEntry>) {
     use std::io::Write;
     for entry in waiting {
-        // Where it cannot be written, there is nobody to tell.
+        // There is nowhere to report a write error.
         let _ = match entry {
             LogEntry::Line(text) => std::io::stderr().write_all(&text),
             LogEntry::Flush(written) => {
@@ -108,7 +108,7 @@ impl<S: Subscriber> Layer<S> for ToClient {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         let metadata = event.metadata();
         let kind = match *metadata.level() {
-            // A message of the protocol's own library may be about sending this very message.
+            // The LSP library may log while sending this very message.
             _ if !metadata.target().starts_with("bellwether") => return,
             Level::ERROR => MessageType::ERROR,
             Level::WARN => MessageType::WARNING,

@@ -15,10 +15,9 @@ use tower_lsp_server::ls_types::{
     MessageType, PublishDiagnosticsParams, Registration, ShowDocumentParams, WorkDoneProgress, WorkspaceEdit,
 };
 
-/// Queued messages from which on outdated ones are dropped; chosen by hand. The queue of a client that reads is never this
-/// long.
+/// The queue length at which outdated messages are dropped. Heuristic: it is never reached while the client reads.
 const COALESCE_FROM: usize = 64;
-/// Queued messages for people, at most; chosen by hand.
+/// The maximum number of queued log and pop-up messages. Heuristic.
 const MAX_USER_MESSAGES: usize = 256;
 
 /// A message to the client.
@@ -35,9 +34,9 @@ pub(crate) enum Outgoing {
     ApplyEdit(Box<WorkspaceEdit>, Option<ShowDocumentParams>),
     /// Asks the client to open a document.
     ShowDocument(ShowDocumentParams),
-    /// Has the client ask for lenses again.
+    /// Requests a code lens refresh.
     RefreshLenses,
-    /// Has the client ask for inlay hints again.
+    /// Requests an inlay hint refresh.
     RefreshHints,
     /// Asks for settings.
     PullConfiguration,
@@ -56,7 +55,7 @@ pub(crate) struct Question {
 }
 
 impl Outgoing {
-    /// Whether it is text for people.
+    /// Whether this is a log or pop-up message.
     fn is_words(&self) -> bool {
         matches!(self, Self::Log(..) | Self::Show(..))
     }
@@ -98,7 +97,7 @@ struct Shared {
 struct Waiting {
     queue: VecDeque<Outgoing>,
     words: usize,
-    /// The number of dropped messages for people that was not reported yet.
+    /// The number of dropped user messages that have not been reported yet.
     left_out: usize,
 }
 
@@ -189,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn who_reads_hears_everything_in_order() {
+    fn messages_are_delivered_in_order() {
         let (outbox, deliveries) = Outbox::new();
         let said = [diagnostics(1, 1), log(1), diagnostics(1, 2), log(2), Outgoing::PullConfiguration];
         said.iter().for_each(|outgoing| outbox.send(outgoing.clone()));
@@ -197,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_read_is_told_the_newest_and_makes_nothing_grow() {
+    fn unread_queue_is_bounded_and_keeps_the_newest() {
         let (outbox, deliveries) = Outbox::new();
         for round in 0..5_000 {
             (0..3).for_each(|file| outbox.send(diagnostics(file, round)));

@@ -1,11 +1,11 @@
-//! [`WorkProgress`] shows that work is under way, if the client supports it and if it takes a while: most is
-//! over before anybody could read that it began.
+//! [`WorkProgress`] reports work-done progress if the client supports it. Progress is shown after a delay, since most
+//! work finishes too quickly to be worth showing.
 
 use super::outbox::{Outbox, Outgoing};
 use std::time::{Duration, Instant};
 use tower_lsp_server::ls_types::{WorkDoneProgress, WorkDoneProgressBegin, WorkDoneProgressEnd};
 
-/// The time after which work is shown; chosen by hand.
+/// The delay before progress is shown. Heuristic.
 const SHOW_AFTER: Duration = Duration::from_millis(400);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,9 +17,9 @@ enum ProgressState {
     },
     /// The client was asked.
     Asked,
-    /// Work ended before the client answered. One that never does is not asked again.
+    /// Work ended before the client answered. No further request is sent until it does.
     Unanswered,
-    /// The client answered that it will not.
+    /// The client declined.
     Refused,
     Shown,
 }
@@ -29,18 +29,18 @@ enum ProgressState {
 pub(crate) struct WorkProgress {
     supported: bool,
     state: ProgressState,
-    /// The number of the last progress that was requested: a token serves once.
+    /// The number of the last requested token. Tokens are single-use.
     number: u32,
     title: &'static str,
 }
 
 impl WorkProgress {
-    /// Shows nothing where the client cannot.
+    /// Shows nothing unless progress is `supported`.
     pub(crate) fn new(supported: bool) -> Self {
         Self { supported, state: ProgressState::Idle, number: 0, title: "" }
     }
 
-    /// Notes the title of the work that is under way at this time. A progress that is shown under another title ends.
+    /// Sets the title of the current work, if any. Ends progress that is shown under another title.
     pub(crate) fn update(&mut self, work: Option<&'static str>, now: Instant, outbox: &Outbox) {
         if self.state == ProgressState::Shown && work != Some(self.title) {
             self.step(false, now, outbox);
@@ -69,7 +69,7 @@ impl WorkProgress {
         };
     }
 
-    /// The client's answer.
+    /// Handles the client's response to a token request.
     pub(crate) fn answered(&mut self, number: u32, allowed: bool, outbox: &Outbox) {
         if number != self.number {
             return;
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn only_long_work_is_shown_and_only_where_it_can_be() {
+    fn only_long_work_is_shown_and_only_if_supported() {
         assert_eq!(said(true, 1_000, true), ["create", "begin", "end"]);
         assert_eq!(said(true, 100, true), [""; 0]);
         assert_eq!(said(true, 1_000, false), ["create"]);

@@ -16,9 +16,9 @@ pub(crate) struct ClientSettings {
     pub(crate) diff: DiffSettings,
     pub(crate) fork: ForkSettings,
     pub(crate) on_type: OnType,
-    /// Whether the client allows executing what workspaces name; `None` if it does not say.
+    /// Whether the client trusts its workspaces; `None` if it does not say.
     pub(crate) trusted: Option<bool>,
-    /// Whether the client shows diagnostics, with what belongs to them, in the same place as hovers.
+    /// Whether the client shows diagnostics and their related information inside hovers.
     pub(crate) diagnostics_in_hover: bool,
     /// Whether the client has commands that show a finding's trace and copy it.
     pub(crate) finding_commands: bool,
@@ -29,11 +29,11 @@ pub(crate) struct ClientSettings {
 }
 
 impl ClientSettings {
-    /// Reads `initializationOptions`. The texts describe mistakes in it.
+    /// Parses `initializationOptions`. Also returns warnings about invalid values.
     pub(crate) fn from_options(options: Option<Value>) -> (Self, Vec<String>) {
         let mut options = options.unwrap_or_default();
         let mut told = |key: &str| options.as_object_mut().and_then(|options| options.shift_remove(key));
-        // Whatever is not plainly yes is no.
+        // Any value other than `true` means untrusted.
         let trusted = told("trusted").filter(|told| !told.is_null()).map(|told| told == Value::Bool(true));
         let diagnostics_in_hover = told("diagnosticsInHover") == Some(Value::Bool(true));
         let finding_commands = told("findingCommands") == Some(Value::Bool(true));
@@ -56,8 +56,8 @@ impl ClientSettings {
         )
     }
 
-    /// Takes settings that were pushed or pulled: they replace those before. None where they say nothing about us, so that
-    /// they have to be asked for. Trust does not change this way, nor how the client shows things.
+    /// Replaces the settings with pushed or pulled ones, and returns warnings. Returns `None` if they hold nothing for
+    /// this server, so that they have to be pulled. Trust and the client's display flags never change here.
     pub(crate) fn update(&mut self, settings: &Value) -> Option<Vec<String>> {
         let ours = settings.get(SECTION).unwrap_or(settings);
         if ours.as_object().is_none_or(|object| object.is_empty() && settings.get(SECTION).is_none()) {
@@ -76,7 +76,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn trust_is_taken_off_before_settings_are_read() {
+    fn trust_is_parsed_apart_from_settings() {
         for (options, trusted) in [
             (None, None),
             (Some(json!(null)), None),
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn how_the_client_shows_things_is_taken_off_too() {
+    fn display_flags_are_parsed_apart_from_settings() {
         for (options, shown) in [
             (json!({}), (false, false)),
             (json!({ "diagnosticsInHover": true }), (true, false)),
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_pushed_replaces_what_was_set_and_nothing_pushed_says_nothing() {
+    fn pushed_settings_replace_earlier_ones_unless_empty() {
         let set = |workers| Config { workers, ..Config::default() };
         for (pushed, after) in [
             (json!({ "bellwether": { "workers": 3 } }), Some(set(Some(3)))),

@@ -20,7 +20,7 @@ pub(crate) enum ServerState {
     Quiet,
 }
 
-/// The number of lines that the last save made worth reaching, by their outcome.
+/// The number of the last save's target lines, by outcome.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Counts {
     pub(crate) reached: usize,
@@ -47,7 +47,7 @@ pub(crate) struct StatusParams {
     pub(crate) state: ServerState,
     /// The number of contracts that are fuzzed.
     pub(crate) contracts: usize,
-    /// The number of contracts that are not, although they should be.
+    /// The number of contracts that could not be fuzzed.
     pub(crate) not_fuzzed: usize,
     /// Transactions a second.
     pub(crate) executions_per_second: u64,
@@ -56,7 +56,7 @@ pub(crate) struct StatusParams {
     /// The number of tests in each state, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) tests: Option<TestCounts>,
-    /// The outcomes of the lines that the last save made worth reaching.
+    /// The outcomes of the last save's target lines.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) targets: Option<Counts>,
     /// Further information, as text.
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_are_told_once_a_second_at_most() {
+    fn changes_are_sent_at_most_once_a_second() {
         let start = Instant::now();
         let mut throttle = StatusThrottle::default();
         let mut tell =
@@ -141,10 +141,10 @@ mod tests {
     }
 
     #[test]
-    fn the_page_of_the_protocol_says_what_is_sent() {
+    fn protocol_docs_match_the_fields_and_commands() {
         let page = include_str!("../../../../docs/protocol.md");
         assert!(page.contains(&format!("\n## `{}`\n", <Notification as notification::Notification>::METHOD)));
-        // One more or one less does not compile here.
+        // The exhaustive match stops compiling if a state is added or removed.
         let all = |doing| match doing {
             ServerState::Compiling
             | ServerState::Fuzzing
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn the_words_are_those_that_the_client_knows() {
+    fn json_keys_match_the_client() {
         let json = serde_json::to_value(status(ServerState::Quiet)).unwrap();
         assert_eq!(
             json,

@@ -1,4 +1,4 @@
-//! A test as the client gets it: the answer to `bellwether/tests`, and the notification of that name.
+//! The wire format of `bellwether/tests`, which is both a request and a notification.
 
 use serde::{Deserialize, Serialize};
 use tower_lsp_server::ls_types::{Location, notification};
@@ -41,7 +41,7 @@ pub(crate) struct TestItems {
     pub(crate) tests: Vec<TestItem>,
 }
 
-/// The notification of that name.
+/// The `bellwether/tests` notification.
 #[derive(Debug)]
 pub(crate) enum Notification {}
 

@@ -20,7 +20,7 @@ pub(crate) struct Edit {
 }
 
 impl Edit {
-    /// The replacement of `range` by `text`, where the range starts at a line's start, or ends at a line's end, as told.
+    /// Replaces `range` with `text`. The flags say whether the range starts at a line start and ends at a line end.
     pub(crate) fn new(range: Range<usize>, text: &str, at_line_start: bool, at_line_end: bool) -> Self {
         Self {
             start: range.start,
@@ -70,12 +70,12 @@ pub(crate) struct Anchor {
     pub(crate) span: Range<usize>,
     /// From the start of its first line to the end of its last, line end not included.
     pub(crate) lines: Range<usize>,
-    /// Whether these were edited: then the span is all of them.
+    /// Whether the lines were edited. If so, the span covers them all.
     pub(crate) edited: bool,
 }
 
 impl Anchor {
-    /// A span of `text`; brought inside, where it reaches out.
+    /// Anchors a span, clamped to `text`.
     pub(crate) fn new(text: &str, span: Range<usize>) -> Self {
         let inside = |at: usize| (0..=at.min(text.len())).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0);
         let span = inside(span.start)..inside(span.end.max(span.start));
@@ -118,7 +118,7 @@ mod tests {
         Some(anchor.span.start)
     }
 
-    /// What became of the anchor of `x` in `before`, which one edit made `after`.
+    /// The anchor of `x` in `before`, mapped through the edit that gives `after`.
     fn anchor(before: &str, after: &str) -> Option<Anchor> {
         let at = before.find('x').unwrap();
         let anchor = Anchor::new(before, at..at + 1);
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn of_lines_that_were_edited_the_lines_are_known() {
+    fn edited_anchor_widens_to_its_lines() {
         for (before, after, lines) in [
             ("a\n  x;\nb", "a\n  y;\nb", Some("  y;")),
             ("a\n  x;\nb", "a\n  x; // why\nb", Some("  x; // why")),
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn edits_elsewhere_move_it_and_edits_of_its_line_are_noted() {
+    fn anchor_moves_with_edits_on_other_lines() {
         for (before, after, found) in [
             ("a\n  x;\nb", "a\n  x;\nb", Some(4)),
             ("a\n  x;\nb", "aaa\n  x;\nb", Some(6)),   // a longer line above

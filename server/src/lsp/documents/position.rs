@@ -9,7 +9,7 @@ use tower_lsp_server::ls_types::{Position, PositionEncodingKind, Range};
 pub(crate) enum Encoding {
     /// Bytes.
     Utf8,
-    /// Halves of surrogate pairs: what every client knows, and the protocol's default.
+    /// UTF-16 code units: the protocol's default, which every client supports.
     #[default]
     Utf16,
     /// Unicode scalars.
@@ -17,8 +17,8 @@ pub(crate) enum Encoding {
 }
 
 impl Encoding {
-    /// The one to use with a client that offers these: the first that we know. We convert in any case, and what a client names
-    /// first is what its own texts are made of (UTF-8 in Helix, UTF-32 in Emacs).
+    /// Picks the first supported encoding that the client offers. The server converts anyway, and a client lists its
+    /// native encoding first (UTF-8 in Helix, UTF-32 in Emacs).
     pub(crate) fn negotiate(offered: &[PositionEncodingKind]) -> Self {
         let known = [Self::Utf8, Self::Utf16, Self::Utf32];
         let encoding = |kind: &PositionEncodingKind| known.into_iter().find(|encoding| encoding.kind() == *kind);
@@ -42,8 +42,8 @@ impl Encoding {
         }
     }
 
-    /// The byte at a position. Behind the end of a line is the line's end, within a character its start, behind the last line
-    /// the end of the text: the protocol asks for the first, the others keep a confused client from doing harm.
+    /// The byte offset of a position. A column past the line's end is clamped, as LSP requires. Defensively, a position
+    /// inside a character maps to its start, and a line past the last one to the end of the text.
     pub(crate) fn offset(self, text: &Rope, position: Position) -> usize {
         let line = position.line as usize;
         if line >= text.len_lines() {
@@ -62,7 +62,7 @@ impl Encoding {
         at
     }
 
-    /// The position of a byte; that of its character's start, where the byte lies within one.
+    /// The position of a byte offset, rounded down to a character boundary.
     pub(crate) fn position(self, text: &Rope, offset: usize) -> Position {
         let offset = offset.min(text.len_bytes());
         let line = text.byte_to_line(offset);
@@ -92,11 +92,11 @@ pub(crate) fn is_line_end(character: char) -> bool {
 mod tests {
     use super::*;
 
-    /// One line of each kind; the emoji is 4 bytes, 2 halves, 1 scalar.
+    /// One line per kind of line ending. The emoji is 4 bytes, 2 UTF-16 code units and 1 scalar.
     const TEXT: &str = "a\u{1F600}b\r\n\u{e9}\r\u{2028}c\n";
 
     #[test]
-    fn the_same_place_in_every_encoding() {
+    fn positions_round_trip_in_every_encoding() {
         let text = Rope::from_str(TEXT);
         // byte, line, columns in UTF-8, UTF-16 and UTF-32
         for (byte, line, columns) in [
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lies_outside_is_brought_inside() {
+    fn out_of_range_positions_are_clamped() {
         let text = Rope::from_str(TEXT);
         for (encoding, line, column, byte) in [
             (Encoding::Utf16, 0, 99, 6), // behind the line's end

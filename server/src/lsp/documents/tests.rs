@@ -51,7 +51,7 @@ fn a_text_that_is_not_open_cannot_change() {
     assert!(!Documents::default().change(Path::new(PATH), 1, &[whole("a")]));
 }
 
-/// The line and column at which `x` of the saved text is shown as true.
+/// The current line and column of `x` in the saved text, unless its line was edited.
 fn shown(documents: &Documents, saved: &str) -> Option<(u32, u32)> {
     let range = located(documents, saved, None)?.unedited()?;
     Some((range.start.line, range.start.character))
@@ -66,7 +66,7 @@ fn located(documents: &Documents, saved: &str, on_disk: Option<&str>) -> Option<
 const SAVED: &str = "a\n\u{1F600} x\nb\n";
 
 #[test]
-fn what_was_found_moves_with_edits_elsewhere_and_is_stale_when_its_line_is_edited() {
+fn span_moves_with_edits_and_is_stale_when_its_line_is_edited() {
     for (changes, found) in [
         (vec![], Some((1, 3))),
         (vec![change((0, 0), (0, 0), "// new\n")], Some((2, 3))),
@@ -85,7 +85,7 @@ fn what_was_found_moves_with_edits_elsewhere_and_is_stale_when_its_line_is_edite
 }
 
 #[test]
-fn what_is_stale_is_shown_on_what_is_left_of_its_lines() {
+fn stale_span_covers_the_rest_of_its_lines() {
     let all = |from: (u32, u32), to: (u32, u32)| {
         let range = Range::new(Position::new(from.0, from.1), Position::new(to.0, to.1));
         Some(TrackedRange { range, edited: true })
@@ -105,7 +105,7 @@ fn what_is_stale_is_shown_on_what_is_left_of_its_lines() {
 }
 
 #[test]
-fn of_a_text_that_is_not_open_what_is_on_disk_counts() {
+fn closed_file_uses_the_text_on_disk() {
     let documents = Documents { encoding: Encoding::Utf16, ..Documents::default() };
     for (on_disk, place) in [
         (SAVED, Some(((1, 3), false))),
@@ -120,17 +120,17 @@ fn of_a_text_that_is_not_open_what_is_on_disk_counts() {
 }
 
 #[test]
-fn edits_far_apart_leave_what_is_between() {
+fn span_between_distant_edits_survives() {
     let mut documents = opened(Encoding::Utf16, SAVED);
     apply(&mut documents, &[change((0, 0), (0, 0), "\n"), change((3, 1), (3, 1), "c")]);
     assert_eq!(shown(&documents, SAVED), Some((2, 3)));
 }
 
 #[test]
-fn what_was_found_before_the_last_saves_is_still_placed() {
+fn span_is_tracked_across_recent_saves() {
     let mut documents = opened(Encoding::Utf16, SAVED);
     for save in 1..20 {
-        // Above and below, so that only the steps tell what is between.
+        // Edit above and below, so that only the edit history can locate the line between.
         apply(&mut documents, &[change((0, 0), (0, 0), "\n"), change((save + 2, 0), (save + 2, 0), "c")]);
         let placed = (save < MAX_BASES as u32).then_some((save + 1, 3));
         documents.save(Path::new(PATH));
@@ -139,12 +139,12 @@ fn what_was_found_before_the_last_saves_is_still_placed() {
 }
 
 #[test]
-fn a_text_that_is_not_open_is_as_it_was_compiled() {
+fn closed_file_defaults_to_the_compiled_text() {
     assert_eq!(shown(&Documents::default(), SAVED), Some((1, 3)));
 }
 
 #[test]
-fn after_very_many_edits_places_are_still_known() {
+fn span_is_tracked_beyond_the_edit_limit() {
     let mut documents = opened(Encoding::Utf16, SAVED);
     for _ in 0..MAX_EDITS + 10 {
         apply(&mut documents, &[change((0, 0), (0, 0), "\n")]);
@@ -152,7 +152,7 @@ fn after_very_many_edits_places_are_still_known() {
     assert_eq!(shown(&documents, SAVED), Some((1 + MAX_EDITS as u32 + 10, 3)));
 }
 
-/// The same change made to a plain string, by another way: through the client's own units.
+/// A reference implementation of a change, on a plain string and in the client's units.
 fn replace(encoding: Encoding, text: &str, from: Position, to: Position, with: &str) -> String {
     let offset = |position: Position| {
         let mut lines = vec![0];
@@ -208,9 +208,9 @@ proptest! {
         }
     }
 
-    /// Wherever a marked line is said to be after edits, it is there, unchanged.
+    /// A line that is reported as unedited is at the reported position, unchanged.
     #[test]
-    fn a_place_that_is_told_is_true(
+    fn tracked_range_holds_the_original_text(
         before in any_text(),
         after in any_text(),
         edits in prop::collection::vec(((0u32..6, 0u32..4), (0u32..6, 0u32..4), any_text()), 0..6),

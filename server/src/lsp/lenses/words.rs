@@ -1,4 +1,4 @@
-//! The words of lenses. A check mark stands only for a verdict that holds on the current code.
+//! The titles and explanations of code lenses. A check mark means that the verdict holds on the current code.
 
 use crate::lsp::client::test_item::TestCounts;
 use bellwether::{
@@ -11,7 +11,7 @@ use bellwether::{
     report::counted,
 };
 
-/// Above a contract whose assertions are all proved.
+/// The title for a contract whose assertions are all proved.
 pub(super) const PROVED: &str = "proved: no assertion here can fail within this world";
 pub(super) const PROOF: &str =
     "Static analysis shows that no call, in any state, reaches a failing assertion of this contract.";
@@ -23,7 +23,8 @@ pub(in crate::lsp) fn stale(title: &str) -> String {
     format!("stale: {}", title.trim_start_matches(['✓', '✗', ' ']))
 }
 
-/// Above a contract that is not fuzzed, with the reason up to its first colon: a note on the contract's name has all of it.
+/// The title for a contract that is not fuzzed. The reason is cut at its first colon; a diagnostic on the contract's
+/// name has the rest.
 pub(super) fn not_fuzzed(why: &str) -> String {
     format!("not fuzzed: {}", first_clause(why))
 }
@@ -32,7 +33,7 @@ fn first_clause(why: &str) -> &str {
     why.split_once(": ").map_or(why, |(reason, _)| reason)
 }
 
-/// Above a contract with a session, which has these tests and this number of findings below warning.
+/// The title for a fuzzed contract. `minor` counts its findings below warning level.
 pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: TestCounts, minor: usize) -> String {
     match (verdict, &contract.given_up) {
         (Verdict::Inconclusive(doubt), Some(why)) if doubt.reason == *why => return not_fuzzed(why),
@@ -50,21 +51,21 @@ pub(super) fn of_contract(contract: &ContractSurvey, verdict: &Verdict, tests: T
     )
 }
 
-/// Above a contract with functions that never succeeded: the first one's revert, and the remedy.
+/// The title for a contract with functions that never succeeded: the first one's revert, and the remedy.
 pub(super) fn never_succeeded(functions: &[NeverSucceeded]) -> Option<String> {
     let (first, others) = functions.split_first()?;
     let more = if others.is_empty() { String::new() } else { format!(", nor did {} more", others.len()) };
     Some(format!("{first}{more}: {}", NeverSucceeded::REMEDY).replace('`', ""))
 }
 
-/// Above a function that has this number of findings below warning; `None` where there is nothing to say.
+/// The title for a function, if it needs one. `minor` counts its findings below warning level.
 pub(super) fn of_function(function: &FunctionSurvey, verdict: &Verdict, minor: usize) -> Option<String> {
     let covered = covered(function.branches).filter(|_| function.branches.covered > 0);
     let is_silent = *verdict == Verdict::Holds && covered.is_none() && minor == 0;
     (!is_silent).then(|| joined(verdict, [covered, notes(minor)]))
 }
 
-/// The title above a test, and what a click explains.
+/// The title and explanation for a test.
 pub(super) fn of_test(test: &Test) -> (String, String) {
     let name = test.verdict.name();
     match &test.verdict.status {
@@ -82,7 +83,7 @@ pub(super) fn of_test(test: &Test) -> (String, String) {
     }
 }
 
-/// The title above an annotation with this number of findings, and what a click explains.
+/// The title and explanation for an annotation with this number of findings.
 pub(super) fn of_annotation(annotation: &AnnotationVerdict, findings: usize) -> (String, String) {
     match &annotation.verdict {
         Verdict::Holds if findings == 0 => {
@@ -97,12 +98,12 @@ pub(super) fn of_annotation(annotation: &AnnotationVerdict, findings: usize) -> 
     }
 }
 
-/// What a click on the lens of an edited function explains.
+/// The explanation for an edited function's lens.
 pub(super) fn of_edit(summary: &str) -> String {
     format!("Compared with the baseline: {summary}. Hover over the function for the calls.")
 }
 
-/// What a click on the lens of a verdict explains.
+/// The explanation for a verdict's lens.
 pub(super) fn explanation(verdict: &Verdict) -> String {
     match verdict {
         Verdict::Holds => {
@@ -120,7 +121,7 @@ fn notes(minor: usize) -> Option<String> {
     (minor > 0).then(|| counted(minor as u64, "minor finding"))
 }
 
-/// A verdict and what else is known.
+/// Joins a verdict and its details into a title.
 fn joined<const N: usize>(verdict: &Verdict, known: [Option<String>; N]) -> String {
     let (mark, words) = match verdict {
         Verdict::Holds => ("✓ ", None),
@@ -135,7 +136,7 @@ fn covered(share: Share) -> Option<String> {
     (share.known > 0).then(|| format!("{} % of branches", u64::from(share.covered) * 100 / u64::from(share.known)))
 }
 
-/// A number from 1,000 on, rounded down to two digits, so that it seldom changes.
+/// Rounds numbers from 1,000 up down to two significant digits, so that titles seldom change.
 fn rounded(number: u64) -> u64 {
     let unit = if number < 1_000 { 1 } else { 10_u64.pow(number.ilog10() - 1) };
     number / unit * unit
@@ -146,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_share_is_whole_only_where_nothing_is_left() {
+    fn percentage_is_rounded_down() {
         for (covered, known, words) in [
             (199, 200, Some("99 % of branches")),
             (200, 200, Some("100 % of branches")),
@@ -168,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn why_a_contract_is_not_fuzzed_is_told_up_to_the_first_colon() {
+    fn not_fuzzed_reason_is_cut_at_the_first_colon() {
         for (why, title) in [
             ("token_ must be a contract: it calls `decimals()` of it", "not fuzzed: token_ must be a contract"),
             ("its constructor always reverts", "not fuzzed: its constructor always reverts"),

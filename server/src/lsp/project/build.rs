@@ -33,12 +33,12 @@ impl Extent {
     }
 }
 
-/// The surroundings of a project.
+/// The workspace around a project.
 #[derive(Debug, Clone)]
 pub(crate) struct Enclosing {
     /// The client's folder around it, if there is one.
     pub(crate) folder: Option<PathBuf>,
-    /// The folder that is trusted as a whole, or not: that folder, or the project's own, whichever contains the other.
+    /// The folder that trust applies to: `folder` or the project's own, whichever contains the other.
     pub(crate) trusted_as: PathBuf,
 }
 
@@ -47,13 +47,13 @@ pub(crate) struct Enclosing {
 pub(crate) struct BuildOrder {
     /// The number of the build: greater than any before.
     pub(crate) generation: u64,
-    /// The editor's settings, which go before the project's own.
+    /// The editor's settings, which override the project's.
     pub(crate) settings: ClientSettings,
     /// Whether programs that the workspace names may be executed.
     pub(crate) trusted: bool,
     /// Whether a campaign starts paused.
     pub(crate) paused: bool,
-    /// Whether findings and corpus are to be forgotten, in memory and on disk.
+    /// Whether to clear the findings and the corpus, in memory and on disk.
     pub(crate) forget: bool,
     /// Whether the build becomes the baseline of the behaviour diff.
     pub(crate) accept: Option<bool>,
@@ -83,9 +83,9 @@ pub(crate) struct Success {
     pub(crate) compiled: Compiled,
     /// The campaign; `None` if nothing is to be fuzzed.
     pub(crate) campaign: Option<Arc<Campaign>>,
-    /// Whether the campaign turns to this build now. False if nothing changed that affects it.
+    /// Whether the campaign is rebased onto this build. False if nothing that affects it changed.
     pub(crate) rebases: bool,
-    /// What is still being compiled for a later build, in words.
+    /// A description of the background compilation, if any.
     pub(crate) in_background: Option<String>,
 }
 
@@ -112,8 +112,8 @@ pub(crate) struct Compiled {
 pub(crate) enum BuildFailure {
     /// The project cannot be read.
     Project(ProjectError),
-    /// A defect of ours.
+    /// An internal error.
     Panic(String),
-    /// The files changed while it was made, and it may have seen half of one. Another one follows.
+    /// Files changed during the build, which may have read a partly written one. Another build follows.
     Superseded,
 }

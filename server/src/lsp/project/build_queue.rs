@@ -7,10 +7,9 @@ use std::time::{Duration, Instant};
 /// The reason of a build that gives work to the background, or picks up its results.
 pub(super) const BACKGROUND: &str = "background";
 
-/// The time without a further request after which a pending build starts; chosen by hand.
+/// The debounce period of a pending build. Heuristic.
 const QUIET_PERIOD: Duration = Duration::from_millis(100);
-/// The longest time that a pending build is delayed by further requests; chosen by hand. Somebody who saves all the time still
-/// gets results.
+/// The maximum delay from debouncing, so that continuous saving still gets results. Heuristic.
 const MAX_DELAY: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Default)]
@@ -29,7 +28,7 @@ enum QueueState {
     Idle,
     /// The builder compiles.
     Compiling,
-    /// The build is there, and the campaign turns to it.
+    /// The build is done, and the campaign is being rebased.
     Turning,
 }
 
@@ -67,12 +66,12 @@ impl BuildQueue {
         Some((self.last, reason))
     }
 
-    /// Notes that the build is there.
+    /// Records that compilation has finished.
     pub(crate) fn built(&mut self) {
         self.state = QueueState::Turning;
     }
 
-    /// The builder waits.
+    /// Records that the builder is idle.
     pub(crate) fn done(&mut self) {
         self.state = QueueState::Idle;
     }
@@ -131,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn one_save_waits_for_nothing() {
+    fn single_save_builds_immediately() {
         assert_eq!(begun([7], 30), [7]);
         assert_eq!(begun([7, 1_000, 2_000], 30), [7, 1_000, 2_000]);
     }
@@ -145,12 +144,12 @@ mod tests {
     }
 
     #[test]
-    fn who_saves_all_the_time_gets_builds_all_the_same() {
+    fn continuous_saving_still_builds() {
         assert_eq!(begun((0..100).map(|number| number * 20), 30), [0, 520, 1_040, 1_560, 2_080]);
     }
 
     #[test]
-    fn the_first_who_asked_says_why() {
+    fn first_request_gives_the_reason() {
         let (mut queue, now) = (BuildQueue::default(), Instant::now());
         queue.ask("opened", now);
         assert_eq!(queue.begin(now), Some((1, "opened")));

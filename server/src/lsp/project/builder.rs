@@ -1,5 +1,5 @@
-//! A [`Builder`] is the thread that reads and compiles one project and turns its campaign to the new build, one order at a
-//! time. It does not decide when, and only reports the results.
+//! A [`Builder`] is the thread that loads and compiles one project and rebases its campaign, one order at a time. It
+//! does not schedule builds or present their results.
 
 use super::{
     build::{BuildFailure, BuildOrder, Built, Compiled, Enclosing, Extent, Success},
@@ -37,7 +37,7 @@ use std::{
 /// How long worlds are still planned for a build that a save has outdated. Heuristic: the next build reuses them.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The least time between two looks at the files on disk, and the least ratio of that time to the time that a look takes.
+/// The minimum interval between polls of the files on disk, and its minimum ratio to the duration of a poll.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLL_RATIO: u32 = 50;
 
@@ -60,7 +60,7 @@ impl Builder {
     ///
     /// # Errors
     ///
-    /// If the system gives none.
+    /// If the thread cannot be spawned.
     pub(crate) fn start(
         id: ProjectId,
         extent: Extent,
@@ -95,19 +95,19 @@ impl Builder {
         Ok(Self { orders, stale, thread })
     }
 
-    /// Gives it the next order.
+    /// Queues a build.
     pub(crate) fn order(&self, order: BuildOrder) {
         self.stale.store(false, Ordering::SeqCst);
         // The thread ends only with the last sender.
         let _ = self.orders.send(Order::Build(Box::new(order)));
     }
 
-    /// Has it compile unsaved texts ahead of their save.
+    /// Queues unsaved texts to be compiled ahead of their save.
     pub(crate) fn draft(&self, unsaved: Unsaved) {
         let _ = self.orders.send(Order::Draft(unsaved));
     }
 
-    /// Notes that files changed, so that the current build is outdated.
+    /// Marks the current build as outdated.
     pub(crate) fn mark_stale(&self) {
         self.stale.store(true, Ordering::SeqCst);
     }
@@ -118,7 +118,7 @@ impl Builder {
     }
 }
 
-/// The conditions that a compiler is made for. If they change, another one is needed.
+/// The parameters of a compiler. It is recreated when they change.
 #[derive(PartialEq, Eq)]
 struct CompilerKey {
     cache: PathBuf,
@@ -133,20 +133,20 @@ struct BuildLoop {
     toolchain: Toolchain,
     /// The threads that fuzz all projects.
     pool: Pool,
-    /// On which what was found is shared with other machines.
+    /// Corpus sync with other machines.
     exchange: Arc<dyn Exchange>,
     events: EventSink,
     stale: Arc<AtomicBool>,
-    /// Whether the last build was given up. Never two in a row, so that somebody who saves all the time still gets results.
+    /// Whether the last build was abandoned. Never two in a row, so that continuous saving still gets results.
     superseded: bool,
-    /// Whether findings and corpus still have to be forgotten.
+    /// Whether the findings and the corpus still have to be cleared.
     forgets: bool,
     compiler: Option<(CompilerKey, IncrementalCompiler)>,
     /// The campaign, and the seed in the settings for it.
     campaign: Option<(Option<u64>, Arc<Campaign>)>,
     /// Id and settings of the build that the campaign runs.
     last: Option<(String, Config)>,
-    /// What upgradeable contracts were in the last commit.
+    /// The base revision, for storage layout comparison.
     committed: Committed,
     comparer: Sender<Job>,
     /// The project, as it was last read.
@@ -198,7 +198,7 @@ impl BuildLoop {
             let generation = order.generation;
             let (started, was_superseded) = (Instant::now(), self.superseded);
             let outcome = guarded(|| self.compile(&order)).unwrap_or_else(|panic| {
-                // Half of what it was doing may be done.
+                // The compiler's state may be inconsistent.
                 self.compiler = None;
                 Err(BuildFailure::Panic(panic))
             });
@@ -267,7 +267,7 @@ impl BuildLoop {
 
         let cache = compile::cache_folder(&project);
         let key = CompilerKey { cache, root: project.root.clone(), trusted: order.trusted };
-        // One that does not fit is dropped first: it has other rules of trust.
+        // Drop a mismatched compiler first: its trust rules may differ.
         let mut compiler = match self.compiler.take().filter(|(of, _)| *of == key) {
             Some((_, compiler)) => compiler,
             None => self.new_compiler(&key)?,
@@ -314,7 +314,7 @@ impl BuildLoop {
             .map_err(|error| BuildFailure::Panic(format!("cannot start a thread: {error}")))
     }
 
-    /// What the upgradeable contracts of a build were in the last commit.
+    /// The base revision's build of the upgradeable contracts.
     fn committed(&mut self, project: &Project, build: &Arc<Build>, trusted: bool) -> Option<Arc<Build>> {
         let cache = compile::cache_folder(project);
         let (root, trusted_as, events) = (project.root.clone(), self.enclosing.trusted_as.clone(), self.events.clone());
@@ -334,7 +334,7 @@ impl BuildLoop {
         })
     }
 
-    /// Removes what only a trusted workspace may name, or put on PATH. Returns descriptions of it.
+    /// Removes the settings that need trust. Returns messages about them, and about workspace programs on PATH.
     fn distrust(&self, project: &mut Project) -> Vec<String> {
         let before = project.warnings.len();
         project.distrust(REMEDY);
@@ -355,13 +355,12 @@ impl BuildLoop {
         self.last = None;
         match &self.campaign {
             Some((_, campaign)) => campaign.forget(generation),
-            // Corpus and findings of an earlier server, if nothing is fuzzed.
+            // Without a campaign, clear the store that an earlier server left.
             None => drop(archive(&compile::cache_folder(project), &project.root).map(|archive| archive.clear())),
         }
     }
 
-    /// Applies the settings to the campaign. Returns whether it has to turn to this build, for the sake of the settings or
-    /// because the build changed.
+    /// Applies the settings to the campaign. Returns whether the settings or the build require a rebase.
     fn turns(&mut self, campaign: &Campaign, build: &Build, config: &Config) -> bool {
         let now = (build.id.clone(), config.clone());
         // A node that failed may be back.
@@ -379,7 +378,7 @@ impl BuildLoop {
     fn campaign(&mut self, project: &Project, paused: bool) -> Option<Arc<Campaign>> {
         let run = project.config.run.unwrap_or(Run::OnSave);
         if run == Run::Off {
-            // It stays paused with everything that it learned, and turns to the current build when it is wanted again.
+            // The campaign keeps its state while paused, and is rebased when fuzzing is switched on again.
             if let Some((_, campaign)) = &self.campaign {
                 campaign.set_paused(true);
             }
@@ -400,7 +399,7 @@ impl BuildLoop {
                 archive.move_to(&cache, &project.root);
             }
             if options.workers != workers {
-                // With those that it has, it goes on.
+                // On failure it continues with its current workers.
                 campaign.set_workers(workers).unwrap_or_else(no_threads);
             }
             if *of_seed != seed {
@@ -458,7 +457,7 @@ fn texts_outside(build: &Build, unsaved: &Unsaved) -> BTreeMap<PathBuf, String> 
     outside.filter_map(|file| text(&file).map(|text| (file, text))).collect()
 }
 
-/// The comments of the project's own files that ignore nothing because of a mistake.
+/// Warnings for malformed ignore comments in the project's own files.
 fn mistaken_ignores(project: &Project, build: &Build) -> Vec<ProjectWarning> {
     let warnings = ignore_mistakes(build).into_iter().map(|(source, mistake)| ProjectWarning {
         file: Some(build.source(source).path.clone()),

@@ -1,4 +1,4 @@
-//! [`Measured`] is what a campaign had reached, and how its tests stood, at one moment.
+//! [`Measured`] is a snapshot of a campaign's coverage and test results.
 
 use crate::lsp::client::test_item::{TestCounts, TestState};
 use bellwether::fuzz::{

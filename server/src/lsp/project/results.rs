@@ -1,6 +1,5 @@
-//! [`Results`] holds the results of a project: its last build, the reason why there is no newer one, the findings that are true
-//! of it, and the contracts that are not fuzzed. It holds values alone, no thread and no campaign, so that requests can read a
-//! snapshot of it.
+//! [`Results`] holds a project's last build, its latest failure, its findings and its unfuzzed contracts. It is plain
+//! data, without threads or a campaign, so requests can read a snapshot of it.
 
 use super::{
     build::{BuildFailure, Compiled},
@@ -33,15 +32,15 @@ pub(crate) struct Results {
     /// The reason why the last attempt failed, if it did.
     pub(crate) failure: Option<Arc<BuildFailure>>,
     findings: BTreeMap<String, Arc<Finding>>,
-    /// The ids of findings that a comment ignores which is not compiled yet.
+    /// The ids of findings suppressed by comments that are not compiled yet.
     pub(super) typed_ignores: BTreeSet<String>,
     /// The ids of findings that were confirmed on this build.
     confirmed: BTreeSet<String>,
     /// The contracts that are fuzzed, with their worlds.
     fuzzed: Arc<[Arc<Harness>]>,
-    /// Ignores that matched nothing when nothing new was found any more.
+    /// Suppressions that were unused at the last coverage plateau.
     idle_ignores: Arc<[IdleIgnore]>,
-    /// What there is to say of contracts beside their findings.
+    /// Notes and hints about contracts.
     remarks: Arc<[(Remark, Level)]>,
     /// The last measurement.
     measured: Arc<Measured>,
@@ -106,7 +105,7 @@ impl Results {
         })
     }
 
-    /// Sets a new build. Known findings stay, as its settings judge them, until they are confirmed or replayed.
+    /// Sets a new build. Existing findings stay, re-rated under its settings, until they are replayed.
     pub(crate) fn built(&mut self, compiled: Arc<Compiled>) {
         for finding in self.findings.values_mut() {
             *finding = Finding::shared_under(finding, &compiled.project.config);
@@ -122,7 +121,7 @@ impl Results {
         self.compiled = Some(compiled);
     }
 
-    /// Notes that a build failed. The last good build stays.
+    /// Records a failed build. The last good build stays.
     pub(crate) fn failed(&mut self, failure: BuildFailure) {
         self.failure = Some(Arc::new(failure));
     }
@@ -139,7 +138,7 @@ impl Results {
         self.not_fuzzed.clear();
     }
 
-    /// Notes that the campaign turns to another build, for which no finding is confirmed yet.
+    /// Starts a rebase: no finding is confirmed on the new build yet.
     pub(crate) fn turn(&mut self) {
         self.behaviour = None;
         self.not_fuzzed.clear();
@@ -148,14 +147,14 @@ impl Results {
         self.remarks = Arc::default();
     }
 
-    /// Sets the ignores that match nothing. Returns whether they are others than before.
+    /// Sets the unused suppressions. Returns whether they changed.
     pub(crate) fn set_idle_ignores(&mut self, idle: Vec<IdleIgnore>) -> bool {
         let changed = *self.idle_ignores != *idle;
         self.idle_ignores = idle.into();
         changed
     }
 
-    /// Sets what there is to say of contracts beside their findings. Returns whether it is something else than before.
+    /// Sets the notes and hints about contracts. Returns whether they changed.
     pub(crate) fn set_remarks(&mut self, remarks: Vec<(Remark, Level)>) -> bool {
         let changed = *self.remarks != *remarks;
         self.remarks = remarks.into();
@@ -195,17 +194,17 @@ impl Results {
         self.deleted.contains(path)
     }
 
-    /// What was and was not reached when that was last measured.
+    /// The coverage at the last measurement.
     pub(crate) fn survey(&self) -> &Survey {
         &self.measured.survey
     }
 
-    /// What there is to say of contracts beside their findings.
+    /// Notes and hints about contracts.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = &(Remark, Level)> {
         self.remarks.iter()
     }
 
-    /// The ignores of the project's own files that match nothing.
+    /// The unused suppressions in the project's own files.
     pub(crate) fn idle_ignores(&self) -> impl Iterator<Item = &IdleIgnore> {
         let project = self.compiled.as_ref().map(|compiled| &compiled.project);
         let is_own = move |path: &Path| project.is_some_and(|it| it.role(path) != FileRole::Dependency);
@@ -248,7 +247,7 @@ impl Results {
         self.not_fuzzed.insert(key, left_out);
     }
 
-    /// Confirmed findings that nobody said are meant, one for each place and oracle, in the order of files and lines.
+    /// The unsuppressed findings, one per location and oracle, sorted by file and line.
     pub(crate) fn findings(&self) -> impl Iterator<Item = &Arc<Finding>> {
         let shown =
             self.unignored_in_build().filter(|it| !self.typed_ignores.contains(&it.id) && !self.is_deleted(&it.path));
@@ -275,7 +274,7 @@ impl Results {
         self.findings.values().filter(|finding| finding.ignored.is_none())
     }
 
-    /// The same, with code that was copied told once in each file: who has that file open has to see it.
+    /// The findings, with those in duplicated code grouped per file, so that each affected file shows one.
     pub(crate) fn patterns(&self) -> Vec<Pattern<'_>> {
         patterns(self.findings()).iter().flat_map(Pattern::in_each_file).collect()
     }
@@ -306,7 +305,7 @@ impl Results {
         self.compiled.as_ref().map_or(&[], |compiled| &compiled.held_back)
     }
 
-    /// Messages of compilers that gave no answer in the last build.
+    /// The messages about compilers that did not respond in the last build.
     pub(crate) fn unanswered(&self) -> impl Iterator<Item = &str> {
         let said = self.compiled.iter().flat_map(|compiled| &compiled.build.diagnostics);
         said.filter(|said| said.code.as_deref() == Some(compile::NO_ANSWER)).map(|said| said.message.as_str())

@@ -1,5 +1,5 @@
-//! [`TargetLines`] holds the lines that the last save made worth reaching, with their outcomes. The same line in several
-//! contracts counts once. They are shown on request, as hints, until the next save; lines that were reached are not shown.
+//! [`TargetLines`] holds the target lines derived from the last save, with their outcomes. A line in several contracts
+//! counts once. On request, unreached lines are shown as hints until the next save.
 
 use crate::lsp::client::status::Counts;
 use bellwether::{
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_told_once_and_reached_where_any_contract_reached_it() {
+    fn line_counts_once_and_is_reached_if_any_contract_reaches_it() {
         use TargetOutcome::{Open, Reached, Unreachable};
         let targets = targets(&[
             ("/A.sol", 1, false, Unreachable),

@@ -1,4 +1,4 @@
-//! What a project does with unsaved text: it compiles it ahead of the save, or with `run = "onType"` fuzzes it.
+//! Unsaved text is compiled ahead of the save or, with `run = "onType"`, fuzzed.
 
 use super::FuzzedProject;
 use crate::lsp::{client::settings::ClientSettings, documents::Documents};

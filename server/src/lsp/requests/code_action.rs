@@ -48,7 +48,7 @@ pub(crate) fn code_actions(
     for results in &view.projects {
         let Some(compiled) = &results.compiled else { continue };
         for finding in results.findings().filter(|finding| finding.path == path) {
-            // Anywhere on its lines: the cursor stands where it was typed last, often behind the semicolon.
+            // Match anywhere on the finding's lines: the cursor is often after the semicolon.
             let here = results.locate(finding, &view.documents).is_some_and(|TrackedRange { range: at, .. }| {
                 at.start.line <= range.end.line && range.start.line <= at.end.line
             });
@@ -122,7 +122,7 @@ fn shown(view: &View, results: &Results, finding: &Finding) -> Option<Vec<Diagno
     Some(vec![context.of_finding(results, &pattern)?])
 }
 
-/// The action that writes a comment above the finding, in which a reason remains to be written.
+/// The action that inserts an ignore comment above the finding, with a placeholder for the reason.
 fn ignore_finding(
     view: &View,
     results: &Results,
@@ -150,7 +150,7 @@ fn ignore_finding(
     }))
 }
 
-/// The actions that the client carries out by itself, with what it asks for.
+/// The actions that run client-side commands.
 fn own_commands(view: &View, finding: &Finding, diagnostics: &Option<Vec<Diagnostic>>) -> [CodeActionOrCommand; 2] {
     let actions = [("Replay and show trace", OPEN_TRACE), ("Copy as JSON", COPY_FINDING)];
     actions.map(|(title, command)| {
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_kinds_of_actions_are_not_ours() {
+    fn requested_kinds_filter_the_actions() {
         let context = |only: Option<Vec<CodeActionKind>>| CodeActionContext { only, ..CodeActionContext::default() };
         let wants_quick_fixes = |context: &CodeActionContext| wants(context, &CodeActionKind::QUICKFIX);
         assert!(wants(&context(Some(vec![CodeActionKind::REFACTOR])), &CodeActionKind::REFACTOR_REWRITE));

@@ -1,5 +1,5 @@
-//! `textDocument/codeLens`: what was and was not done, above contracts and functions. A click shows the lens's finding, in a client that
-//! shows documents, or else an explanation.
+//! `textDocument/codeLens`: verdicts and coverage above contracts and functions. A click shows the lens's finding if
+//! the client supports `window/showDocument`, and an explanation otherwise.
 
 use crate::lsp::{
     client::command::{EXPLAIN, SHOW_FINDING},

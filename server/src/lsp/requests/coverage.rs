@@ -12,7 +12,7 @@ pub(crate) struct CoverageParams {
     uri: Option<Uri>,
 }
 
-/// The coverage that is asked for; nothing for a file without code that is fuzzed.
+/// The requested coverage; empty for a file without fuzzed code.
 pub(crate) fn coverage(view: &View, params: &CoverageParams) -> Vec<FileCoverage> {
     let wanted = params.uri.as_ref().map(path_of);
     let is_wanted = |path: &std::path::Path| wanted.as_ref().is_none_or(|wanted| wanted.as_deref() == Some(path));

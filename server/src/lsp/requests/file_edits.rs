@@ -20,8 +20,8 @@ struct FileEdit {
     creates: bool,
 }
 
-/// The text of a file, if it exists: as the client shows it if it is open there, else from disk. An error is the reason why it
-/// cannot be read, in words that follow its name.
+/// The text of a file, if it exists: the client's if the file is open, otherwise from disk. An error is phrased to
+/// follow the file's name.
 pub(super) fn text(documents: &Documents, path: &Path) -> Result<Option<String>, String> {
     documents.get(path).map_or_else(|| user_file::read(path), |document| Ok(Some(document.text())))
 }
@@ -44,7 +44,7 @@ pub(super) fn of_changes(
     Some(workspace_edit(changes.iter().map(of_change).collect::<Option<_>>()?, capabilities))
 }
 
-/// The bytes of the lines with which two texts begin alike.
+/// The length in bytes of the common leading lines.
 fn shared<'a>(one: impl Iterator<Item = &'a str>, other: impl Iterator<Item = &'a str>) -> usize {
     one.zip(other).take_while(|(one, other)| one == other).map(|(line, _)| line.len()).sum()
 }
@@ -60,8 +60,8 @@ pub(super) fn insertion(
     workspace_edit(vec![FileEdit { uri, version, edit, creates }], capabilities)
 }
 
-/// The edits in the richest form that the client can apply. One without any of it creates a file that is not there by itself. A
-/// client may create files and know no versions (Neovim says so): the protocol has one list for both.
+/// The edits in the richest form that the client supports. A client with neither capability creates missing files by
+/// itself. Neovim supports file creation but not versions, although both use `documentChanges`.
 fn workspace_edit(
     files: Vec<FileEdit>,
     Capabilities { document_changes, create_file, .. }: Capabilities,
@@ -77,7 +77,7 @@ fn workspace_edit(
         TextDocumentEdit { text_document, edits: vec![OneOf::Left(edit)] }
     };
     let operations = |file: FileEdit| {
-        // No options, since the file is not there: told to ignore one that is, Neovim creates neither the file nor its folder.
+        // No options: with `ignoreIfExists`, Neovim creates neither the file nor its folder.
         let create = file.creates.then(|| CreateFile { uri: file.uri.clone(), options: None, annotation_id: None });
         let create = create.map(|create| DocumentChangeOperation::Op(ResourceOp::Create(create)));
         create.into_iter().chain([DocumentChangeOperation::Edit(edit(file))])

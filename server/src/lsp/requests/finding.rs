@@ -20,14 +20,14 @@ pub(crate) struct FindingParams {
 /// The answer to `bellwether/trace`.
 #[derive(Debug, Serialize)]
 pub(crate) struct Trace {
-    /// A few words for a tab: the oracle, the file and the line.
+    /// The tab title: the oracle, the file and the line.
     title: String,
     text: String,
-    /// The folder from which the paths in the text count.
+    /// The folder that paths in the text are relative to.
     root: Option<Uri>,
 }
 
-/// The trace of a finding, whose calls are run again for that.
+/// Replays a finding and returns its trace.
 pub(crate) fn trace(view: &View, params: &FindingParams) -> Result<Trace, String> {
     let (_, finding, project) = find(view, &params.id)?;
     let file = finding.path.file_name().map(|name| name.to_string_lossy()).unwrap_or_default();

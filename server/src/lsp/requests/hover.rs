@@ -1,5 +1,5 @@
-//! `textDocument/hover`: on a finding, its counterexample as a story; on the name of a contract that is fuzzed, its world; on a line that
-//! was not reached, what stands in the way. Elsewhere there is none, since other servers have their own hovers.
+//! `textDocument/hover`: the counterexample on a finding, the world on a fuzzed contract's name, and the blocking
+//! branch on an uncovered line. Everything else is left to other language servers.
 
 use crate::lsp::{
     behaviour,
@@ -34,7 +34,7 @@ pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hove
             .or_else(|| unreached(view, path, position, markdown));
     };
     let separator = if markdown { "\n---\n\n" } else { "\n" };
-    // Of several findings each needs its name.
+    // With several findings, each needs its heading.
     let is_beside = view.diagnostics_in_hover && view.capabilities.related_information && here.len() == 1;
     let tell = |(finding, place): &(&Finding, TrackedRange)| {
         let told = if is_beside && !place.edited { Told::Beside } else { Told::Whole { edited: place.edited } };
@@ -80,7 +80,7 @@ fn tell_world(harness: &Harness, start: &str, markdown: bool, text: &mut String)
     list("after", &told_setup_calls(harness));
 }
 
-/// The hover on a line that was not reached: what stands in the way.
+/// The hover on an uncovered line: the branch that blocks it.
 fn unreached(view: &View, path: &Path, position: Position, markdown: bool) -> Option<Hover> {
     let UnreachedLine { results, line, range } = unreached_at(&view.projects, &view.documents, path, position.line)?;
     let why = results.survey().why_not_reached(path, line)?;
@@ -95,16 +95,17 @@ fn findings_in<'a>(view: &'a View, path: &'a Path) -> impl Iterator<Item = (&'a 
         .filter_map(|(results, finding)| Some((&**finding, results.locate(finding, &view.documents)?)))
 }
 
-/// How much of a finding is told.
+/// How much of a finding the hover shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Told {
     /// All of it; its lines may have been edited since.
     Whole { edited: bool },
-    /// What its diagnostic does not tell, which the client shows in the same place with its calls.
+    /// Only the parts missing from its diagnostic, which the client shows in the same pop-up.
     Beside,
 }
 
-/// A finding: its cause, with the values that were compared first; the fix; the calls, each with what it changed; how it was found.
+/// Renders a finding: the compared values and the cause, the fix, the calls with their state changes, and how it was
+/// found.
 fn tell(finding: &Finding, told: Told, markdown: bool, view: &View) -> String {
     let (Finding { what, because, .. }, contract) = (finding, finding.contract_at_fault());
     let story = finding.summary();
@@ -145,7 +146,7 @@ fn tell(finding: &Finding, told: Told, markdown: bool, view: &View) -> String {
     parts.join("\n\n") + "\n"
 }
 
-/// The address of the line that defines the function of a step, or for a deployment the contract.
+/// A link to the definition of a step's function or, for a deployment, its contract.
 fn link(finding: &Finding, step: &Step, documents: &Documents) -> Option<String> {
     let build = &finding.harness.build;
     let (source, span) =
@@ -155,8 +156,8 @@ fn link(finding: &Finding, step: &Step, documents: &Documents) -> Option<String>
     (step.definition.is_some() || step.is_setup).then_some(format!("{}#L{line}", documents.uri(&source.path)?.as_str()))
 }
 
-/// The origin of a finding: `Found after 41,022 transactions, 0.1 s after the build, with seed 7.` Time in an earlier process is
-/// not known. As long as its calls may still become fewer, the text says so.
+/// How a finding was found: `Found after 41,022 transactions, 0.1 s after the build, with seed 7.` The time is omitted
+/// for findings from an earlier process. Adds a note while the finding is not shrunk.
 fn found(finding: &Finding) -> String {
     let discovery = &finding.discovery;
     let time = match discovery.elapsed.map(|elapsed| (elapsed.as_millis(), elapsed.as_secs_f64())) {

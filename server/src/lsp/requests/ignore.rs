@@ -1,5 +1,5 @@
-//! Makes the edit that ignores a finding: a comment on the line before it, with a place for the reason. Until somebody writes the
-//! reason, the comment ignores nothing, and says so.
+//! Builds the edit that suppresses a finding: a comment on the line above, with a placeholder for the reason. Until the
+//! placeholder is replaced, the comment suppresses nothing and gets a warning.
 
 use super::file_edits::insertion;
 use crate::lsp::{client::capabilities::Capabilities, documents::Documents, project::results::Results};
@@ -10,7 +10,7 @@ use bellwether::{
 use ropey::Rope;
 use tower_lsp_server::ls_types::{Position, Range, TextEdit, Uri, WorkspaceEdit};
 
-/// What stands for the reason.
+/// The placeholder for the reason.
 const PLACEHOLDER: &str = "<why this is intended>";
 
 /// An ignore comment, ready to be inserted.
@@ -48,7 +48,7 @@ pub(super) fn ignore_at(
     let text = document.map_or_else(on_disk, |document| document.text());
     let rope = Rope::from_str(&text);
     let start = rope.line_to_byte(range.start.line as usize);
-    // Within a comment or a text of several lines nothing can be written above it.
+    // A comment cannot be inserted inside a multi-line comment.
     let is_inside = |comment: Span| (comment.start as usize) < start && start < comment.end as usize;
     if Comments::of(&text).spans().any(is_inside) {
         return Err(

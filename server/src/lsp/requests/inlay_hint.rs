@@ -1,5 +1,5 @@
-//! `textDocument/inlayHint`: at the end of lines the values that they had when the failing call of a finding ran them. On the line of the
-//! finding always, on the others where `inlayValues` is on.
+//! `textDocument/inlayHint`: the values from a finding's failing call, at line ends. They are always shown on the
+//! finding's line, and on other lines with `inlayValues`.
 
 use crate::lsp::{documents::TrackedRange, view::View};
 use bellwether::finding::Finding;
@@ -13,7 +13,7 @@ pub(crate) fn inlay_hints(view: &View, path: &Path, range: Range) -> Vec<InlayHi
         let shows_all = results.shows_all_values();
         for finding in results.findings() {
             let is_here = shows_all || finding.path == path;
-            // What may no longer be true has no values.
+            // Stale findings show no values.
             if !is_here || results.locate(finding, &view.documents).and_then(TrackedRange::unedited).is_none() {
                 continue;
             }
@@ -41,7 +41,7 @@ fn values_in(finding: &Finding, path: &Path, shows_all: bool) -> Vec<(u32, Vec<S
     let own = (finding.path == path).then(|| check.unwrap_or(finding.lines.end_line));
     let of_own = finding.comparison.told().filter(|_| own.is_some()).map(|told| vec![told.replace('`', "")]);
     if let (false, Some(line), Some(told)) = (shows_all, own, &of_own) {
-        // Nobody asks for the values of a run.
+        // The compared values suffice, so skip the replay for line values.
         return vec![(line, told.clone())];
     }
     let here = finding.line_values().iter().filter(|it| build.source(it.source).path == path);

@@ -33,7 +33,7 @@ use tower_lsp_server::ls_types::{
     CodeAction, CodeActionKind, CodeActionOrCommand, Command, MessageType, Range, TextEdit, Uri, WorkspaceEdit,
 };
 
-/// How long the command fuzzes at most. Heuristic: somebody waits for it.
+/// The command's time budget. Heuristic: the user is waiting.
 const TIME: Duration = Duration::from_secs(30);
 
 /// Ends a search when it is dropped, as it is when the client cancels the request.

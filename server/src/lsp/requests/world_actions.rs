@@ -1,4 +1,4 @@
-//! The quick fixes on a contract that is not fuzzed, or has functions that never succeed: each writes a start for setting up its world.
+//! Quick fixes that scaffold a world for a contract that is not fuzzed or has functions that never succeed.
 
 use super::file_edits;
 use crate::lsp::{client::command::SHOW_TEST, lenses::head, project::results::Results, view::View};

@@ -8,7 +8,7 @@ pub(in crate::lsp) async fn abandoned() {
         let (ended, told) = tokio::sync::oneshot::channel::<()>();
         let watching = move || {
             if is_abandoned_at_last() {
-                // Nobody listens any more when the server ends.
+                // The receiver is gone once the server has shut down.
                 let _ = ended.send(());
             }
         };
@@ -28,7 +28,7 @@ fn is_abandoned_at_last() -> bool {
         event::{PollFd, PollFlags, poll},
         io::Errno,
     };
-    // Whoever has a socket for a pipe, as Node.js does, may close one direction only.
+    // A client that uses a socket as the pipe, as Node.js does, may half-close it.
     #[cfg(target_os = "linux")]
     let events = PollFlags::RDHUP;
     #[cfg(not(target_os = "linux"))]

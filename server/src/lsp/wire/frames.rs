@@ -1,30 +1,29 @@
-//! [`Frames`] cuts the received bytes into frames, with these guarantees for any input:
+//! [`Frames`] splits a byte stream into LSP frames. For any input:
 //!
-//! - what comes out does not depend on the pieces in which it came in;
-//! - a good frame is never lost, whatever stands before it: bytes that are none, headers without a message, or a length that is too
-//!   long or too short and reaches into it;
-//! - what is kept is at most the one frame that is not yet complete.
+//! - the output does not depend on how the input is chunked;
+//! - a valid frame is never lost, even after garbage, headers without a body, or a wrong `Content-Length`;
+//! - at most one incomplete frame is buffered.
 //!
-//! All of this rests on one fact: a JSON text never holds `Content-Length: <digits>\r\n`, as a line end cannot stand in its strings, and
-//! such words cannot stand outside of them. Where this is seen, a frame begins.
+//! Resynchronization relies on JSON never containing `Content-Length: <digits>\r\n`: a raw line break is invalid inside
+//! a string, and the rest is invalid outside one. So that pattern always starts a frame.
 
 use serde::Deserialize;
 use serde_json::Value;
 use tower_lsp_server::jsonrpc::{Id, Request, Response};
 
-/// The longest body, in bytes; chosen by hand. The protocol sets no bound, but a server must.
+/// The maximum body size in bytes, which LSP leaves unbounded. Heuristic.
 const MAX_BODY: usize = 64 << 20;
-/// The longest headers, in bytes; chosen by hand.
+/// The maximum header size in bytes. Heuristic.
 pub(super) const MAX_HEADERS: usize = 8 << 10;
 /// The header with the length of the body.
 const LENGTH: &[u8] = b"content-length:";
-/// Blanks before the digits of a length by which it is still recognised among other bytes; chosen by hand.
+/// The maximum number of blanks before a length's digits when resynchronizing. Heuristic.
 const MAX_BLANKS: usize = 16;
 /// Digits of a length, at most: those of 2^64.
 const MAX_DIGITS: usize = 20;
-/// The longest header that is recognised among other bytes.
+/// The longest length header that is recognised when resynchronizing.
 const MAX_LENGTH: usize = LENGTH.len() + MAX_BLANKS + MAX_DIGITS + 2;
-/// The capacity that is kept for the next frame, in bytes; chosen by hand.
+/// The buffer capacity kept between frames, in bytes. Heuristic.
 const MAX_RESERVED: usize = 1 << 20;
 
 /// A received frame.
@@ -34,23 +33,23 @@ pub enum Frame {
     Message {
         /// The JSON text.
         body: Vec<u8>,
-        /// Its method, if it is no response.
+        /// The method; `None` for a response.
         method: Option<String>,
     },
-    /// Bytes between frames, or a malformed response, with the reason. Nobody waits for an answer.
+    /// Bytes between frames, or a malformed response, with the reason. Needs no reply.
     Skipped(String),
     /// A frame whose body is not a message.
     Unreadable {
-        /// The id of the request that it was meant to be, if it can be read.
+        /// The request id, if it can be read.
         id: Option<Id>,
-        /// Whether it is JSON at least.
+        /// Whether the body is valid JSON.
         is_json: bool,
         /// The reason why it is not a message.
         why: String,
     },
 }
 
-/// Cuts what is received into frames.
+/// An incremental parser of LSP frames.
 #[derive(Debug, Default)]
 pub struct Frames {
     received: Vec<u8>,
@@ -67,7 +66,7 @@ enum ReadState {
     Headers,
     /// The body of a frame, and how much of it is known to hold no other frame.
     Body { length: usize, searched: usize },
-    /// The body of a frame that was no message. Another may begin in it.
+    /// An invalid body, in which another frame may begin.
     BadBody { length: usize },
     /// Anything, until a frame begins.
     Garbage,
@@ -128,7 +127,7 @@ impl Frames {
                         self.at = ReadState::Headers;
                     }
                     None => {
-                        // One may have begun.
+                        // Keep the tail, which may be the start of a header.
                         self.done += bytes.len().saturating_sub(MAX_LENGTH - 1);
                         return None;
                     }
@@ -137,11 +136,12 @@ impl Frames {
         }
     }
 
-    /// Reads headers: none while they have no end, else what was skipped, if they are none.
+    /// Parses headers. Returns `None` if they are incomplete, `Some(None)` if they are valid, and otherwise the skipped
+    /// frame.
     fn headers(&mut self) -> Option<Option<Frame>> {
         let bytes = &self.received[self.done..];
         let Some(end) = headers_end(bytes) else {
-            // With this many bytes it is certain that they have no end.
+            // The headers exceed the size limit.
             return (bytes.len() >= MAX_HEADERS + 3).then(|| Some(self.skip(1, "headers without an end".to_owned())));
         };
         let headers = &bytes[..end];
@@ -153,7 +153,7 @@ impl Frames {
         match content_length(headers) {
             Ok(length) => {
                 self.done += end;
-                // An empty body is nothing that could be answered.
+                // An empty body needs no reply.
                 self.at = if length == 0 { ReadState::Headers } else { ReadState::Body { length, searched: 0 } };
                 Some(None)
             }
@@ -167,14 +167,14 @@ impl Frames {
         }
     }
 
-    /// Drops bytes that are no headers, and whatever else stands before the next frame.
+    /// Drops `count` bytes and resynchronizes at the next frame.
     fn skip(&mut self, count: usize, why: String) -> Frame {
         self.done += count;
         self.at = ReadState::Garbage;
         Frame::Skipped(why)
     }
 
-    /// Reads a body that is all there.
+    /// Parses a complete body.
     fn body(&mut self, length: usize) -> Frame {
         let bytes = &self.received[self.done..self.done + length];
         match read(bytes) {
@@ -211,7 +211,7 @@ enum Message {
     Request(Request),
 }
 
-/// The method of a message, if it is no response; or what to say of one that is none.
+/// Returns a message's method (`None` for a response), or the frame to report if the body is invalid.
 fn read(body: &[u8]) -> Result<Option<String>, Frame> {
     let unreadable = |why: String| Frame::Unreadable { id: None, is_json: false, why };
     let text = std::str::from_utf8(body).map_err(|error| unreadable(error.to_string()))?;
@@ -231,7 +231,7 @@ fn read(body: &[u8]) -> Result<Option<String>, Frame> {
     Err(Frame::Unreadable { id, is_json: true, why })
 }
 
-/// Where the headers at the beginning end, their empty line included; none while they have no end.
+/// The offset after the headers' empty line; `None` if they are incomplete.
 fn headers_end(bytes: &[u8]) -> Option<usize> {
     bytes.windows(4).take(MAX_HEADERS).position(|window| window == b"\r\n\r\n").map(|at| at + 4)
 }
@@ -265,11 +265,11 @@ fn begins_line(bytes: &[u8], at: usize) -> bool {
     at == 0 || bytes[..at].ends_with(b"\r\n")
 }
 
-/// Whether bytes begin with a length.
+/// Whether the bytes start with a length header.
 enum Recognised {
     Yes,
     No,
-    /// They end before that can be told.
+    /// More bytes are needed.
     Maybe,
 }
 
@@ -295,13 +295,13 @@ fn length_at(bytes: &[u8]) -> Recognised {
     }
 }
 
-/// Where lengths begin, in order.
+/// The offsets of all length headers.
 fn lengths(bytes: &[u8]) -> impl Iterator<Item = usize> {
     let begins = bytes.iter().enumerate().filter(|(_, byte)| byte.eq_ignore_ascii_case(&b'c'));
     begins.map(|(at, _)| at).filter(|at| matches!(length_at(&bytes[*at..]), Recognised::Yes))
 }
 
-/// Where the first length begins.
+/// The offset of the first length header.
 fn find_length(bytes: &[u8]) -> Option<usize> {
     lengths(bytes).next()
 }

@@ -10,7 +10,7 @@ fn request(id: u32) -> String {
     format!(r#"{{"jsonrpc":"2.0","id":{id},"method":"m{id}"}}"#)
 }
 
-/// What was seen, a word for each frame: the method of a message, `?` for what was skipped, `!` for what could not be read.
+/// One word per frame: a message's method, `?` if skipped, `!` if unreadable.
 fn seen(chunks: &[&[u8]]) -> Vec<String> {
     let mut frames = Frames::default();
     let mut words = Vec::new();
@@ -28,7 +28,7 @@ fn seen(chunks: &[&[u8]]) -> Vec<String> {
 }
 
 #[test]
-fn frames_follow_one_another_whatever_stands_between_them() {
+fn parser_recovers_after_invalid_input() {
     let (one, two) = (frame(&request(1)), frame(&request(2)));
     for (input, words) in [
         (format!("{one}{two}"), "m1 m2"),
@@ -40,7 +40,7 @@ fn frames_follow_one_another_whatever_stands_between_them() {
             "m1",
         ),
         (format!("{}{two}", frame("")), "m2"),
-        // Headers that are none.
+        // Invalid headers.
         (format!("garbage\r\n\r\n{two}"), "? m2"),
         (format!("garbage{two}"), "? m2"),
         (format!("Content-Length: many\r\n\r\n{two}"), "? m2"),
@@ -49,7 +49,7 @@ fn frames_follow_one_another_whatever_stands_between_them() {
         (format!("Content-Length: 999999999\r\n\r\n{two}"), "? m2"),
         (format!("Content-Type: text\r\n\r\n{}{two}", request(1)), "? m2"),
         (format!("{}{two}", "x".repeat(MAX_HEADERS + 1)), "? m2"),
-        // Bodies that are no message.
+        // Invalid bodies.
         (format!("{}{two}", frame("{\"jsonrpc\":")), "! m2"),
         (format!("{}{two}", frame("[]")), "! m2"),
         (format!("{}{two}", frame("7")), "! m2"),
@@ -78,13 +78,13 @@ fn bytes_that_are_not_utf8_are_one_bad_frame() {
 }
 
 #[test]
-fn a_body_may_speak_of_headers() {
+fn header_text_inside_a_body_is_ignored() {
     let body = r#"{"jsonrpc":"2.0","id":1,"method":"m1","params":{"text":"Content-Length: 5\r\n\r\n"}}"#;
     assert_eq!(seen(&[frame(body).as_bytes(), frame(&request(2)).as_bytes()]), ["m1", "m2"]);
 }
 
 #[test]
-fn nothing_is_kept_of_endless_garbage() {
+fn endless_garbage_is_not_buffered() {
     let mut frames = Frames::default();
     let mut skipped = 0;
     for _ in 0..100 {
@@ -95,7 +95,7 @@ fn nothing_is_kept_of_endless_garbage() {
     assert_eq!(skipped, 1);
 }
 
-/// Reads all of this with a codec that takes everything; what it sees, and whether the client said `shutdown`.
+/// Returns the bytes that reach the codec for this input, and whether the client sent `shutdown`.
 async fn forwarded(input: &str) -> (String, bool) {
     let (reader, feeder) = backlog();
     let (mut output, shut_down) = (Vec::new(), AtomicBool::new(false));
@@ -128,7 +128,7 @@ async fn the_codec_sees_a_shutdown_without_parameters() {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn the_end_is_seen_behind_what_the_codec_does_not_take() {
+async fn end_of_input_is_detected_while_the_codec_is_stalled() {
     for (end, says_shutdown) in [(frame(SHUTDOWN) + &frame(EXIT), true), (frame(EXIT), false), (String::new(), false)] {
         let (reader, feeder) = backlog();
         let shut_down = AtomicBool::new(false);
@@ -159,7 +159,7 @@ async fn a_full_backlog_waits_for_the_codec_or_until_the_input_is_abandoned() {
     assert_eq!(error.to_string(), "it ended without reading the server's messages");
 }
 
-/// All that comes out, and how much is kept at the end.
+/// The parsed frames, and the number of bytes still buffered.
 fn cut(chunks: &[&[u8]]) -> (Vec<Frame>, usize) {
     let mut frames = Frames::default();
     let mut out = Vec::new();
@@ -171,7 +171,7 @@ fn cut(chunks: &[&[u8]]) -> (Vec<Frame>, usize) {
 }
 
 #[test]
-fn a_frame_is_found_behind_whatever_reaches_into_it() {
+fn frame_is_found_after_a_truncated_one() {
     let good = frame(&request(2));
     for before in [
         "Content-Length: 50\r\n",
@@ -197,7 +197,7 @@ fn a_frame_is_found_behind_whatever_reaches_into_it() {
 }
 
 #[test]
-fn headers_end_at_the_same_byte_however_they_come() {
+fn header_limit_is_independent_of_chunking() {
     for length in MAX_HEADERS - 30..MAX_HEADERS + 30 {
         let input = format!("X: {}\r\n{}", "x".repeat(length - 5), frame(&request(1)));
         let (all, pieces) = (input.as_bytes(), input.as_bytes().chunks(7).collect::<Vec<_>>());
@@ -207,7 +207,7 @@ fn headers_end_at_the_same_byte_however_they_come() {
 }
 
 #[test]
-fn a_request_that_is_none_is_answered_by_its_id_and_a_response_is_not() {
+fn invalid_request_keeps_its_id_and_invalid_response_is_skipped() {
     let one = |body: &str| cut(&[frame(body).as_bytes()]).0.pop();
     for (body, id) in [
         (r#"{"jsonrpc":"2.0","id":7,"method":5}"#, Some(Id::Number(7))),
@@ -245,7 +245,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn pieces_do_not_matter_and_good_frames_are_never_lost(
+    fn chunking_does_not_matter_and_valid_frames_are_never_lost(
         pieces in prop::collection::vec(any_piece(), 0..12),
         size in 1..40usize,
     ) {
