@@ -26,7 +26,7 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
         .filter(|_| matches!(witness.values, Grounds::Always(_) | Grounds::Taken { .. }));
     let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
     sentences.extend(witness.blame.iter().map(|blame| blame.loss.clone()));
-    sentences.push(told(harness, &witness.values, comparison));
+    sentences.push(describe_grounds(harness, &witness.values, comparison));
     sentences.extend(witness.annotation.as_ref().and_then(|it| it.parts(harness)));
     if matches!(witness.values, Grounds::Wraps(_)) && witness.caveats.is_empty() {
         sentences.push("Every user can do it.".to_owned());
@@ -42,7 +42,7 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
     sentences.join(" ")
 }
 
-fn told(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String {
+fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String {
     match grounds {
         Grounds::Always(sentence) => (*sentence).to_owned(),
         Grounds::Compared(left, right) if comparison.values.is_empty() => {
@@ -99,7 +99,7 @@ Grounds::Tricked { taken, tricked } => {
                 amount(*taken)
             )
         }
-        Grounds::Moved { mover, moved } => told_moved(harness, *mover, moved),
+        Grounds::Moved { mover, moved } => describe_block_dependence(harness, *mover, moved),
         Grounds::LedThere { tried: 0 } => {
             "Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it."
                 .to_owned()
@@ -171,7 +171,7 @@ fn who(harness: &Harness, account: Address) -> String {
 }
 
 /// Describes a payout that depends on the block.
-fn told_moved(harness: &Harness, mover: Mover, moved: &Moved) -> String {
+fn describe_block_dependence(harness: &Harness, mover: Mover, moved: &Moved) -> String {
     let Moved { by, who, is_paid, token, .. } = *moved;
     let who = self::who(harness, who);
     let (count, plural) = (by.unsigned_abs(), if by.unsigned_abs() == 1 { "" } else { "s" });

@@ -10,7 +10,7 @@ use super::{
     model::{Discovery, Finding, TextRange},
     overwritten::owner,
     shrink::merged_repeats,
-    story::tell_each,
+    story::describe_steps,
     summary::Summary,
     turning_point::turning_point,
     wrapper::is_caused_by_wrapper,
@@ -165,7 +165,7 @@ fn describe_as_it_is(
     let (mut passed, mut entered, mut blocks) = (Vec::new(), Vec::new(), BlockSet::default());
     executor.set_instruments(oracles.instruments());
     let (mut summary, mut is_void, mut fork) = (Summary::default(), false, None);
-    let story = tell_each(harness, &sequence, &mut executor, |step, slots, names| {
+    let story = describe_steps(harness, &sequence, &mut executor, |step, slots, names| {
         summary.record(harness, step, slots, names);
         is_shown |= step.left == 0 && oracles.judge(step.executor, step.outcome).contains(&violation);
         if steps == sequence.setup.steps().len() {
@@ -200,7 +200,7 @@ fn describe_as_it_is(
     let call_site = faulty.or_else(|| call_site(harness, executor.observation(), violation.place));
     let place = call_site.unwrap_or(violation.place);
     let source = harness.build.source(place.source);
-    let what = blame.map_or_else(|| told_cause(harness, violation.cause), |it| it.title.to_owned());
+    let what = blame.map_or_else(|| title_of_cause(harness, violation.cause), |it| it.title.to_owned());
     let annotation = witness.annotation.as_ref();
     let what = annotation.and_then(|it| it.title(harness)).unwrap_or(what);
     let comparison =
@@ -221,7 +221,7 @@ fn describe_as_it_is(
         path: source.path.clone(),
         span: place.span,
         lines: text_range(harness, place.source, place.span),
-        message: format!("{what}: {}{}", told_setup(harness, &sequence.setup), story.calls(", ")),
+        message: format!("{what}: {}{}", setup_prefix(harness, &sequence.setup), story.calls(", ")),
         what,
         discovery,
         summary: summary.of(harness, &sequence, &story),
@@ -247,7 +247,7 @@ fn lines_of(harness: &Harness, blocks: &[BlockVisit]) -> Vec<Line> {
 }
 
 /// The title for a cause. That of a collision names both variables.
-fn told_cause(harness: &Harness, cause: Cause) -> String {
+fn title_of_cause(harness: &Harness, cause: Cause) -> String {
     let Cause::Collision(own, written) = cause else { return cause.describe().to_owned() };
     format!("{} is written as {}", owner(harness, own), owner(harness, written))
 }
@@ -261,7 +261,7 @@ pub(super) fn text_range(harness: &Harness, source: SourceId, span: Span) -> Tex
 }
 
 /// The test functions that build a finding's state, as a prefix for its list of calls.
-fn told_setup(harness: &Harness, setup: &Setup) -> String {
+fn setup_prefix(harness: &Harness, setup: &Setup) -> String {
     let Some(suite) = harness.suite() else { return String::new() };
     let whole = setup.steps().iter().filter_map(|step| match step {
         SetupStep::Call(call) if harness.is_test_call(call.call) => {

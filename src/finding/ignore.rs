@@ -97,7 +97,7 @@ impl IgnoreComment {
         }
     }
 
-    fn is_about(&self, source: &Source, span: Span) -> bool {
+    fn covers(&self, source: &Source, span: Span) -> bool {
         let (first, last) = (source.lines.line(span.start), source.lines.line(span.end));
         match self.scope {
             // An annotation is a comment itself, and stands before the code.
@@ -117,7 +117,7 @@ impl IgnoreComment {
 pub(super) fn ignored(build: &Build, violation: &Violation, rules: &[IgnoreRule]) -> Option<Ignored> {
     let source = build.source(violation.place.source);
     let names_it = |comment: &IgnoreComment| {
-        comment.oracles.contains(&violation.oracle) && comment.is_about(source, violation.place.span)
+        comment.oracles.contains(&violation.oracle) && comment.covers(source, violation.place.span)
     };
     if let Some(comment) = ignore_comments(source).0.into_iter().find(names_it) {
         let by = IgnoredBy::Comment { file: source.name.clone(), line: comment.line };

@@ -5,7 +5,7 @@ use super::{
     compared::Compared,
     decided::Decided,
     slots::Slots,
-    story::{CreatedNames, ToldStorage},
+    story::{CreatedNames, VisibleStorage},
 };
 use crate::{
     compile::{SourceId, Span},
@@ -58,7 +58,7 @@ pub(super) fn line_values(harness: &Harness, sequence: &Sequence) -> Vec<LineVal
             written.for_each(|write| lines.add_write(write));
         }
     });
-    lines.told()
+    lines.into_values()
 }
 
 /// A storage write, formatted for display.
@@ -85,7 +85,7 @@ fn written(
         let key = (write.address, write.slot);
         let was = now.insert(key, write.value).unwrap_or_else(|| before.slot(write.address, write.slot));
         let place = write.at.and_then(|(program, pc)| harness.programs.get(program).range(pc));
-        let Some(ToldStorage { kind: Some(_), layout }) = created.storage(harness, write.address) else { continue };
+        let Some(VisibleStorage { kind: Some(_), layout }) = created.storage(harness, write.address) else { continue };
         let Some((source, span)) = place.filter(|_| was != write.value) else { continue };
         let changes = Slots { layout, preimages, name: &names }.describe(write.slot, was, write.value);
         let line = harness.build.source(source).lines.line(span.start);
@@ -131,7 +131,7 @@ impl Lines {
         values.push((subject, told));
     }
 
-    fn told(self) -> Vec<LineValues> {
+    fn into_values(self) -> Vec<LineValues> {
         let told = self.0.into_iter().map(|((source, line), values)| {
             let skipped = values.len().saturating_sub(MAX_VALUES);
             LineValues { source, line, values: values.into_iter().skip(skipped).map(|(_, told)| told).collect() }

@@ -64,13 +64,13 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
         groups.entry((oracle, cause, function, text, *number)).or_default().push((index, finding));
         *number += 1;
     }
-    let mut patterns: Vec<(usize, Pattern<'_>)> = of_one_text(groups).filter_map(pattern).collect();
+    let mut patterns: Vec<(usize, Pattern<'_>)> = merge_informational(groups).filter_map(pattern).collect();
     patterns.sort_by_key(|(index, _)| *index);
     patterns.into_iter().map(|(_, pattern)| pattern).collect()
 }
 
 /// Merges the informational groups that share oracle, cause and text.
-fn of_one_text(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'_>> {
+fn merge_informational(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'_>> {
     let mut together: BTreeMap<_, Group<'_>> = BTreeMap::new();
     for ((oracle, cause, function, text, number), group) in groups {
         let is_for_information =

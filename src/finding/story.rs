@@ -148,11 +148,11 @@ pub(crate) fn told_call(harness: &Harness, transaction: &Transaction) -> String 
 
 /// Replays the sequence from a clean world and describes each step.
 pub fn tell(harness: &Harness, sequence: &Sequence) -> Story {
-    tell_each(harness, sequence, &mut harness.executor(), |_, _, _| {})
+    describe_steps(harness, sequence, &mut harness.executor(), |_, _, _| {})
 }
 
 /// Like [`tell`], with this executor, and passes each step to `each`, with the slot of each of its changes and the names so far.
-pub(super) fn tell_each(
+pub(super) fn describe_steps(
     harness: &Harness,
     sequence: &Sequence,
     executor: &mut Executor,
@@ -218,7 +218,7 @@ fn changes(
     };
     let failed = step.outcome.status != Status::Success;
     for (address, slot, before, after) in changed_slots(step) {
-        let Some(ToldStorage { kind, layout }) = created.storage(harness, address) else { continue };
+        let Some(VisibleStorage { kind, layout }) = created.storage(harness, address) else { continue };
         if failed && kind.is_none() {
             continue;
         }
@@ -239,7 +239,7 @@ fn changes(
 }
 
 /// The storage of an account whose changes are shown.
-pub(super) struct ToldStorage<'a> {
+pub(super) struct VisibleStorage<'a> {
     /// Its instance; `None` for an account that the world does not know.
     pub(super) kind: Option<InstanceId>,
     /// The layout, where it is known.
@@ -286,13 +286,13 @@ impl CreatedNames {
 
     /// The storage of an account; `None` for an attacker or a stub, whose script or return values the call already
     /// shows.
-    pub(super) fn storage<'a>(&self, harness: &'a Harness, address: Address) -> Option<ToldStorage<'a>> {
+    pub(super) fn storage<'a>(&self, harness: &'a Harness, address: Address) -> Option<VisibleStorage<'a>> {
         let calls = &harness.calls;
         let kind = calls.at(address).or_else(|| self.kind(address));
         let is_script = matches!(World::account(address, calls), Account::Actor(_))
             || kind.is_some_and(|id| calls.instance(id).origin == Origin::StandIn);
         let layout = kind.and_then(|id| calls.instance(id).layout.as_deref());
-        (!is_script).then_some(ToldStorage { kind, layout })
+        (!is_script).then_some(VisibleStorage { kind, layout })
     }
 
     fn name(&self, address: Address) -> Option<String> {

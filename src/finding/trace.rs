@@ -62,9 +62,9 @@ pub fn trace(harness: &Harness, sequence: &Sequence) -> String {
         let name = |address: Address| account(harness, &created, address);
         number += 1;
         let observation = step.executor.observation();
-        let teller =
-            Teller { harness, signatures: &signatures, created: &created, preimages: &preimages, names: &name };
-        let told = teller.told(&observation.calls, step.before);
+        let formatter =
+            TraceFormatter { harness, signatures: &signatures, created: &created, preimages: &preimages, names: &name };
+        let told = formatter.told(&observation.calls, step.before);
         let _ = writeln!(text, "{number}. {}", headline(harness, step, &name));
         let more = told.len().saturating_sub(MAX_LINES);
         told.iter().take(MAX_LINES).for_each(|line| {
@@ -132,7 +132,7 @@ fn decided(harness: &Harness, observation: &Observation) -> Option<String> {
 }
 
 /// Formats the call tree of one transaction.
-struct Teller<'a> {
+struct TraceFormatter<'a> {
     harness: &'a Harness,
     signatures: &'a Signatures,
     created: &'a CreatedNames,
@@ -141,13 +141,13 @@ struct Teller<'a> {
 }
 
 /// The storage at one point of a transaction, with a journal for undoing reverted writes.
-struct Words<'a> {
+struct StorageJournal<'a> {
     before: &'a Snapshot,
     now: BTreeMap<(Address, U256), U256>,
     changed: Vec<((Address, U256), U256)>,
 }
 
-impl Words<'_> {
+impl StorageJournal<'_> {
     fn get(&self, account: Address, slot: U256) -> U256 {
         self.now.get(&(account, slot)).copied().unwrap_or_else(|| self.before.slot(account, slot))
     }
@@ -170,12 +170,12 @@ impl Words<'_> {
     }
 }
 
-impl Teller<'_> {
+impl TraceFormatter<'_> {
     /// One line for each event of the transaction, indented by call depth.
     fn told(&self, calls: &CallTree, before: &Snapshot) -> Vec<String> {
         let mut lines = Vec::new();
         if !calls.nodes().is_empty() {
-            let mut words = Words { before, now: BTreeMap::new(), changed: Vec::new() };
+            let mut words = StorageJournal { before, now: BTreeMap::new(), changed: Vec::new() };
             self.inside(calls, &calls.events(), 0, &mut words, &mut lines);
         }
         lines
@@ -186,7 +186,7 @@ impl Teller<'_> {
         calls: &CallTree,
         events: &[Vec<CallEvent>],
         index: usize,
-        words: &mut Words<'_>,
+        words: &mut StorageJournal<'_>,
         lines: &mut Vec<String>,
     ) {
         let node = &calls.nodes()[index];

@@ -34,15 +34,15 @@ pub(super) fn turning_point(
     let (property, before) = sequence.transactions.split_last()?;
     harness.calls.property(property.call).filter(|kind| kind.holds_in_all_states())?;
     let setup = sequence.setup.steps().len();
-    let mut asked = Asked { harness, executor, oracles, property, violation };
-    let step = (setup..setup + before.len()).rev().find(|step| asked.holds_in(&passed[*step].0))?;
+    let mut check = PropertyCheck { harness, executor, oracles, property, violation };
+    let step = (setup..setup + before.len()).rev().find(|step| check.holds_in(&passed[*step].0))?;
     let (was, is, writes) = &passed[step];
     // Run it again to record the slots that it reads in this state.
-    if asked.holds_in(is) {
+    if check.holds_in(is) {
         return None;
     }
     let reads: BTreeSet<_> =
-        asked.executor.observation().reads.iter().copied().map(|read| (read.address, read.slot)).collect();
+        check.executor.observation().reads.iter().copied().map(|read| (read.address, read.slot)).collect();
     let mut seen = BTreeSet::new();
     let last = writes.iter().rev().filter(|write| seen.insert((write.address, write.slot)));
     let changing: Vec<&SlotWrite> = last
@@ -50,7 +50,7 @@ pub(super) fn turning_point(
         .filter(|write| was.slot(write.address, write.slot) != is.slot(write.address, write.slot))
         .collect();
     let deciding = changing.iter().copied().find(|SlotWrite { address, slot, .. }| {
-        asked.holds_in(&is.with_slot(*address, *slot, was.slot(*address, *slot)))
+        check.holds_in(&is.with_slot(*address, *slot, was.slot(*address, *slot)))
     });
     // When sums are compared, undoing a single write may not restore it.
     let write = deciding.or(changing.first().copied());
@@ -59,7 +59,7 @@ pub(super) fn turning_point(
 }
 
 /// Checks a property in several states.
-struct Asked<'a> {
+struct PropertyCheck<'a> {
     harness: &'a Harness,
     executor: &'a mut Executor,
     oracles: &'a mut OracleSet,
@@ -67,7 +67,7 @@ struct Asked<'a> {
     violation: &'a Violation,
 }
 
-impl Asked<'_> {
+impl PropertyCheck<'_> {
     fn holds_in(&mut self, state: &Snapshot) -> bool {
         let call = self.harness.call(Action::Call(self.property), state.moment());
         let outcome = self.executor.run(state, &call);

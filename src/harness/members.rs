@@ -51,7 +51,7 @@ impl Member {
 }
 
 /// The world in one line: `Pool(stakeToken_ = token, feed_ = a stand-in for IPriceFeed)`.
-pub(super) fn told(calls: &CallTable, main: &Member) -> String {
+pub(super) fn describe(calls: &CallTable, main: &Member) -> String {
     let argument = |(parameter, value): &(String, String)| {
         let stand_in = calls.named(value).map(|id| calls.instance(id));
         let stand_in = stand_in.filter(|instance| instance.origin == Origin::StandIn);

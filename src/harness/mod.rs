@@ -334,7 +334,7 @@ impl Harness {
         let main = self.member(InstanceId::MAIN);
         match self.suite() {
             Some(suite) => format!("{}, in the world that setUp() of {} makes", main.contract, suite.name),
-            None => members::told(&self.calls, &main),
+            None => members::describe(&self.calls, &main),
         }
     }
 

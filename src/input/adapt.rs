@@ -119,7 +119,7 @@ struct FunctionAdaptation {
     to: FunctionId,
     arguments: Vec<(Parameter, ArgumentOrigin)>,
     /// Whether the function was payable and no longer is.
-    refuses: bool,
+    drops_value: bool,
 }
 
 /// The origin of an argument.
@@ -176,8 +176,8 @@ impl FunctionAdaptation {
         } else {
             origins(&was.inputs, &is.inputs)
         };
-        let refuses = was.is_payable() && !is.is_payable();
-        Self { to: is.id, arguments: is.inputs.iter().cloned().zip(origins).collect(), refuses }
+        let drops_value = was.is_payable() && !is.is_payable();
+        Self { to: is.id, arguments: is.inputs.iter().cloned().zip(origins).collect(), drops_value }
     }
 
     /// The number of arguments that stay as they are.
@@ -200,7 +200,7 @@ impl FunctionAdaptation {
     }
 
     fn value(&self, value: U256) -> U256 {
-        if self.refuses { U256::ZERO } else { value }
+        if self.drops_value { U256::ZERO } else { value }
     }
 }
 
@@ -222,7 +222,7 @@ fn origins(from: &[Parameter], to: &[Parameter]) -> Vec<ArgumentOrigin> {
         let same = !was.name.is_empty() && was.name == is.name;
         match was.ty == is.ty {
             true if same => Some(ArgumentOrigin::Kept(at)),
-            false if same && reads(&was.ty) && reads(&is.ty) => Some(ArgumentOrigin::Read(at)),
+            false if same && is_single_word(&was.ty) && is_single_word(&is.ty) => Some(ArgumentOrigin::Read(at)),
             _ => None,
         }
     };
@@ -243,7 +243,7 @@ fn origins(from: &[Parameter], to: &[Parameter]) -> Vec<ArgumentOrigin> {
 }
 
 /// Whether values of this type are one word, which another type can reinterpret.
-fn reads(ty: &Type) -> bool {
+fn is_single_word(ty: &Type) -> bool {
     use Type::{Address, Bool, Enum, FixedBytes, Int, Uint};
     matches!(ty, Bool | Address | Uint(_) | Int(_) | FixedBytes(_) | Enum { .. })
 }

@@ -10,7 +10,7 @@ const MANY_ZEROS: usize = 9;
 const MAX_FRONT: usize = 4;
 /// The longest hex string that is printed in full: `0x` and eight bytes.
 const MAX_HEX: usize = 18;
-const NOBODY: &str = "0x0000000000000000000000000000000000000000";
+const ZERO_ADDRESS: &str = "0x0000000000000000000000000000000000000000";
 /// The shortest string that is recognised in a word. Heuristic: three bytes are seldom printable by chance.
 const MIN_TEXT: usize = 3;
 /// A number is printed relative to a power of two if the distance fits in this many bits. Heuristic.
@@ -19,11 +19,11 @@ const NEAR: usize = 40;
 /// Abbreviates a decimal or hex number, optionally followed by a unit. Other text is unchanged.
 #[must_use]
 pub fn short(text: &str) -> String {
-    if text == NOBODY {
+    if text == ZERO_ADDRESS {
         return "address(0)".to_owned();
     }
     // The first and last digits would not tell 0x10000 from 0x20000.
-    if text.len() == NOBODY.len() && text.starts_with(&NOBODY[..NOBODY.len() - 10]) {
+    if text.len() == ZERO_ADDRESS.len() && text.starts_with(&ZERO_ADDRESS[..ZERO_ADDRESS.len() - 10]) {
         return format!("address(0x{})", text[2..].trim_start_matches('0').to_lowercase());
     }
     let (word, unit) = text.split_at(text.find(' ').unwrap_or(text.len()));
@@ -106,7 +106,7 @@ mod tests {
             (format!("-{}", half - U256::from(1)), "-2^255 + 1"),
             ("123456789012345678901234567890".to_owned(), "≈1.234e29"),
             (U256::from_be_bytes([0x5a; 32]).to_string(), "≈4.086e76"),
-            (NOBODY.to_owned(), "address(0)"),
+            (ZERO_ADDRESS.to_owned(), "address(0)"),
             (format!("0x{:040x}", 0x20000), "address(0x20000)"),
             (format!("0x{}", "12ab".repeat(16)), "0x12ab…12ab"),
             ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed".to_owned(), "0x5aAe…eAed"),

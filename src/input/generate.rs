@@ -53,7 +53,7 @@ pub struct Generator {
 }
 
 /// The delay before a call of an invariant test: zero half of the time.
-fn bare_step<R: Rng + ?Sized>(rng: &mut R, most: Delays) -> EnvStep {
+fn invariant_delay<R: Rng + ?Sized>(rng: &mut R, most: Delays) -> EnvStep {
     if most == Delays::default() || rng.random() {
         return EnvStep::default();
     }
@@ -122,7 +122,7 @@ impl Generator {
                 arguments,
                 sender,
                 value: U256::ZERO,
-                env: bare.filter(|_| !is_property).map_or_else(EnvStep::default, |most| bare_step(rng, most)),
+                env: bare.filter(|_| !is_property).map_or_else(EnvStep::default, |most| invariant_delay(rng, most)),
                 at: None,
                 reaction: None,
             };
@@ -133,9 +133,9 @@ impl Generator {
         let delay_odds = if self.calls.test_rules().is_some() { 3 } else { 8u32 };
         let mut arguments = self.arguments(rng, call);
         if call.target != InstanceId::MAIN {
-            self.concern_main(rng, function, &mut arguments);
+            self.pass_main_address(rng, function, &mut arguments);
         }
-        self.hand_on(rng, &function.inputs, &mut arguments, self.calls.instance(call.target).address, 0);
+        self.fill_nested_calls(rng, &function.inputs, &mut arguments, self.calls.instance(call.target).address, 0);
         if self.calls.signs && call.target == InstanceId::MAIN && rng.random_ratio(3, 4) {
             signed::sign(rng, &function.inputs, &mut arguments);
         }
@@ -166,7 +166,7 @@ impl Generator {
     }
 
     /// Half of the time, passes the main instance's address to another instance, as the recipient or spender of tokens.
-    fn concern_main<R: Rng + ?Sized>(&self, rng: &mut R, function: &Function, arguments: &mut [Value]) {
+    fn pass_main_address<R: Rng + ?Sized>(&self, rng: &mut R, function: &Function, arguments: &mut [Value]) {
         let addresses: Vec<usize> =
             (0..arguments.len()).filter(|at| function.inputs[*at].ty == Type::Address).collect();
         if let Some(at) = addresses.choose(rng)
@@ -262,7 +262,7 @@ impl Generator {
         }
         if let Some(most) = self.calls.rules().bare {
             if most != Delays::default() && rng.random_range(0..4u32) == 0 {
-                transaction.env = bare_step(rng, most);
+                transaction.env = invariant_delay(rng, most);
                 return Field::Seconds;
             }
             let from_sender = rng.random_range(0..8u32) == 0;

@@ -16,11 +16,11 @@ use alloy_primitives::Address;
 use rand::{Rng, RngExt, seq::IndexedRandom};
 
 /// One in this many calls with `bytes` gets a nested call. Heuristic.
-const HANDED_ON: u32 = 4;
+const NESTED_CALL_ODDS: u32 = 4;
 /// One in this many calls with several arrays gets equal lengths. Heuristic.
-const EQUALLY_LONG: u32 = 2;
+const EQUAL_LENGTH_ODDS: u32 = 2;
 /// One in this many batches repeats one call, to expose a reused `msg.value`. Heuristic.
-const REPEATED: u32 = 3;
+const REPEAT_ODDS: u32 = 3;
 /// How deep inner calls are nested below the first. Heuristic.
 const MAX_DEPTH: usize = 1;
 /// Calls in one list at most. Heuristic.
@@ -29,7 +29,7 @@ const MAX_CALLS: usize = 8;
 impl Generator {
     /// Sometimes gives arrays equal lengths, and fills `bytes` with calldata for the preceding address argument.
     /// Without such an argument, the nested call targets the instance at `own`.
-    pub(super) fn hand_on<R: Rng + ?Sized>(
+    pub(super) fn fill_nested_calls<R: Rng + ?Sized>(
         &self,
         rng: &mut R,
         parameters: &[Parameter],
@@ -38,18 +38,20 @@ impl Generator {
         depth: usize,
     ) {
         if parameters.iter().filter(|parameter| matches!(parameter.ty, Type::Array(_))).count() > 1
-            && rng.random_range(0..EQUALLY_LONG) == 0
+            && rng.random_range(0..EQUAL_LENGTH_ODDS) == 0
         {
-            self.make_equally_long(rng, parameters, values);
+            self.equalize_lengths(rng, parameters, values);
         }
         for (value, parameter) in values.iter_mut().zip(parameters) {
             match (value, &parameter.ty) {
-                (Value::Tuple(items), Type::Tuple { fields, .. }) => self.hand_on(rng, fields, items, own, depth),
+                (Value::Tuple(items), Type::Tuple { fields, .. }) => {
+                    self.fill_nested_calls(rng, fields, items, own, depth)
+                }
                 (Value::Array(items), Type::Array(inner)) => {
                     let Type::Tuple { fields, .. } = &**inner else { continue };
                     for item in items {
                         let Value::Tuple(items) = item else { continue };
-                        self.hand_on(rng, fields, items, own, depth);
+                        self.fill_nested_calls(rng, fields, items, own, depth);
                     }
                 }
                 _ => {}
@@ -57,7 +59,7 @@ impl Generator {
         }
         let data: Vec<usize> = (0..parameters.len()).filter(|at| is_data(&parameters[*at])).collect();
         let Some(&data) = data.choose(rng) else { return };
-        if depth > MAX_DEPTH || depth == 0 && rng.random_range(0..HANDED_ON) > 0 {
+        if depth > MAX_DEPTH || depth == 0 && rng.random_range(0..NESTED_CALL_ODDS) > 0 {
             return;
         }
         // The target is the nearest address before the data.
@@ -71,7 +73,7 @@ impl Generator {
             Value::Array(items) => items.len(),
             _ => 1,
         };
-        let is_repeated = count > 1 && rng.random_range(0..REPEATED) == 0;
+        let is_repeated = count > 1 && rng.random_range(0..REPEAT_ODDS) == 0;
         let mut first = None;
         for at in 0..count.min(MAX_CALLS) {
             let repeated = first.clone().filter(|_| is_repeated);
@@ -106,7 +108,7 @@ impl Generator {
         let function = calls.function(*call);
         let mut calldata = function.selector?.to_vec();
         let mut values = arguments(&function.inputs, rng, &self.source());
-        self.hand_on(rng, &function.inputs, &mut values, calls.instance(call.target).address, depth + 1);
+        self.fill_nested_calls(rng, &function.inputs, &mut values, calls.instance(call.target).address, depth + 1);
         encode(&values, &mut calldata);
         Some((calls.instance(call.target).address, calldata))
     }
@@ -133,7 +135,7 @@ impl Generator {
     }
 
     /// Gives all arrays the shortest nonzero length: a longer array has more values to get right.
-    fn make_equally_long<R: Rng + ?Sized>(&self, rng: &mut R, parameters: &[Parameter], values: &mut [Value]) {
+    fn equalize_lengths<R: Rng + ?Sized>(&self, rng: &mut R, parameters: &[Parameter], values: &mut [Value]) {
         let lengths = values.iter().filter_map(|value| Some(value.as_array()?.len()));
         let Some(length) = lengths.filter(|length| *length > 0).min() else { return };
         for (value, parameter) in values.iter_mut().zip(parameters) {

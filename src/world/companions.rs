@@ -1,4 +1,4 @@
-//! The [`Companions`] of a contract: the other instances that its world needs, inferred from parameter types. A
+//! The [`Dependencies`] of a contract: the other instances that its world needs, inferred from parameter types. A
 //! parameter of type `IERC20`, or an `address` that the source casts to one, gets a contract of the build that has
 //! those functions, or else a stub. Nothing is deployed here.
 
@@ -13,7 +13,7 @@ use super::{
     implementations::created_implementation,
     mocks::Mock,
     registration::registers,
-    wanted_type::{ANYTHING, IMPLEMENTATION, declared, exactly, only_contract},
+    wanted_type::{ANY_CONTRACT, IMPLEMENTATION, declared, exactly, only_contract},
 };
 use crate::{
     code::{Kept, Programs, Stage},
@@ -48,11 +48,11 @@ pub(super) struct Choice<'a> {
 }
 
 /// The most project contracts that are tried for an untyped address. Heuristic.
-const MAX_ANYTHING: usize = 2;
+const MAX_UNTYPED_CANDIDATES: usize = 2;
 
 /// The instances of a world, the main one first.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Companions {
+pub(super) struct Dependencies {
     pub(super) blueprints: Vec<Blueprint>,
     /// Their interfaces.
     interfaces: Vec<Arc<Interface>>,
@@ -70,7 +70,7 @@ pub(super) struct Companions {
     unused: BTreeSet<InstanceId>,
 }
 
-impl Companions {
+impl Dependencies {
     /// The instances of the world of `main`, which a `factory` creates if there is one.
     pub(super) fn of(main: ContractId, factory: Option<ContractId>, choice: Choice<'_>) -> Self {
         let mut companions = Self {
@@ -91,12 +91,12 @@ impl Companions {
             }
         }
         if choice.asked.is_some() {
-            companions.provide_anything(main, choice);
+            companions.provide_untyped(main, choice);
         }
         companions.complete(0, factory, choice);
         companions.provide_callers(main, factory, choice);
         if companions.interfaces.iter().any(|interface| interface.functions.iter().any(registers)) {
-            companions.provide_kept(factory, choice);
+            companions.provide_registered(factory, choice);
         }
         companions.provide_literals(factory, choice);
         companions.expect_created(main, choice);
@@ -170,7 +170,7 @@ impl Companions {
     }
 
     /// Adds the contracts that the instances look up by name.
-    fn provide_kept(&mut self, factory: Option<ContractId>, choice: Choice<'_>) {
+    fn provide_registered(&mut self, factory: Option<ContractId>, choice: Choice<'_>) {
         let Choice { build, programs, configured: (main, _), .. } = choice;
         let mut at = 0;
         while let Some(blueprint) = self.blueprints.get(at) {
@@ -222,14 +222,14 @@ impl Companions {
     }
 
     /// Adds candidates for untyped addresses: a catch-all stub, and some contracts without constructor parameters.
-    fn provide_anything(&mut self, main: ContractId, choice: Choice<'_>) {
+    fn provide_untyped(&mut self, main: ContractId, choice: Choice<'_>) {
         let Choice { build, refused, .. } = choice;
         let main_interface = self.interfaces[0].as_ref().clone();
         self.interfaces[0] = Arc::new(main_interface.with_contract_types(
-            &|function, _| (function.kind == FunctionKind::Constructor).then(|| ANYTHING.to_owned()),
+            &|function, _| (function.kind == FunctionKind::Constructor).then(|| ANY_CONTRACT.to_owned()),
             &|_| None,
         ));
-        self.add(Blueprint::StandIn(ANYTHING.to_owned()), choice);
+        self.add(Blueprint::StandIn(ANY_CONTRACT.to_owned()), choice);
         let takes_nothing = |id: &ContractId| {
             let contract = build.contract(*id);
             *id != main
@@ -238,14 +238,14 @@ impl Companions {
                 && !build.source(contract.source).foreign
                 && contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty())
         };
-        for contract in build.contract_ids().filter(takes_nothing).take(MAX_ANYTHING) {
+        for contract in build.contract_ids().filter(takes_nothing).take(MAX_UNTYPED_CANDIDATES) {
             self.add(Blueprint::Contract(contract), choice);
         }
     }
 
     /// The catch-all stub.
-    pub(super) fn stand_in_for_anything(&self) -> Option<InstanceId> {
-        let is_it = |blueprint: &Blueprint| *blueprint == Blueprint::StandIn(ANYTHING.to_owned());
+    pub(super) fn catch_all_stub(&self) -> Option<InstanceId> {
+        let is_it = |blueprint: &Blueprint| *blueprint == Blueprint::StandIn(ANY_CONTRACT.to_owned());
         self.blueprints.iter().position(is_it).map(|at| InstanceId(at as u16))
     }
 
@@ -351,7 +351,7 @@ impl Companions {
                             .is_some_and(|contract| choice.build.contract(contract).name == *name)
                 });
             }
-            if name == ANYTHING {
+            if name == ANY_CONTRACT {
                 found.retain(|id| *id != InstanceId::MAIN);
             }
             // An implementation is passed only to its proxy.
@@ -511,7 +511,7 @@ fn counted(function: &Function) -> BTreeMap<String, usize> {
 
 /// Whether an instance can be used as a type.
 fn fits(blueprint: &Blueprint, name: &str, choice: Choice<'_>) -> bool {
-    if name == ANYTHING {
+    if name == ANY_CONTRACT {
         return true;
     }
     match blueprint {
@@ -590,7 +590,7 @@ fn parameter_of_implementation(constructor: &Function) -> Option<String> {
 fn answers(name: &str, choice: Choice<'_>) -> Interface {
     let Choice { build, programs, .. } = choice;
     let members = |internal: &str| enum_members(internal, choice);
-    if name == ANYTHING {
+    if name == ANY_CONTRACT {
         return Interface::of_answers(choice.asked.unwrap_or(&JsonAbi::new()), &members);
     }
     let named = programs.contract_types(build).named(declared(name));

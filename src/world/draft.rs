@@ -2,8 +2,8 @@
 //! first, and with others if those fail.
 
 use super::{
-    action::Action, blueprint::Blueprint, companions::Companions, creators::factories, ground::World, plain::Plain,
-    wanted_type::ANYTHING,
+    action::Action, blueprint::Blueprint, companions::Dependencies, creators::factories, ground::World,
+    plain::Defaults, wanted_type::ANY_CONTRACT,
 };
 use crate::{
     code::{Programs, Stage},
@@ -18,7 +18,7 @@ use rand_chacha::ChaCha8Rng;
 use std::{mem, sync::Arc};
 
 /// Attempts to deploy a dependency, each with other arguments. Heuristic.
-const COMPANION_TRIES: usize = 24;
+const DEPENDENCY_TRIES: usize = 24;
 /// Attempts to deploy the main instance while planning; the fuzzer keeps trying afterwards. Heuristic.
 const MAIN_TRIES: usize = 64;
 /// Gas that deployments may use for one plan. Heuristic. A constructor that loops uses all of a creation's gas.
@@ -32,7 +32,7 @@ const FEW: u64 = 4;
 
 /// A candidate world under construction.
 pub(super) struct Draft<'a> {
-    pub(super) companions: Companions,
+    pub(super) companions: Dependencies,
     pub(super) world: World,
     pub(super) generator: Generator,
     pub(super) rng: ChaCha8Rng,
@@ -54,11 +54,11 @@ pub(super) struct Prepared {
 
 impl<'a> Draft<'a> {
     /// A world of these dependencies, in which nothing is deployed.
-    pub(super) fn new(companions: Companions, world: World, build: &'a Build, programs: &'a Arc<Programs>) -> Self {
+    pub(super) fn new(companions: Dependencies, world: World, build: &'a Build, programs: &'a Arc<Programs>) -> Self {
         let main = companions.blueprints[0].contract().expect("the main instance is of a contract");
         let mut executor = Executor::new(programs.clone(), build.contract(main).evm_version);
         executor.prefer(main);
-        executor.set_detailed(companions.stand_in_for_anything().is_some());
+        executor.set_detailed(companions.catch_all_stub().is_some());
         let generator = generator(&companions, build, programs);
         let rng = ChaCha8Rng::seed_from_u64(1);
         Self { companions, world, generator, rng, executor, gas: 0, build, programs, main, asked: Vec::new() }
@@ -73,7 +73,7 @@ impl<'a> Draft<'a> {
     pub(super) fn deploy(&mut self, id: InstanceId, state: &Snapshot) -> Option<(Deployment, Snapshot)> {
         let constructor = &self.generator.calls.instance(id).interface.constructor;
         let has_choice = !constructor.inputs.is_empty() || constructor.is_payable();
-        let tries = if id == InstanceId::MAIN { MAIN_TRIES } else { COMPANION_TRIES };
+        let tries = if id == InstanceId::MAIN { MAIN_TRIES } else { DEPENDENCY_TRIES };
         let is_proxy = matches!(self.companions.blueprints[usize::from(id.0)], Blueprint::Proxy { .. });
         let (mut is_endless, mut rejected) = (false, None);
         for attempt in 0..if has_choice { tries } else { 1 } {
@@ -101,7 +101,7 @@ impl<'a> Draft<'a> {
                 rejected = Some(deployment);
             }
             if id == InstanceId::MAIN && self.asked.is_empty() {
-                self.learn_asked();
+                self.record_stub_calls();
             }
         }
         // A factory or another dependency replaces a contract that fails to deploy, and stored sequences rely on that.
@@ -129,7 +129,7 @@ impl<'a> Draft<'a> {
     /// after it. Such an address may be an admin, which must be able to send transactions.
     fn with_owners(&mut self, mut deployment: Deployment, after: Snapshot, state: &Snapshot) -> (Deployment, Snapshot) {
         let parameters = &self.generator.calls.instance(deployment.instance).interface.constructor.inputs;
-        let is_anything = |ty: &Type| matches!(ty, Type::Contract { name, .. } if name == ANYTHING);
+        let is_anything = |ty: &Type| matches!(ty, Type::Contract { name, .. } if name == ANY_CONTRACT);
         let fixed = &self.generator.calls.fixed_arguments;
         let is_fixed = |at| deployment.instance == InstanceId::MAIN && fixed.iter().any(|(fixed, _)| *fixed == at);
         let places: Vec<usize> =
@@ -146,8 +146,8 @@ impl<'a> Draft<'a> {
     }
 
     /// Records the functions that the last run called on the catch-all stub.
-    fn learn_asked(&mut self) {
-        let Some(stand_in) = self.companions.stand_in_for_anything() else { return };
+    fn record_stub_calls(&mut self) {
+        let Some(stand_in) = self.companions.catch_all_stub() else { return };
         let at = World::address(stand_in);
         let calls = self.executor.observation().calls.nodes().iter();
         for selector in calls.filter(|call| call.target == at).filter_map(|call| call.selector()) {
@@ -183,7 +183,7 @@ impl<'a> Draft<'a> {
     pub(super) fn plain_call(&mut self, call: CallId) -> Transaction {
         let mut transaction = self.generator.transaction(&mut self.rng, call);
         let instance = self.generator.calls.instance(call.target);
-        let mut plain = Plain::new(&self.generator, instance.address);
+        let mut plain = Defaults::new(&self.generator, instance.address);
         plain.replace_all(&mut transaction.arguments, &instance.interface.function(call.function).inputs);
         Transaction { value: U256::ZERO, env: EnvStep::default(), ..transaction }
     }
@@ -207,7 +207,7 @@ impl<'a> Draft<'a> {
     fn deployment_with(&mut self, id: InstanceId, amount: Option<U256>) -> Deployment {
         let mut deployment = self.other_deployment(id);
         let instance = self.generator.calls.instance(id);
-        let mut plain = Plain { amount, ..Plain::new(&self.generator, instance.address) };
+        let mut plain = Defaults { amount, ..Defaults::new(&self.generator, instance.address) };
         plain.replace_all(&mut deployment.arguments, &instance.interface.constructor.inputs);
         deployment.value = U256::ZERO;
         self.generator.calls.fix_arguments(&mut deployment);
@@ -216,7 +216,7 @@ impl<'a> Draft<'a> {
 }
 
 /// The source of calls in a world of these dependencies.
-fn generator(companions: &Companions, build: &Build, programs: &Programs) -> Generator {
+fn generator(companions: &Dependencies, build: &Build, programs: &Programs) -> Generator {
     let calls = companions.calls(build);
     let mut accounts = World::senders();
     accounts.extend(calls.deployed().map(|(_, instance)| instance.address));

@@ -18,7 +18,7 @@ const MAX_TOKENS: usize = 6;
 /// The most dependencies that are approved because they pull tokens. Heuristic.
 const MAX_MARKETS: usize = 2;
 /// The amount for each actor: 1,000 tokens with 18 decimals. Heuristic.
-const SOME: u128 = 1_000_000_000_000_000_000_000;
+const TOKEN_AMOUNT: u128 = 1_000_000_000_000_000_000_000;
 /// The wei sent to buy tokens: 100 ether. Heuristic.
 const ETHER: u128 = 100_000_000_000_000_000_000;
 
@@ -83,7 +83,7 @@ impl Draft<'_> {
     fn funding_candidates(&self, token: InstanceId, holder: Address) -> Vec<Transaction> {
         let interface = self.generator.calls.instance(token).interface.clone();
         let call = |function: &Function| CallId { target: token, function: function.id };
-        let (amount, owner) = (Value::Uint(U256::from(SOME), 256), World::owner());
+        let (amount, owner) = (Value::Uint(U256::from(TOKEN_AMOUNT), 256), World::owner());
         let mut candidates = Vec::new();
         for function in interface.functions.iter().filter(|function| function.can_change_state()) {
             let types: Vec<&Type> = function.inputs.iter().map(|input| &input.ty).collect();

@@ -181,7 +181,7 @@ impl World {
     }
 
     /// Adds the named EOAs that a test contract stores.
-    pub(super) fn with_people(mut self, people: impl Iterator<Item = (Address, String)>) -> Self {
+    pub(super) fn with_accounts(mut self, people: impl Iterator<Item = (Address, String)>) -> Self {
         for (address, name) in people {
             self.people.push(address);
             self.names.insert(address, name);
@@ -197,7 +197,7 @@ impl World {
 
     /// This world for fuzzing a contract that the test deploys: the instances are reordered, the actors are funded, and
     /// their calls cannot use cheatcodes.
-    pub(super) fn of_what_is_made(&self, order: &[usize]) -> Self {
+    pub(super) fn for_deployed_contract(&self, order: &[usize]) -> Self {
         let creations = order.iter().map(|was| self.creations[*was].clone()).collect();
         let genesis =
             ACTORS.iter().fold(self.genesis.clone(), |state, it| state.with_balance(it.address, INITIAL_BALANCE));

@@ -11,9 +11,9 @@ use alloy_primitives::{Address, I256, U256};
 use std::collections::BTreeSet;
 
 /// The default amount, ample for all actors: a million tokens with 18 decimals. Heuristic.
-const PLENTY: u128 = 1_000_000_000_000_000_000_000_000;
+const DEFAULT_AMOUNT: u128 = 1_000_000_000_000_000_000_000_000;
 /// The default for fees (1 % in basis points) and for types too narrow for an amount. Heuristic.
-const PLAIN_NUMBER: u64 = 100;
+const DEFAULT_NUMBER: u64 = 100;
 /// A feed's answer: 2,000 with eight decimals.
 const PRICE: u64 = 200_000_000_000;
 /// The decimals of a token.
@@ -26,7 +26,7 @@ pub(super) const PERIOD: u64 = 86_400;
 const UNTIL_END: u64 = 30 * PERIOD;
 
 /// Replaces arguments with defaults.
-pub(super) struct Plain<'a> {
+pub(super) struct Defaults<'a> {
     pub(super) generator: &'a Generator,
     /// The instance whose parameters they are.
     pub(super) own: Address,
@@ -38,7 +38,7 @@ pub(super) struct Plain<'a> {
     pub(super) amount: Option<U256>,
 }
 
-impl<'a> Plain<'a> {
+impl<'a> Defaults<'a> {
     /// The deployer's arguments for the instance at `own`.
     pub(super) fn new(generator: &'a Generator, own: Address) -> Self {
         Self { generator, own, used: BTreeSet::new(), account: World::owner(), amount: None }
@@ -97,8 +97,8 @@ impl<'a> Plain<'a> {
 fn by_size(bits: usize) -> U256 {
     match bits {
         8 => U256::from(DECIMALS),
-        256 => U256::from(PLENTY),
-        _ => U256::from(PLAIN_NUMBER).min(U256::MAX >> (256 - bits)),
+        256 => U256::from(DEFAULT_AMOUNT),
+        _ => U256::from(DEFAULT_NUMBER).min(U256::MAX >> (256 - bits)),
     }
 }
 
@@ -116,7 +116,7 @@ fn number(name: &str, bits: usize) -> Option<U256> {
         () if has(&STARTS) && (is_moment || STARTS.has(last)) => START.timestamp,
         () if has(&ENDS) && (is_moment || ENDS.has(last)) => START.timestamp + UNTIL_END,
         () if matches!(last, "timestamp" | "date") => START.timestamp,
-        () if has(&PARTS) => PLAIN_NUMBER,
+        () if has(&PARTS) => DEFAULT_NUMBER,
         () if last == "decimals" => DECIMALS,
         () if FEW.has(last) => 1,
         () => return None,

@@ -4,7 +4,7 @@
 use super::{
     action::Action,
     blueprint::Blueprint,
-    companions::Companions,
+    companions::Dependencies,
     configured_values::fixed_arguments,
     draft::Draft,
     factories::FACTORY,
@@ -41,7 +41,7 @@ pub(super) struct Settled {
     /// The plan; an error if the configuration cannot be honoured.
     pub(super) plan: Result<Plan, WorldError>,
     /// Its instances.
-    pub(super) companions: Companions,
+    pub(super) companions: Dependencies,
     /// Whether the main instance was deployed.
     pub(super) is_deployed: bool,
     /// Whether it has initializers and none could be called.
@@ -99,7 +99,7 @@ impl Draft<'_> {
             steps.extend(wiring.calls.into_iter().chain(funding.calls).map(SetupStep::Call));
             state = funding.state;
         }
-        let refused = if is_deployed { self.refused_functions(&state) } else { BTreeSet::new() };
+        let refused = if is_deployed { self.reverting_selectors(&state) } else { BTreeSet::new() };
         let companions = self.companions.clone();
         let configured = self.configured_calls(config, is_deployed.then_some(state));
         let plan = configured.map(|calls| {

@@ -6,7 +6,7 @@
 use super::{
     blueprint::Blueprint,
     clones::cloners,
-    companions::{Choice, Companions},
+    companions::{Choice, Dependencies},
     configured,
     creators::{MAX_FACTORIES, factories},
     crytic,
@@ -16,7 +16,7 @@ use super::{
     plan::{Plan, Settled},
     proxies::{is_made_for_a_proxy, proxies},
     ranking::{Winner, best_world},
-    tried::TriedWorlds,
+    tried::CandidateCache,
 };
 use crate::{
     code::Programs,
@@ -27,7 +27,7 @@ use alloy_json_abi::JsonAbi;
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The most rounds of adding functions to the catch-all stub. Heuristic.
-const MAX_ASKED: usize = 4;
+const MAX_STUB_ROUNDS: usize = 4;
 
 /// Finds a world for a contract that honours its configuration.
 pub(super) fn find_plan(
@@ -35,7 +35,7 @@ pub(super) fn find_plan(
     programs: &Arc<Programs>,
     main: ContractId,
     config: &WorldConfig,
-    tried: &mut TriedWorlds,
+    tried: &mut CandidateCache,
     winner: &mut Option<Winner>,
 ) -> Result<Plan, WorldError> {
     let mut inferred = || {
@@ -55,9 +55,9 @@ pub(super) fn find_plan(
 /// The world in which each declared type gets the project's best match. Stored sequences rely on the order of its instances.
 fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
     let Planner { build, programs, main, .. } = *planner;
-    let plain = planner.settled(Making::Deploy)?;
+    let plain = planner.settled(Strategy::Deploy)?;
     for factory in cloners(build, programs, main).into_iter().take(MAX_FACTORIES) {
-        let Ok(cloned) = planner.settled(Making::Clone(factory)) else { continue };
+        let Ok(cloned) = planner.settled(Strategy::Clone(factory)) else { continue };
         if cloned.is_deployed {
             return Ok(cloned);
         }
@@ -65,38 +65,38 @@ fn declared_world(planner: &mut Planner<'_>) -> Result<Settled, WorldError> {
     // A constructor may keep its deployer, and call it later.
     if !plain.is_deployed || programs.contract_types(build).uses_deployer(build, main) {
         let factories = factories(build, programs, main);
-        for making in
-            [Making::Factory, Making::SuppliedFactory].into_iter().flat_map(|it| factories.iter().copied().map(it))
+        for strategy in
+            [Strategy::Factory, Strategy::SuppliedFactory].into_iter().flat_map(|it| factories.iter().copied().map(it))
         {
-            let created = planner.settled(making)?;
+            let created = planner.settled(strategy)?;
             if created.is_deployed {
                 return Ok(created);
             }
         }
     }
     for code in implementations(build, programs, main) {
-        let Ok(delegating) = planner.settled(Making::Delegator(code)) else { continue };
+        let Ok(delegating) = planner.settled(Strategy::Delegator(code)) else { continue };
         if delegating.is_deployed {
             return Ok(delegating);
         }
     }
     if !plain.is_deployed {
         if takes_addresses(build, main)
-            && let Some(found) = planner.among_anything()?
+            && let Some(found) = planner.with_untyped_contracts()?
         {
             return Ok(found);
         }
     } else if plain.is_locked || is_made_for_a_proxy(build, main) {
         for by in proxies(build, programs, main).into_iter().map(Some).chain([None]) {
             // Skip a proxy that cannot be linked.
-            let Ok(proxied) = planner.settled(Making::Proxy(by)) else { continue };
+            let Ok(proxied) = planner.settled(Strategy::Proxy(by)) else { continue };
             if proxied.is_deployed && !proxied.is_locked {
                 return Ok(proxied);
             }
         }
     } else if !plain.refused.is_empty() {
         // Functions that revert when called directly but succeed through a proxy show that the contract needs one.
-        let proxied = planner.settled(Making::Proxy(None))?;
+        let proxied = planner.settled(Strategy::Proxy(None))?;
         if proxied.is_deployed
             && proxied.refused.len() < plain.refused.len()
             && proxied.refused.is_subset(&plain.refused)
@@ -116,16 +116,16 @@ struct Planner<'a> {
     /// Contracts that could not be deployed.
     refused: BTreeSet<ContractId>,
     /// The worlds that were tried out before.
-    tried: &'a mut TriedWorlds,
+    tried: &'a mut CandidateCache,
 }
 
 impl Planner<'_> {
     /// A world in which untyped addresses are contracts. Failed deployments reveal which functions the constructor
     /// calls on them.
-    fn among_anything(&mut self) -> Result<Option<Settled>, WorldError> {
+    fn with_untyped_contracts(&mut self) -> Result<Option<Settled>, WorldError> {
         let mut asked = JsonAbi::new();
-        for _ in 0..MAX_ASKED {
-            let settled = self.settled(Making::Among(&asked))?;
+        for _ in 0..MAX_STUB_ROUNDS {
+            let settled = self.settled(Strategy::WithUntypedContracts(&asked))?;
             if settled.is_deployed {
                 return Ok(Some(settled));
             }
@@ -141,28 +141,28 @@ impl Planner<'_> {
     }
 
     /// The world for one way of deploying the main instance. Dependencies that fail to deploy are replaced.
-    fn settled(&mut self, making: Making<'_>) -> Result<Settled, WorldError> {
+    fn settled(&mut self, strategy: Strategy<'_>) -> Result<Settled, WorldError> {
         let Self { build, programs, main, config, .. } = *self;
         loop {
-            let (factory, asked) = match making {
-                Making::Factory(factory) | Making::SuppliedFactory(factory) | Making::Clone(factory) => {
+            let (factory, asked) = match strategy {
+                Strategy::Factory(factory) | Strategy::SuppliedFactory(factory) | Strategy::Clone(factory) => {
                     (Some(factory), None)
                 }
-                Making::Among(asked) => (None, Some(asked)),
-                Making::Deploy | Making::Proxy(_) | Making::Delegator(_) => (None, None),
+                Strategy::WithUntypedContracts(asked) => (None, Some(asked)),
+                Strategy::Deploy | Strategy::Proxy(_) | Strategy::Delegator(_) => (None, None),
             };
             let choice = Choice { build, programs, refused: &self.refused, asked, configured: (main, config) };
-            let mut companions = Companions::of(main, factory, choice);
-            if let Making::Proxy(by) = making {
+            let mut companions = Dependencies::of(main, factory, choice);
+            if let Strategy::Proxy(by) = strategy {
                 companions.put_behind_proxy(main, by, choice);
             }
-            if let Making::SuppliedFactory(_) = making {
+            if let Strategy::SuppliedFactory(_) = strategy {
                 companions.supply_factory(main, choice);
             }
-            if let Making::Clone(_) = making {
+            if let Strategy::Clone(_) = strategy {
                 companions.provide_cloned(main, choice);
             }
-            if let Making::Delegator(code) = making {
+            if let Strategy::Delegator(code) = strategy {
                 companions.delegate_to(main, code, choice);
             }
             let world = match World::new(build, programs, &companions.blueprints) {
@@ -203,7 +203,7 @@ fn unlinkable(
 
 /// How the main instance is deployed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Making<'a> {
+enum Strategy<'a> {
     /// Directly.
     Deploy,
     /// Behind a proxy: this contract, or else the built-in one.
@@ -217,7 +217,7 @@ enum Making<'a> {
     /// An instance of this contract creates a clone of it with immutable arguments.
     Clone(ContractId),
     /// Directly, with a contract for each untyped address. The catch-all stub has this ABI.
-    Among(&'a JsonAbi),
+    WithUntypedContracts(&'a JsonAbi),
 }
 
 /// Whether a constructor takes an address or an array of them.

@@ -6,7 +6,7 @@ use super::{
     plan::Plan,
     planner::find_plan,
     ranking::Winner,
-    tried::{Tried, TriedWorlds},
+    tried::{CachedCandidate, CandidateCache},
 };
 use crate::{
     code::Programs,
@@ -23,7 +23,7 @@ use std::{
 type QualifiedName = (String, String);
 
 /// The worlds that were tried for a contract, and the best one.
-type Planned = (Vec<Arc<Tried>>, Option<Winner>);
+type Planned = (Vec<Arc<CachedCandidate>>, Option<Winner>);
 
 /// How the worlds of the last build were planned.
 #[derive(Debug, Default)]
@@ -47,9 +47,9 @@ impl Plans {
         let (file, name) = build.qualified_name(main);
         let key = (file.to_owned(), name.to_owned());
         let (before, mut winner) = self.lock().get(&key).cloned().unwrap_or_default();
-        let mut tried = TriedWorlds::after(before);
+        let mut tried = CandidateCache::after(before);
         let plan = reads::all_ran(|| find_plan(build, programs, main, config, &mut tried, &mut winner));
-        self.lock().insert(key, (tried.into_tried(), winner));
+        self.lock().insert(key, (tried.into_entries(), winner));
         plan.map_err(WorldError::of_fork)?
     }
 

@@ -57,7 +57,7 @@ impl Draft<'_> {
 
     /// The selectors of the main instance that revert with default arguments. Empty unless they can show that it needs
     /// a proxy: it is behind one, or it embeds its own address and has no storage, as an implementation does.
-    pub(super) fn refused_functions(&mut self, state: &Snapshot) -> BTreeSet<[u8; 4]> {
+    pub(super) fn reverting_selectors(&mut self, state: &Snapshot) -> BTreeSet<[u8; 4]> {
         let table = self.generator.calls.clone();
         let main = table.main();
         let keeps_nothing = || self.world.genesis.changes(state).iter().all(|(of, ..)| *of != main.address);

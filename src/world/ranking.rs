@@ -9,7 +9,7 @@ use super::{
     ground::{World, WorldError},
     plan::{Plan, Settled},
     rehearsal::{Rehearsal, is_grant},
-    tried::TriedWorlds,
+    tried::CandidateCache,
 };
 use crate::{
     code::Programs,
@@ -55,7 +55,7 @@ pub(super) fn best_world(
     declared: Settled,
     choice: Choice<'_>,
     programs: &Arc<Programs>,
-    tried: &mut TriedWorlds,
+    tried: &mut CandidateCache,
     winner: &mut Option<Winner>,
 ) -> Result<Plan, WorldError> {
     let alternatives = Alternatives::of(&declared.companions, declared.plan.as_ref().ok().map(|it| &it.setup), choice);
@@ -84,7 +84,7 @@ struct Ranking<'a> {
     alternatives: Alternatives,
     choice: Choice<'a>,
     programs: &'a Arc<Programs>,
-    tried: &'a mut TriedWorlds,
+    tried: &'a mut CandidateCache,
 }
 
 impl Ranking<'_> {

@@ -26,11 +26,11 @@ impl Draft<'_> {
             return Prepared { calls, state };
         }
         let addresses: Vec<U256> = kept.iter().map(|(_, address)| address.into_word().into()).collect();
-        let asked = self.asked_by_name();
+        let asked = self.possible_registries();
         let calls_of_registries = table.state_changing().iter().filter(|call| asked.contains(&call.target));
-        let fillings = calls_of_registries.flat_map(|call| self.fillings(*call, &kept));
-        for call in fillings.collect::<Vec<_>>() {
-            state = self.kept_by(call, state, &addresses, &mut calls);
+        let registrations = calls_of_registries.flat_map(|call| self.registrations(*call, &kept));
+        for call in registrations.collect::<Vec<_>>() {
+            state = self.run_registration(call, state, &addresses, &mut calls);
         }
         if calls.is_empty() {
             return Prepared { calls, state };
@@ -41,13 +41,13 @@ impl Draft<'_> {
         };
         for call in table.state_changing().iter().filter(copies) {
             let call = self.plain_call(*call);
-            state = self.kept_by(call, state, &addresses, &mut calls);
+            state = self.run_registration(call, state, &addresses, &mut calls);
         }
         Prepared { calls, state }
     }
 
     /// The possible registries: the instances that do lookups, and their dependencies.
-    fn asked_by_name(&self) -> BTreeSet<InstanceId> {
+    fn possible_registries(&self) -> BTreeSet<InstanceId> {
         let (types, calls) = (self.programs.contract_types(self.build), &self.generator.calls);
         let mut asked = BTreeSet::new();
         for (id, blueprint) in (0..).map(InstanceId).zip(&self.companions.blueprints) {
@@ -67,7 +67,7 @@ impl Draft<'_> {
     }
 
     /// The calls of a function that may register these addresses: one for each, or one batch.
-    fn fillings(&mut self, call: CallId, kept: &[(String, Address)]) -> Vec<Transaction> {
+    fn registrations(&mut self, call: CallId, kept: &[(String, Address)]) -> Vec<Transaction> {
         let table = self.generator.calls.clone();
         let Some((ty, is_list)) = shape(table.function(call)) else { return Vec::new() };
         let names = kept.iter().map(|(name, _)| match ty {
@@ -86,7 +86,7 @@ impl Draft<'_> {
 
     /// Runs a call. If it stores one of these addresses in empty storage, appends it to `calls` and returns the new
     /// state; otherwise returns the old one.
-    fn kept_by(
+    fn run_registration(
         &mut self,
         call: Transaction,
         state: Snapshot,

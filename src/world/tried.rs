@@ -5,7 +5,7 @@
 use super::{
     action::Action,
     blueprint::Blueprint,
-    companions::Companions,
+    companions::Dependencies,
     draft::Draft,
     ground::World,
     plan::{Plan, Settled},
@@ -30,22 +30,22 @@ const MAX_SIMILAR: usize = 4;
 
 /// The cached candidates of one contract, for the last build and for this one.
 #[derive(Debug, Default)]
-pub(super) struct TriedWorlds {
-    before: Vec<Arc<Tried>>,
-    now: Vec<Arc<Tried>>,
+pub(super) struct CandidateCache {
+    before: Vec<Arc<CachedCandidate>>,
+    now: Vec<Arc<CachedCandidate>>,
 }
 
 /// A candidate world and its result.
 #[derive(Debug)]
-pub(super) struct Tried {
-    ground: Ground,
-    result: Result<Found, ContractId>,
+pub(super) struct CachedCandidate {
+    inputs: Inputs,
+    result: Result<CachedResult, ContractId>,
 }
 
 /// The inputs that determine a candidate's result.
 #[derive(Debug, PartialEq)]
-struct Ground {
-    companions: Companions,
+struct Inputs {
+    companions: Dependencies,
     creations: Vec<Bytes>,
     genesis: Snapshot,
     config: WorldConfig,
@@ -53,7 +53,7 @@ struct Ground {
 
 /// The cached result of a candidate.
 #[derive(Debug, Clone)]
-struct Found {
+struct CachedResult {
     setup: Setup,
     configured_calls: usize,
     created_at: Option<Address>,
@@ -63,21 +63,21 @@ struct Found {
     asked: Vec<AbiFunction>,
 }
 
-impl TriedWorlds {
+impl CandidateCache {
     /// Starts from the entries of the last build.
-    pub(super) fn after(before: Vec<Arc<Tried>>) -> Self {
+    pub(super) fn after(before: Vec<Arc<CachedCandidate>>) -> Self {
         Self { before, now: Vec::new() }
     }
 
     /// The entries to keep for the next build.
-    pub(super) fn into_tried(self) -> Vec<Arc<Tried>> {
+    pub(super) fn into_entries(self) -> Vec<Arc<CachedCandidate>> {
         self.now
     }
 
     /// Runs a candidate unless its result is cached. The error is a dependency that cannot be deployed.
     pub(super) fn settle(
         &mut self,
-        companions: Companions,
+        companions: Dependencies,
         mut world: World,
         build: &Build,
         programs: &Arc<Programs>,
@@ -86,56 +86,57 @@ impl TriedWorlds {
         if let Some(id) = config.chain_id() {
             world.genesis = world.genesis.with_chain_id(id);
         }
-        let ground = Ground {
+        let inputs = Inputs {
             companions: companions.clone(),
             creations: world.creations.clone(),
             genesis: world.genesis.clone(),
             config: config.clone(),
         };
-        if let Some(tried) = self.now.iter().find(|tried| tried.ground == ground) {
+        if let Some(tried) = self.now.iter().find(|tried| tried.inputs == inputs) {
             return Ok(tried.result.clone()?.settled(&companions, world, build));
         }
-        let similar = self.similar(&ground);
+        let similar = self.similar(&inputs);
         self.now.extend(similar.iter().cloned());
-        let known = self.before.iter().find(|tried| tried.ground == ground).cloned();
+        let known = self.before.iter().find(|tried| tried.inputs == inputs).cloned();
         if let Some(tried) = known {
             self.now.push(tried.clone());
             let found = tried.result.clone()?;
             return Ok(found.settled(&companions, world, build));
         }
         let mut founds = similar.iter().filter_map(|tried| tried.result.as_ref().ok());
-        let holds = founds.find(|found| found.still_holds(&ground, &world, build, programs)).cloned();
+        let holds = founds.find(|found| found.still_holds(&inputs, &world, build, programs)).cloned();
         if let Some(found) = holds {
-            self.now.push(Arc::new(Tried { ground, result: Ok(found.clone()) }));
+            self.now.push(Arc::new(CachedCandidate { inputs, result: Ok(found.clone()) }));
             return Ok(found.settled(&companions, world, build));
         }
         let settled = Draft::new(companions, world, build, programs).settle(config);
         let result = match &settled {
-            Ok(settled) => Found::of(settled).map(Ok),
+            Ok(settled) => CachedResult::of(settled).map(Ok),
             Err(contract) => Some(Err(*contract)),
         };
-        self.now.extend(result.map(|result| Arc::new(Tried { ground, result })));
+        self.now.extend(result.map(|result| Arc::new(CachedCandidate { inputs, result })));
         settled
     }
 
     /// Worlds that differ from this one in the code of dependencies, those with the longest setups first.
-    fn similar(&self, ground: &Ground) -> Vec<Arc<Tried>> {
-        let is_similar = |tried: &&Arc<Tried>| tried.ground != *ground && tried.ground.has_the_same_main(ground);
-        let mut similar: Vec<Arc<Tried>> = self.before.iter().filter(is_similar).cloned().collect();
+    fn similar(&self, inputs: &Inputs) -> Vec<Arc<CachedCandidate>> {
+        let is_similar =
+            |tried: &&Arc<CachedCandidate>| tried.inputs != *inputs && tried.inputs.has_the_same_main(inputs);
+        let mut similar: Vec<Arc<CachedCandidate>> = self.before.iter().filter(is_similar).cloned().collect();
         similar.sort_by_key(|tried| Reverse(tried.steps()));
         similar.truncate(MAX_SIMILAR);
         similar
     }
 }
 
-impl Tried {
+impl CachedCandidate {
     /// The steps of the setup that was found.
     fn steps(&self) -> usize {
         self.result.as_ref().map_or(0, |found| found.setup.steps().len())
     }
 }
 
-impl Ground {
+impl Inputs {
     /// Whether a world differs from this one at most in the code of its dependencies.
     fn has_the_same_main(&self, other: &Self) -> bool {
         let blueprints = &self.companions.blueprints;
@@ -150,7 +151,7 @@ impl Ground {
     }
 }
 
-impl Found {
+impl CachedResult {
     /// The result to cache; `None` if the configuration cannot be honoured.
     fn of(settled: &Settled) -> Option<Self> {
         let plan = settled.plan.as_ref().ok()?;
@@ -166,13 +167,13 @@ impl Found {
     }
 
     /// Whether the setup is large and still succeeds with the dependencies' new code.
-    fn still_holds(&self, ground: &Ground, world: &World, build: &Build, programs: &Arc<Programs>) -> bool {
-        let companions = self.companions(&ground.companions);
+    fn still_holds(&self, inputs: &Inputs, world: &World, build: &Build, programs: &Arc<Programs>) -> bool {
+        let companions = self.companions(&inputs.companions);
         let main = companions.blueprints[0].contract().expect("the main instance is of a contract");
         let calls = companions.calls(build);
         let mut executor = Executor::new(programs.clone(), build.contract(main).evm_version);
         executor.prefer(main);
-        let mut state = ground.genesis.clone();
+        let mut state = inputs.genesis.clone();
         let mut succeeds = |step: &SetupStep| {
             let (outcome, after) = world.act(&mut executor, &calls, Action::of(step), &state);
             state = after;
@@ -181,14 +182,14 @@ impl Found {
         self.is_deployed && self.setup.steps().len() >= LARGE && self.setup.steps().iter().all(&mut succeeds)
     }
 
-    fn companions(&self, planned: &Companions) -> Companions {
+    fn companions(&self, planned: &Dependencies) -> Dependencies {
         let mut companions = planned.clone();
         companions.created_at = self.created_at;
         companions
     }
 
     /// Restores the cached result.
-    fn settled(self, planned: &Companions, world: World, build: &Build) -> Settled {
+    fn settled(self, planned: &Dependencies, world: World, build: &Build) -> Settled {
         let companions = self.companions(planned);
         let Self { setup, configured_calls, is_deployed, is_locked, refused, asked, .. } = self;
         let plan = Plan {

@@ -2,7 +2,7 @@
 //! space, so they cannot clash with Solidity types.
 
 /// An address that must be a contract, of unknown type.
-pub(super) const ANYTHING: &str = "";
+pub(super) const ANY_CONTRACT: &str = "";
 /// The type of the address that a proxy delegates to.
 pub(super) const IMPLEMENTATION: &str = "the implementation";
 /// The prefix of a type that only the named contract matches.

@@ -103,7 +103,7 @@ fn a_comment_covers_its_line_the_next_line_or_a_declaration() {
             let source = source(&text);
             let at = text.find("here").unwrap() as u32;
             let (found, _) = ignore_comments(&source);
-            assert_eq!(found[0].is_about(&source, Span::new(at, at + 4)), is, "{text:?}");
+            assert_eq!(found[0].covers(&source, Span::new(at, at + 4)), is, "{text:?}");
         }
     }
 }

@@ -7,7 +7,7 @@ use super::{
     replay::{CreatedContract, ReplayedStep},
     reserved::RESERVED,
     source_types::{SourceTypes, abi_entry},
-    write::{Call, CallBack, Code, Does, Expect, Form, Reacting, Suite},
+    write::{AttackerCallback, Call, CallBack, CallbackAction, Code, Expect, Form, Suite},
 };
 use crate::{
     evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER, Snapshot, signatures::Signature},
@@ -156,7 +156,10 @@ impl<'a> Writer<'a> {
             stop: stop.filter(|_| !is_test),
             moment: (then != now).then(|| (then, wait(transaction))),
             creates: created.map(|created| self.name_of_created(created)),
-            reaction: transaction.reaction.as_deref().map(|reaction| Box::new(self.reacting(reaction, transaction))),
+            reaction: transaction
+                .reaction
+                .as_deref()
+                .map(|reaction| Box::new(self.attacker_callback(reaction, transaction))),
             statements: self.take_statements(),
         };
         if let (Some(created), Some(name)) = (created, &call.creates) {
@@ -252,22 +255,22 @@ impl<'a> Writer<'a> {
     }
 
     /// The attacker's callback during a transaction.
-    fn reacting(&self, reaction: &Reaction, transaction: &Transaction) -> Reacting {
+    fn attacker_callback(&self, reaction: &Reaction, transaction: &Transaction) -> AttackerCallback {
         let names = |address| self.name(address);
         let call = match &reaction.deed {
-            Deed::Refuse => Err(Does::Refuse),
-            Deed::BurnGas => Err(Does::BurnGas),
-            Deed::Bomb => Err(Does::Bomb),
-            Deed::Answer => Err(Does::Answer),
+            Deed::Refuse => Err(CallbackAction::Refuse),
+            Deed::BurnGas => Err(CallbackAction::BurnGas),
+            Deed::Bomb => Err(CallbackAction::Bomb),
+            Deed::Answer => Err(CallbackAction::Answer),
             Deed::Repeat => Ok(transaction),
             Deed::Call(call) => Ok(&**call),
         };
         let written =
             |call: &Transaction| CallBack { target: self.callee(call), value: call.value, data: self.data(call) };
-        Reacting {
+        AttackerCallback {
             answer: reaction.answer,
             account: names(reaction.account).unwrap_or_else(|| reaction.account.to_string()),
-            does: call.map_or_else(|does| does, |call| Does::CallBack(written(call))),
+            does: call.map_or_else(|does| does, |call| CallbackAction::CallBack(written(call))),
             then: transaction.callback_calls().skip(1).map(written).collect(),
         }
     }

@@ -15,7 +15,7 @@ use super::{
     style::Style,
     support_file,
     test_steps::deployed_sources,
-    write::{Account, Call, Does, Expect, Given, Import, Preparation, QUESTION, Suite, Test},
+    write::{Account, Call, CallbackAction, Expect, Given, Import, Preparation, QUESTION, Suite, Test},
 };
 use crate::{
     compile::{Contract, Source},
@@ -213,7 +213,7 @@ impl Plan {
         let mut calls: Vec<Call> = calls.map(|((call, step), expect)| writer.call(call, step, expect)).collect();
         let question = question(&writer, evidence)?;
         if let (Evidence::Tells(_), Some(last), Some((whom, _))) = (evidence, calls.last_mut(), &question) {
-            ask_meanwhile(last, whom);
+            read_during_callback(last, whom);
         }
         let answers = |call: CallId| harness.calls.function(call).kind == FunctionKind::Answer;
         let reads_origin = replay.programs.iter().any(|id| harness.programs.get(*id).has_opcode(opcode::ORIGIN));
@@ -441,8 +441,10 @@ fn asked(writer: &Writer<'_>, getter: Getter) -> Option<(String, Data)> {
 }
 
 /// For read-only reentrancy, makes the callback call the getter through the test, which stores the result.
-fn ask_meanwhile(open: &mut Call, whom: &str) {
-    let Some(Does::CallBack(call_back)) = open.reaction.as_mut().map(|reaction| &mut reaction.does) else { return };
+fn read_during_callback(open: &mut Call, whom: &str) {
+    let Some(CallbackAction::CallBack(call_back)) = open.reaction.as_mut().map(|reaction| &mut reaction.does) else {
+        return;
+    };
     let arguments = vec![solidity_string("askMeanwhile(address,bytes)"), whom.to_owned(), QUESTION.to_owned()];
     call_back.target = "address(this)".to_owned();
     call_back.data = Data::Encoded("abi.encodeWithSignature", arguments);

@@ -180,7 +180,7 @@ pub(super) struct Call {
     /// The variable for the address of the contract that it creates and returns.
     pub(super) creates: Option<String>,
     /// The attacker's callback during it.
-    pub(super) reaction: Option<Box<Reacting>>,
+    pub(super) reaction: Option<Box<AttackerCallback>>,
     /// Statements that build its arguments.
     pub(super) statements: Vec<String>,
 }
@@ -210,11 +210,11 @@ pub(super) enum Expect {
 
 /// An attacker callback.
 #[derive(Debug)]
-pub(super) struct Reacting {
+pub(super) struct AttackerCallback {
     /// The attacker's account, as an expression.
     pub(super) account: String,
     /// Its action.
-    pub(super) does: Does,
+    pub(super) does: CallbackAction,
     /// The callback's calls after the first.
     pub(super) then: Vec<CallBack>,
     /// Its return value, unless that is the default.
@@ -223,7 +223,7 @@ pub(super) struct Reacting {
 
 /// The action of an attacker callback.
 #[derive(Debug)]
-pub(super) enum Does {
+pub(super) enum CallbackAction {
     /// Reverts.
     Refuse,
     /// Consumes all gas.
@@ -440,11 +440,11 @@ impl Test {
         let mut reacts: Vec<Support> = Vec::new();
         for reaction in reactions() {
             let support = match reaction.does {
-                Does::Refuse => Support::Refuses,
-                Does::BurnGas => Support::BurnsGas,
-                Does::Bomb => Support::Bombs,
-                Does::Answer => Support::Answers,
-                Does::CallBack(_) => Support::CallsBack,
+                CallbackAction::Refuse => Support::Refuses,
+                CallbackAction::BurnGas => Support::BurnsGas,
+                CallbackAction::Bomb => Support::Bombs,
+                CallbackAction::Answer => Support::Answers,
+                CallbackAction::CallBack(_) => Support::CallsBack,
             };
             let answers = reaction.answer.map(|_| Support::AnswersWith);
             let then = reaction.then.first().map(|_| Support::ThenCalls);

@@ -9,7 +9,7 @@ use alloy_primitives::{Address, U256};
 use std::collections::BTreeSet;
 
 /// A temporary address for swapping two accounts.
-const NOBODY: Address = Address::new([0xee; 20]);
+const SWAP_PLACEHOLDER: Address = Address::new([0xee; 20]);
 
 /// Where accounts are replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -97,7 +97,7 @@ impl Attempt<'_> {
 
     /// The best candidate with two accounts swapped.
     fn swapped(&self, part: Part, one: Address, other: Address) -> Sequence {
-        let turns = [(other, NOBODY), (one, other), (NOBODY, one)];
+        let turns = [(other, SWAP_PLACEHOLDER), (one, other), (SWAP_PLACEHOLDER, one)];
         turns
             .into_iter()
             .fold(self.best.clone(), |sequence, (from, to)| renamed(&sequence, &self.harness.calls, part, from, to))

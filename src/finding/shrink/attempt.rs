@@ -19,7 +19,7 @@ pub(super) const MAX_TRIES: usize = 4000;
 /// Arguments of a sequence up to which each is changed to make up for a removed call. That takes quadratic time. Heuristic.
 const MAX_COMPENSATED: usize = 32;
 /// In a test harness, every value up to this one is tried before bisection. Heuristic.
-const MOST_FOLDED: u64 = 20;
+const MAX_ENUMERATED: u64 = 20;
 /// The smallest value that counts as large. Heuristic.
 pub(super) const LARGE: u64 = 1 << 16;
 /// Remainders that are tried for a large word. Heuristic.
@@ -350,13 +350,13 @@ impl Attempt<'_> {
 
     pub(super) fn simplify_call(&mut self, index: usize) {
         if self.harness.calls.property(self.best.transactions[index].call).is_none() {
-            self.simplify_circumstances(index);
+            self.simplify_context(index);
         }
         self.simplify_arguments(index);
     }
 
     /// Simplifies the delay, block fields, value and sender of a call.
-    fn simplify_circumstances(&mut self, index: usize) {
+    fn simplify_context(&mut self, index: usize) {
         self.edit(index, |call| call.env = EnvStep::default());
         self.edit(index, |call| call.env.block = BlockWords::default());
         self.edit(index, |call| call.env.block.prevrandao = None);
@@ -567,7 +567,7 @@ impl Attempt<'_> {
             }
         }
         // Handlers take their arguments modulo something: large words then stand for small ones.
-        let most = if self.harness.kind() == HarnessKind::Test { MOST_FOLDED } else { 2 };
+        let most = if self.harness.kind() == HarnessKind::Test { MAX_ENUMERATED } else { 2 };
         for small in (0..=most).map(U256::from) {
             if size <= small || attempt(self, sign(small)) {
                 return;

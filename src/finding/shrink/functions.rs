@@ -6,7 +6,7 @@ use crate::input::{CallId, Function, FunctionKind, Type};
 impl Attempt<'_> {
     /// Calls the first function with the same parameter types that keeps the failure, as `deposit` for `mint`. The last
     /// call, which fails, is unchanged.
-    pub(super) fn name_first_functions(&mut self) {
+    pub(super) fn canonicalize_functions(&mut self) {
         let calls = self.harness.calls.clone();
         for index in 0..self.best.transactions.len().saturating_sub(1) {
             let called = self.best.transactions[index].call;

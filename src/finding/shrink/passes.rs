@@ -25,7 +25,7 @@ const PASSES: [Pass; 19] = [
     Pass::Setup(|it| it.pay_by_calls()),
     Pass::Sequence(|it| it.shorten_together()),
     Pass::Sequence(|it| it.lower_hashed()),
-    Pass::Sequence(|it| it.name_first_functions()),
+    Pass::Sequence(|it| it.canonicalize_functions()),
     Pass::Sequence(|it| it.order_calls()),
     Pass::Call(|it, call| it.simplify_call(call)),
     Pass::Call(|it, call| it.drop_items(call)),

@@ -54,7 +54,7 @@ pub(super) fn findings<H: Borrow<Harness>>(
     discovery: Discovery,
 ) -> Vec<Finding> {
     let Some([old, new]) = layouts else { return Vec::new() };
-    let told = Teller { old, new, after, since, discovery };
+    let told = LayoutComparison { old, new, after, since, discovery };
     let changes = told.old.changes_to(&told.new);
     if changes.is_empty() {
         return Vec::new();
@@ -89,7 +89,7 @@ struct Claim {
 }
 
 /// Two layouts of one contract, and what all findings on them have in common.
-struct Teller<'a> {
+struct LayoutComparison<'a> {
     old: Layout,
     new: Layout,
     after: &'a Arc<Harness>,
@@ -97,7 +97,7 @@ struct Teller<'a> {
     discovery: Discovery,
 }
 
-impl Teller<'_> {
+impl LayoutComparison<'_> {
     fn finding(&self, group: &[LayoutChange], upgrade: Option<&mut Upgrade<'_>>) -> Finding {
         let clashes: Vec<Clash> = group.iter().flat_map(|change| self.old.clashes(&self.new, change)).collect();
         let clashes: Vec<Clash> = clashes.into_iter().filter(is_other).collect();
@@ -210,7 +210,7 @@ impl Teller<'_> {
     }
 
     /// Whether a retyped variable keeps its size, so that an annotation can mark the change as intended.
-    fn is_as_long(&self, change: &LayoutChange) -> bool {
+    fn has_same_size(&self, change: &LayoutChange) -> bool {
         let namespace = change.namespace.as_deref();
         let (Some(i), Some(j)) = (change.before, change.after) else { return false };
         let (before, after) = (&self.old.fields_of(namespace)[i], &self.new.fields_of(namespace)[j]);
@@ -223,7 +223,7 @@ impl Teller<'_> {
             (ChangeKind::Renamed, Some(before)) => {
                 format!("If the new name is intended, say so above it: `/// @custom:oz-renamed-from {}`.", before.name)
             }
-            (ChangeKind::Retyped, Some(before)) if self.is_as_long(change) => {
+            (ChangeKind::Retyped, Some(before)) if self.has_same_size(change) => {
                 let name = &before.type_name;
                 format!(
                     "If the new type reads what was written, say so above it: `/// @custom:oz-retyped-from {name}`."

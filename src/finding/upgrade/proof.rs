@@ -98,10 +98,10 @@ impl<'a> Upgrade<'a> {
                 let told = format!(
                     "{} {} while `{}` holds {}, and {} while it holds {}",
                     self.after.told_call(&call),
-                    self.after.told(&one),
+                    self.after.describe_result(&one),
                     clash.before.name,
                     shown(words[0], &clash.before),
-                    self.after.told(&other),
+                    self.after.describe_result(&other),
                     shown(words[1], &clash.before),
                 );
                 let read = if part.is_whole() { self.read_of_two(&call, &word, &clash.before) } else { None };
@@ -128,8 +128,8 @@ impl<'a> Upgrade<'a> {
                 let told = format!(
                     "{} {} where it {} before the upgrade",
                     self.after.told_call(&call),
-                    self.after.told(&is),
-                    self.before.told(&was).replacen("returns", "returned", 1),
+                    self.after.describe_result(&is),
+                    self.before.describe_result(&was).replacen("returns", "returned", 1),
                 );
                 let output = <[u8; 32]>::try_from(was.output.as_ref()).ok().map(U256::from_be_bytes);
                 let output = output.filter(|_| own_part.is_whole() && part.is_whole());
@@ -276,7 +276,7 @@ impl<'a> Running<'a> {
     }
 
     /// The result of a call as a verb phrase: `returns 5`, `fails`.
-    fn told(&self, outcome: &Returned) -> String {
+    fn describe_result(&self, outcome: &Returned) -> String {
         match (&outcome.status, outcome.output.as_ref()) {
             (Status::Success, word) if word.len() == 32 => format!("returns {}", number(U256::from_be_slice(word))),
             (Status::Success, bytes) => format!("returns {}", alloy_primitives::hex::encode_prefixed(bytes)),

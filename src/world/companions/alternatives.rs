@@ -6,14 +6,14 @@
 
 mod substitutes;
 
-use super::{Choice, Companions, candidates, counted, interface};
+use super::{Choice, Dependencies, candidates, counted, interface};
 use crate::{
     code::Stage,
     compile::{ContractId, TRANSFERRED_TOKEN},
     input::{Function, InstanceId, Setup},
     names::{self, is_called_initializer},
     spec::hook,
-    world::{blueprint::Blueprint, inference::infer_types, mocks::Mock, wanted_type::ANYTHING},
+    world::{blueprint::Blueprint, inference::infer_types, mocks::Mock, wanted_type::ANY_CONTRACT},
 };
 use revm::bytecode::opcode::{BALANCE, SELFBALANCE};
 use std::{
@@ -31,7 +31,7 @@ pub(in crate::world) type Picks = Vec<Option<usize>>;
 
 /// The candidate worlds of a contract.
 pub(in crate::world) struct Alternatives {
-    all: Companions,
+    all: Dependencies,
     pub(in crate::world) swaps: Vec<Swap>,
 }
 
@@ -55,8 +55,8 @@ pub(in crate::world) struct Swap {
 }
 
 impl Alternatives {
-    pub(in crate::world) fn of(declared: &Companions, setup: Option<&Setup>, choice: Choice<'_>) -> Self {
-        let mut all = Companions { created_at: None, ..declared.clone() };
+    pub(in crate::world) fn of(declared: &Dependencies, setup: Option<&Setup>, choice: Choice<'_>) -> Self {
+        let mut all = Dependencies { created_at: None, ..declared.clone() };
         all.provide_inferred(choice);
         let (standards, others) = all.demand(choice);
         let placed = all.placed.clone();
@@ -97,7 +97,7 @@ impl Alternatives {
     }
 
     /// The instances of one candidate.
-    pub(in crate::world) fn pick(&self, picks: &Picks) -> Companions {
+    pub(in crate::world) fn pick(&self, picks: &Picks) -> Dependencies {
         let mut world = self.all.clone();
         for (swap, pick) in self.swaps.iter().zip(picks) {
             let others = swap.options.iter().enumerate().filter(|(at, _)| Some(*at) != *pick);
@@ -148,7 +148,7 @@ impl Alternatives {
         let is_needed = is_mock && replaced.iter().all(is_makeshift);
         let mut own_types = counted(&all.interfaces[0].constructor)
             .into_keys()
-            .filter(|name| !types.contains(name) && name != ANYTHING);
+            .filter(|name| !types.contains(name) && name != ANY_CONTRACT);
         let has_role =
             own_types.any(|name| all.fitting.get(&name).is_some_and(|ids| ids.iter().any(|id| replaced.contains(id))));
         let is_preferred = is_needed || (is_mock && has_role);
@@ -192,7 +192,7 @@ fn may_depend_on_forced_ether(Choice { build, programs, configured: (main, _), .
 /// For each standard, the types that belong to it and the most instances that one function takes.
 type Standards = BTreeMap<Mock, (BTreeSet<String>, usize)>;
 
-impl Companions {
+impl Dependencies {
     fn blueprint(&self, id: InstanceId) -> &Blueprint {
         &self.blueprints[usize::from(id.0)]
     }
@@ -208,7 +208,7 @@ impl Companions {
 
     /// Whether an instance is needed for more than parameters of these types.
     fn has_other_use(&self, id: InstanceId, types: &[String]) -> bool {
-        let mut others = self.fitting.iter().filter(|(name, _)| *name != ANYTHING && !types.contains(name));
+        let mut others = self.fitting.iter().filter(|(name, _)| *name != ANY_CONTRACT && !types.contains(name));
         others.any(|(_, fitting)| fitting.contains(&id))
             || self.is_subject(usize::from(id.0))
             || self.callers.contains(&id)

@@ -89,7 +89,7 @@ pub(crate) fn plan(
     };
     let calls = rules::apply(all.calls(), config, is_target, tests)?;
     let people = people.into_iter().filter(|(address, _)| !config.senders().contains(address));
-    Ok(Plan { world: world.with_people(people), calls, setup, configured_calls: 0, blueprints: all.blueprints })
+    Ok(Plan { world: world.with_accounts(people), calls, setup, configured_calls: 0, blueprints: all.blueprints })
 }
 
 fn fork(build: &Build, config: &CryticConfig) -> Option<ForkTarget> {

@@ -42,7 +42,7 @@ impl SetUpWorld<'_> {
             Instances::new(Choice { build, programs, refused: &refused, asked: None, configured: (contract, &config) });
         (all.instances, all.blueprints) = (self.calls.instances().to_vec(), self.blueprints.to_vec());
         let people = all.add_made(&state).into_iter().filter(|(address, _)| !self.world.people.contains(address));
-        let mut world = self.world.clone().with_people(people);
+        let mut world = self.world.clone().with_accounts(people);
         world.creations.resize(all.instances.len(), Bytes::new());
         world.implementations = implementations(self.world, programs, &state);
         let setup = Setup::new([self.setup.steps(), &[SetupStep::Call(test)]].concat())?;

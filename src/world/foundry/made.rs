@@ -108,7 +108,7 @@ impl SetUpWorld<'_> {
         let calls =
             CallTable::new(instances, fitting, BlockReads::default()).restricted([cheatcodes].into(), |_, _| true);
         let rules = rules(&calls, &blueprints, self.world, programs);
-        let mut world = self.world.of_what_is_made(&likes);
+        let mut world = self.world.for_deployed_contract(&likes);
         world.creations.resize(blueprints.len(), Bytes::new());
         Some(Plan { world, calls: calls.with_rules(rules), setup, configured_calls: 1, blueprints })
     }

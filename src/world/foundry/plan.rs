@@ -111,7 +111,7 @@ pub(in crate::world) fn plan(
     let calls = calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, fails_in_setup, ..inputs });
     let implementations = super::proxied::implementations(&world, programs, &state);
     let mut world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
-        .with_people(people.into_iter())
+        .with_accounts(people.into_iter())
         .with_names(crowd());
     world.implementations = implementations;
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })
@@ -171,7 +171,7 @@ fn rules(
         }
         for function in &instance.interface.functions {
             if targets.calls(instance.address, build.qualified_name(contract), function)
-                && (target != InstanceId::MAIN || !is_of_tests(&function.name))
+                && (target != InstanceId::MAIN || !is_called_by_forge(&function.name))
             {
                 allowed.insert(CallId { target, function: function.id });
             }
@@ -190,6 +190,6 @@ fn rules(
 }
 
 /// Whether forge calls a function of a test contract by itself.
-fn is_of_tests(name: &str) -> bool {
+fn is_called_by_forge(name: &str) -> bool {
     name == "setUp" || name == "afterInvariant" || PropertyKind::is_name_of_test(name)
 }

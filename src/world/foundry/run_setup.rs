@@ -33,7 +33,7 @@ pub(in crate::world) fn set_up(
             };
             executor.set_detailed(true);
             executor.run(&state, &world.call(calls, action, state.moment()));
-            let told = told(&outcome, build);
+            let told = describe_failure(&outcome, build);
             let place = failing_place(executor, build, programs);
             return Err((WorldError::SetUp { what, told, place }, outcome.is_skipped()));
         }
@@ -43,7 +43,7 @@ pub(in crate::world) fn set_up(
 }
 
 /// Describes how a setup failed.
-fn told(outcome: &Outcome, build: &Build) -> String {
+fn describe_failure(outcome: &Outcome, build: &Build) -> String {
     match outcome.told(|selector| build.error_name(selector).map(str::to_owned)) {
         told if told == "revert" && outcome.output.is_empty() => "revert without a reason".to_owned(),
         told => told,

@@ -2,7 +2,7 @@
 
 use crate::{
     input::{CallId, EnvStep, Field, Generator, Origin, Transaction, Type, Value},
-    world::{actors::ACTORS, ground::World, plain::Plain},
+    world::{actors::ACTORS, ground::World, plain::Defaults},
 };
 use alloy_primitives::{Address, U256};
 
@@ -28,7 +28,7 @@ pub(super) fn default_call(
     let function = calls.function(call);
     let mut transaction = Transaction::with_nothing(call, sender, calls);
     let mut plain =
-        Plain { account, amount: Some(amount), ..Plain::new(generator, calls.instance(call.target).address) };
+        Defaults { account, amount: Some(amount), ..Defaults::new(generator, calls.instance(call.target).address) };
     plain.replace_all(&mut transaction.arguments, &function.inputs);
     if function.is_payable() {
         transaction.value = amount;

@@ -1,6 +1,9 @@
 //! The statements of a test function: deployments, preparing calls, and the call that shows the bug.
 
-use super::{Call, CallBack, Code, Creation, Does, Expect, Form, GAS, Other, Place, Preparation, Reacting, Test, uses};
+use super::{
+    AttackerCallback, Call, CallBack, CallbackAction, Code, Creation, Expect, Form, GAS, Other, Place, Preparation,
+    Test, uses,
+};
 use crate::{
     evm::Moment,
     evm::signatures::SIGNERS,
@@ -246,14 +249,14 @@ impl Test {
 }
 
 /// Turns an account into the attacker's contract.
-fn react(Reacting { account, does, then, answer }: &Reacting, body: &mut Lines) {
+fn react(AttackerCallback { account, does, then, answer }: &AttackerCallback, body: &mut Lines) {
     let arguments = |it: &CallBack| [account.clone(), it.target.clone(), amount(it.value), it.data.expression()];
     match does {
-        Does::Refuse => body.line(&format!("_refuses({account});")),
-        Does::BurnGas => body.line(&format!("_burnsGas({account});")),
-        Does::Bomb => body.line(&format!("_bombs({account});")),
-        Does::Answer => body.line(&format!("_answers({account});")),
-        Does::CallBack(first) => body.call("_callsBack", &arguments(first), ";"),
+        CallbackAction::Refuse => body.line(&format!("_refuses({account});")),
+        CallbackAction::BurnGas => body.line(&format!("_burnsGas({account});")),
+        CallbackAction::Bomb => body.line(&format!("_bombs({account});")),
+        CallbackAction::Answer => body.line(&format!("_answers({account});")),
+        CallbackAction::CallBack(first) => body.call("_callsBack", &arguments(first), ";"),
     }
     then.iter().for_each(|call| body.call("_thenCalls", &arguments(call), ";"));
     if let Some(answer) = answer {

@@ -6,7 +6,7 @@ use crate::{
     input::{InstanceId, Setup, SetupStep},
     world::{
         blueprint::Blueprint,
-        companions::{Choice, Companions, MAX_INSTANCES, blueprint_of, candidates, counted, fits, interface},
+        companions::{Choice, Dependencies, MAX_INSTANCES, blueprint_of, candidates, counted, fits, interface},
         initializer::is_initializer,
     },
 };
@@ -28,7 +28,7 @@ impl Alternatives {
     fn substitute(
         &mut self,
         ids: &BTreeSet<InstanceId>,
-        add: impl Fn(&mut Companions, InstanceId) -> Option<InstanceId>,
+        add: impl Fn(&mut Dependencies, InstanceId) -> Option<InstanceId>,
     ) {
         let before = self.all.blueprints.len();
         let substitutes = Vec::from_iter(ids.iter().filter_map(|id| {
@@ -47,7 +47,7 @@ impl Alternatives {
     }
 }
 
-impl Companions {
+impl Dependencies {
     /// Passes `new` wherever `old` was passed, unless this candidate does not use `old`.
     pub(super) fn put_in_place(&mut self, old: InstanceId, new: InstanceId) {
         if self.unused.contains(&old) {
