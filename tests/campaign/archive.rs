@@ -1,7 +1,12 @@
 //! What outlives the process: findings are back without fuzzing, the corpus is run again, and nothing that stands in the
 //! files can do any harm.
 
-use crate::support::{files::texts, running::until_quiet, sandbox::Sandbox};
+use crate::support::{
+    campaign::{Events, assert_compiles, start},
+    files::texts,
+    running::until_quiet,
+    sandbox::Sandbox,
+};
 use bellwether::{
     corpus::store::CorpusStore,
     finding::Finding,
@@ -41,15 +46,14 @@ fn archive(folder: &Path) -> Option<Arc<CorpusStore>> {
 /// A process: a campaign with one worker, its archive and its events.
 struct Process {
     campaign: Campaign,
-    events: mpsc::Receiver<Event>,
+    events: Events,
 }
 
 impl Process {
     /// Starts it at rest.
     fn start(archive: Option<Arc<CorpusStore>>, executions: Option<u64>) -> Self {
-        let (send, events) = mpsc::channel();
         let options = Options { executions, archive, ..until_quiet(3) };
-        let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+        let (campaign, events) = start(options);
         campaign.set_paused(true);
         Self { campaign, events }
     }
@@ -57,7 +61,9 @@ impl Process {
     /// Starts it on what is in the sandbox now.
     fn on(sandbox: &mut Sandbox, folder: &Path, executions: Option<u64>) -> Self {
         let process = Self::start(archive(folder), executions);
-        process.campaign.rebase(&sandbox.build(), &config(), 1);
+        let build = sandbox.build();
+        assert_compiles(&build);
+        process.campaign.rebase(&build, &config(), 1);
         process
     }
 
@@ -65,7 +71,7 @@ impl Process {
     fn found(&self) -> Arc<Finding> {
         self.campaign.set_paused(false);
         loop {
-            match self.events.recv().unwrap() {
+            match self.events.recv() {
                 Event::Shrunk { finding, .. } => return finding,
                 Event::Quiet { .. } => panic!("nothing found"),
                 _ => {}
@@ -76,13 +82,7 @@ impl Process {
     /// Runs until all transactions are spent, or nothing new is found.
     fn spend(&self) {
         self.campaign.set_paused(false);
-        loop {
-            match self.events.recv().unwrap() {
-                Event::Quiet { .. } => return,
-                Event::Panicked { report, .. } => panic!("{report}"),
-                _ => {}
-            }
-        }
+        while !matches!(self.events.recv(), Event::Quiet { .. }) {}
     }
 
     fn end(self) {
@@ -300,7 +300,7 @@ fn a_constructor_that_refuses_takes_nothing_away() {
     );
     let again = Process::on(&mut sandbox, folder.path(), None);
     again.campaign.set_paused(false);
-    while !matches!(again.events.recv().unwrap(), Event::Undeployable { .. }) {}
+    while !matches!(again.events.recv(), Event::Undeployable { .. }) {}
     again.end();
     assert_eq!(files(folder.path(), "corpus"), corpus);
 }

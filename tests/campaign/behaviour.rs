@@ -1,13 +1,12 @@
 //! The behaviour diff between two builds.
 
-use crate::support::{forge::forge_test, sandbox::Sandbox, slow};
+use crate::support::{campaign::start, forge::forge_test, sandbox::Sandbox, slow};
 use bellwether::{
     compile::Compiler,
     diff::{DiffReport, Version},
     finding::{Verified, VerifyError},
-    fuzz::{Campaign, Event, Options},
+    fuzz::{Event, Options},
 };
-use std::sync::{Arc, mpsc};
 
 const BANK: &str = "pragma solidity ^0.8.20;
 contract Bank {
@@ -47,15 +46,13 @@ fn diff_in(others: &str, source: &str, edits: &[(&str, &str)]) -> (Sandbox, Diff
         sandbox.build()
     });
     assert!(!before.has_errors() && !after.has_errors(), "{:?}", after.diagnostics);
-    let (send, events) = mpsc::channel();
     let options = Options { workers: 1, seed: 1, executions: Some(8_000), ..Options::default() };
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    let (campaign, events) = start(options);
     campaign.set_paused(true);
     campaign.rebase(&after, &sandbox.project().config, 1);
     campaign.compare(before, &after, || ());
     campaign.set_paused(false);
-    let last = events.iter().find(|event| matches!(event, Event::Quiet { .. } | Event::Panicked { .. }));
-    assert!(matches!(last, Some(Event::Quiet { .. })), "{last:?}");
+    while !matches!(events.recv(), Event::Quiet { .. }) {}
     (sandbox, campaign.diff_report())
 }
 

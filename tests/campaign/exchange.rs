@@ -55,6 +55,7 @@ impl Machine {
     fn run(&self, sandbox: &mut Sandbox) -> Vec<String> {
         self.running.turn_to(sandbox, 1);
         self.running.rest(1);
+        self.running.assert_ran();
         self.found()
     }
 

@@ -83,7 +83,6 @@ impl Editor {
 
     fn findings(&self, build: &Arc<Build>) -> Vec<Arc<Finding>> {
         let ended = fuzz_build(build, &self.sandbox.project().config, 1, 200);
-        assert_eq!(ended.errors, [""; 0]);
         ended.findings
     }
 

@@ -7,7 +7,6 @@ use bellwether::project::Config;
 fn found(body: &str) -> String {
     let build = Sandbox::new(&format!("//- src/A.sol\npragma solidity ^0.8.0; contract A {{ {body} }}")).build();
     let ended = fuzz_contracts(&build, &Config::default(), 1, 4_000, &["A"]);
-    assert_eq!(ended.errors, [""; 0]);
     let finding = ended.findings.iter().find(|it| it.violation.oracle == "assertion");
     finding.expect("the assertion fails").message.replace("assertion can fail: ", "")
 }

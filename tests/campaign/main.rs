@@ -9,6 +9,7 @@ mod exchange;
 mod findings;
 mod fixtures;
 mod golden;
+mod guards;
 mod hints;
 mod incremental;
 mod inputs;

@@ -1,15 +1,12 @@
 //! Several campaigns in one pool: threads and memory are shared fairly, and what becomes of one is none of the others' business.
 
-use crate::support::{running::until_quiet, sandbox::Sandbox};
+use crate::support::{campaign::Events, running::until_quiet, sandbox::Sandbox};
 use bellwether::{
     compile::Build,
     fuzz::{Campaign, Event, Focus, Options, Pool},
     project::Config,
 };
-use std::{
-    path::PathBuf,
-    sync::{Arc, mpsc},
-};
+use std::{path::PathBuf, sync::Arc};
 
 const SLOTS: &str = "contract Slots {
     mapping(uint256 => uint256) public slots;
@@ -19,7 +16,7 @@ const SLOTS: &str = "contract Slots {
 /// A campaign in a pool, and what it tells.
 struct Member {
     campaign: Campaign,
-    events: mpsc::Receiver<Event>,
+    events: Events,
     build: Arc<Build>,
     _sandbox: Sandbox,
 }
@@ -28,7 +25,7 @@ impl Member {
     /// It rests until it is told to run.
     fn join(pool: &Pool, source: &str, options: Options) -> Self {
         let mut sandbox = Sandbox::single(source);
-        let (send, events) = mpsc::channel();
+        let (send, events) = Events::channel();
         let listener = Arc::new(move |event| drop(send.send(event)));
         let campaign = Campaign::start_in(pool, Options { seed: 1, ..options }, listener).unwrap();
         campaign.set_paused(true);
@@ -59,7 +56,7 @@ fn race(pool: &Pool, others: &[Member], budget: u64) -> Vec<u64> {
     others.iter().for_each(|member| member.campaign.set_paused(false));
     last.campaign.set_paused(false);
     let start: Vec<u64> = others.iter().map(Member::executions).collect();
-    while !matches!(last.events.recv().unwrap(), Event::Quiet { .. }) {}
+    while !matches!(last.events.recv(), Event::Quiet { .. }) {}
     let had = others.iter().zip(start).map(|(member, start)| member.executions() - start).collect();
     last.campaign.stop();
     others.iter().for_each(|member| member.campaign.pause_and_wait());
@@ -125,7 +122,7 @@ fn a_campaign_that_falls_or_ends_leaves_the_others_alone() {
     member.campaign.set_paused(false);
     let mut told = Vec::new();
     while !matches!(told.last(), Some(Event::Quiet { .. })) {
-        told.push(member.events.recv().unwrap());
+        told.push(member.events.recv());
     }
     assert!(matches!(&told[..], [Event::Found { .. }, Event::Shrunk { .. }, Event::Quiet { .. }]), "{told:?}");
     fallen.stop();
@@ -146,7 +143,7 @@ fn one_bound_of_memory_is_for_all() {
     let bound = |megabytes| Config { memory: Some(megabytes), ..Config::default() };
     let spend = |member: &Member| {
         member.campaign.set_paused(false);
-        while !matches!(member.events.recv().unwrap(), Event::Quiet { .. }) {}
+        while !matches!(member.events.recv(), Event::Quiet { .. }) {}
         member.campaign.pause_and_wait();
     };
     let memory = |member: &Member| member.campaign.progress()[0].memory;
@@ -176,7 +173,7 @@ fn a_finding_that_is_confirmed_again_does_not_delay_idling() {
     .build();
     let executions = crate::support::campaign::median(|seed| {
         let options = Options { contracts: vec!["A".to_owned()], quiet_after: 3_000, ..until_quiet(seed) };
-        let ended = crate::support::campaign::run(&build, &Default::default(), options);
+        let ended = crate::support::campaign::run(&build, &Default::default(), options).checked();
         assert_eq!(ended.findings.len(), 1);
         ended.progress[0].executions
     });

@@ -201,7 +201,7 @@ fn a_build_that_fails_between_two_that_work_costs_nothing() {
         if generation == 3 {
             sandbox.write("0.sol", &file(&["contract Zero { uint256 x; }\n"]));
         }
-        running.turn_to(&mut sandbox, generation);
+        running.campaign.rebase(&sandbox.build(), &sandbox.project().config, generation);
         assert_eq!(numbers(), before, "{generation}");
         let counter = if generation == 4 { 7 } else { 6 };
         assert_eq!(running.findings(), [(6, "Box".to_owned()), (counter, "Counter".to_owned())], "{generation}");

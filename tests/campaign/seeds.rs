@@ -43,7 +43,6 @@ fn project(set_up: &str, test: &str) -> Sandbox {
 fn sequences(set_up: &str, test: &str) -> Vec<Vec<String>> {
     let mut sandbox = project(set_up, test);
     let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 2_000, &["Safe"]);
-    assert_eq!(ended.errors, [""; 0]);
     let failing = ended.findings.iter().filter(|it| it.violation.oracle == "assertion");
     failing
         .map(|it| {

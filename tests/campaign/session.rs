@@ -2,7 +2,7 @@
 //! and what was learned is carried over.
 
 use crate::support::{
-    campaign::fuzz_build,
+    campaign::{Events, fuzz_build, fuzz_with_errors, start},
     running::{QUIET_AFTER, Running, until_quiet},
     sandbox::Sandbox,
 };
@@ -63,7 +63,7 @@ fn a_finding_is_told_as_it_was_found_and_again_when_it_is_shrunk() {
     let (again, mut told) = (Running::start(3), Vec::new());
     again.turn_to(&mut sandbox, 1);
     while !matches!(told.last(), Some(Event::Shrunk { .. })) {
-        told.push(again.events.recv().unwrap());
+        told.push(again.events.recv());
     }
     let [Event::Found { finding: first, .. }, Event::Shrunk { finding: last, .. }] = &told[..] else {
         panic!("{told:?}")
@@ -93,8 +93,8 @@ fn shrinking_ends_a_run_and_counts_as_none_of_its_executions() {
 }
 
 /// A campaign that pauses itself on the thread that found something, before anything is shrunk.
-fn pausing() -> (Arc<Campaign>, mpsc::Receiver<Event>) {
-    let (send, events) = mpsc::channel();
+fn pausing() -> (Arc<Campaign>, Events) {
+    let (send, events) = Events::channel();
     let pauses: Arc<OnceLock<Arc<Campaign>>> = Arc::default();
     let campaign = pauses.clone();
     let listener = move |event: Event| {
@@ -113,16 +113,16 @@ fn shrinking_stops_where_it_is_paused_and_goes_on_on_the_next_build() {
     let mut sandbox = Sandbox::single(COUNTER);
     let (campaign, events) = pausing();
     campaign.rebase(&sandbox.build(), &Config::default(), 1);
-    assert!(matches!(events.recv().unwrap(), Event::Found { generation: 1, .. }));
+    assert!(matches!(events.recv(), Event::Found { generation: 1, .. }));
     campaign.pause_and_wait();
     assert!(!campaign.findings()[0].shrunk);
     // The same code, two lines further down; nothing is fuzzed or shrunk yet.
     sandbox.write("A.sol", &format!("// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n\n\n{COUNTER}"));
     campaign.rebase(&sandbox.build(), &Config::default(), 2);
-    let Event::Found { generation: 2, finding } = events.recv().unwrap() else { panic!("not told") };
+    let Event::Found { generation: 2, finding } = events.recv() else { panic!("not told") };
     assert!(!finding.shrunk && finding.lines.line == 8);
     campaign.set_paused(false);
-    let Event::Shrunk { generation: 2, finding: shrunk } = events.recv().unwrap() else { panic!("not shrunk") };
+    let Event::Shrunk { generation: 2, finding: shrunk } = events.recv() else { panic!("not shrunk") };
     assert_eq!((&shrunk.id, shrunk.lines), (&finding.id, finding.lines));
     assert_eq!(shrunk.message, "assertion can fail: add(10), add(10), check()");
     campaign.pause_and_wait();
@@ -132,7 +132,7 @@ fn shrinking_stops_where_it_is_paused_and_goes_on_on_the_next_build() {
 fn who_listens_may_ask_and_steer_while_findings_are_replayed() {
     let mut sandbox = Sandbox::single(COUNTER);
     let asks: Arc<OnceLock<Arc<Campaign>>> = Arc::default();
-    let (send, events) = mpsc::channel();
+    let (send, events) = Events::channel();
     let campaign = asks.clone();
     let listener = move |event: Event| {
         if let (Event::Found { generation: 2, .. }, Some(campaign)) = (&event, campaign.get()) {
@@ -146,7 +146,7 @@ fn who_listens_may_ask_and_steer_while_findings_are_replayed() {
     let campaign = Arc::new(Campaign::start(until_quiet(3), Arc::new(listener)).unwrap());
     asks.set(campaign.clone()).unwrap();
     campaign.rebase(&sandbox.build(), &Config::default(), 1);
-    while !matches!(events.recv().unwrap(), Event::Found { .. }) {}
+    while !matches!(events.recv(), Event::Found { .. }) {}
     sandbox.write("A.sol", &format!("// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n\n{COUNTER}"));
     campaign.rebase(&sandbox.build(), &Config::default(), 2);
     assert_eq!(campaign.findings()[0].lines.line, 7);
@@ -176,14 +176,13 @@ fn contracts_that_somebody_works_on_get_most_turns_and_the_others_some() {
     // How many transactions of 40,000 each contract gets, in thousands.
     let share = |focus: Option<(&str, &str)>| {
         let options = Options { workers: 1, seed: 1, executions: Some(40_000), ..Options::default() };
-        let (send, events) = mpsc::channel();
-        let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+        let (campaign, events) = start(options);
         if let Some((looked, changed)) = focus {
             let path = |name: &str| Some(build.root.join(name));
             campaign.focus(Focus { looked: path(looked), changed: path(changed) });
         }
         campaign.rebase(&build, &Config::default(), 1);
-        while !matches!(events.recv().unwrap(), Event::Quiet { .. }) {}
+        while !matches!(events.recv(), Event::Quiet { .. }) {}
         let shares: Vec<u64> = campaign.progress().iter().map(|progress| progress.executions / 1_000).collect();
         campaign.stop();
         shares
@@ -256,12 +255,11 @@ fn a_contract_that_is_gone_takes_its_findings_along() {
 #[test]
 fn several_workers_find_the_same_place_once() {
     let mut sandbox = Sandbox::single(COUNTER);
-    let (send, events) = mpsc::channel();
     let options = Options { workers: 3, seed: 1, executions: Some(60_000), ..Options::default() };
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    let (campaign, events) = start(options);
     campaign.rebase(&sandbox.build(), &Config::default(), 1);
     let mut found = 0;
-    for event in &events {
+    for event in events.iter() {
         match event {
             Event::Found { .. } => found += 1,
             Event::Shrunk { .. } => {}
@@ -309,7 +307,7 @@ fn contracts_that_resist_are_told_or_simply_fuzzed() {
          contract Factory { Child public child; function make() external { child = new Child(); } function hit(uint x) external { child.hit(x); } }
          contract Child { function hit(uint x) external pure { assert(x != 3); } }",
     );
-    let ended = fuzz_build(&sandbox.build(), &Config::default(), 1, 100);
+    let ended = fuzz_with_errors(&sandbox.build(), &Config::default(), 1, 100, &[]);
     assert_eq!(ended.errors, ["Refuses: its constructor always fails: revert \"never\"",]);
     let fuzzed: Vec<_> = ended
         .progress
@@ -400,8 +398,6 @@ fn what_was_learned_is_carried_to_a_build_with_other_functions() {
         assert!(progress.rerun > 0 && progress.awaiting_rerun == 0 && progress.paths >= 4, "{progress:?}");
     }
     running.campaign.pause_and_wait();
-    let panicked = running.told().into_iter().find(|event| matches!(event, Event::Panicked { .. }));
-    assert!(panicked.is_none(), "{panicked:?}");
     running.campaign.stop();
 }
 
@@ -450,7 +446,7 @@ fn workers_come_and_go_and_the_corpus_stays() {
         assert!(after.0 >= before.0 && after.1 >= before.1 && after.2 == before.2, "{before:?} {after:?}");
     }
     // It comes to its end with the threads that are left.
-    while !matches!(running.events.recv().unwrap(), Event::Quiet { generation: 1 }) {}
+    while !matches!(running.events.recv(), Event::Quiet { generation: 1 }) {}
     running.campaign.stop();
 }
 

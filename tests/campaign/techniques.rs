@@ -1,13 +1,16 @@
 //! What each technique is for: a contract whose defect is found with it, and not without it, in this many transactions. One seed may be
 //! lucky, so what counts is most of several seeds.
 
-use crate::support::{campaign::median, sandbox::Sandbox};
+use crate::support::{
+    campaign::{median, start},
+    sandbox::Sandbox,
+};
 use bellwether::{
     compile::Build,
-    fuzz::{Campaign, Event, Options, Techniques},
+    fuzz::{Event, Options, Techniques},
     project::Config,
 };
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 
 /// Transactions of each campaign. Chosen by hand: a few times what it takes with the technique.
 const EXECUTIONS: u64 = 20_000;
@@ -16,9 +19,8 @@ const EXECUTIONS: u64 = 20_000;
 fn finds(build: &Arc<Build>, without: &[&str], seed: u64) -> bool {
     let mut techniques = Techniques::default();
     without.iter().for_each(|name| assert!(techniques.switch_off(name), "{name}"));
-    let (send, events) = mpsc::channel();
     let options = Options { workers: 1, seed, executions: Some(EXECUTIONS), techniques, ..Options::default() };
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    let (campaign, events) = start(options);
     campaign.rebase(build, &Config::default(), 1);
     let found = events.iter().find_map(|event| match event {
         Event::Found { .. } => Some(true),

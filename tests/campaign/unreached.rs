@@ -1,23 +1,26 @@
 //! Why lines were not reached, as it is told.
 
-use crate::support::sandbox::Sandbox;
+use crate::support::{
+    campaign::{assert_compiles, start},
+    sandbox::Sandbox,
+};
 use bellwether::{
     fuzz::{Campaign, Event, Options},
     project::Config,
 };
 use expect_test::{Expect, expect};
-use std::sync::{Arc, mpsc};
 
 /// Transactions after which proofs are there: `late_proofs` of the tuning, and as many again.
 const TRANSACTIONS: u64 = 40_000;
 
 /// Fuzzes the files of a sandbox, with this number of transactions for all of its contracts.
 fn campaign(sandbox: &mut Sandbox, executions: u64) -> Campaign {
-    let (send, events) = mpsc::channel();
     let options = Options { workers: 1, seed: 1, executions: Some(executions), ..Options::default() };
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
-    campaign.rebase(&sandbox.build(), &Config::default(), 1);
-    while !matches!(events.recv().unwrap(), Event::Quiet { .. }) {}
+    let (campaign, events) = start(options);
+    let build = sandbox.build();
+    assert_compiles(&build);
+    campaign.rebase(&build, &Config::default(), 1);
+    while !matches!(events.recv(), Event::Quiet { .. }) {}
     campaign
 }
 

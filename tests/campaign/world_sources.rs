@@ -6,7 +6,6 @@ use crate::support::{campaign::fuzz_contracts, running::Running, sandbox::Sandbo
 fn failing_lines(files: &str, contract: &str) -> Vec<u32> {
     let mut sandbox = Sandbox::new(files);
     let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 3_000, &[contract]);
-    assert_eq!(ended.errors, [""; 0]);
     ended.findings.iter().filter(|it| it.violation.oracle == "assertion").map(|it| it.lines.line).collect()
 }
 

@@ -237,7 +237,7 @@ fn whatever_a_file_is_only_what_needs_it_is_left_out() {
     // What did compile is in the cache, and is fuzzed.
     sandbox.restart();
     assert_eq!(sandbox.build().id, build.id);
-    let ended = support::campaign::fuzz_build(&build, &bellwether::project::Config::default(), 1, 200);
+    let ended = support::campaign::fuzz_with_errors(&build, &bellwether::project::Config::default(), 1, 200, &[]);
     assert_eq!(ended.findings.len(), 1);
 }
 

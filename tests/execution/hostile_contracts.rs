@@ -2,17 +2,16 @@
 //! more memory than it may.
 
 use crate::support::{
-    campaign::{Ended, fuzz_build},
+    campaign::{Ended, fuzz_build, fuzz_with_errors, start},
     sandbox::Sandbox,
 };
 use bellwether::{
-    compile::Severity,
     finding::Finding,
-    fuzz::{Campaign, Event, Options},
+    fuzz::{Event, Options},
     project::{Config, Level},
 };
 use expect_test::expect;
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 
 /// Whether ether comes out again is another question.
 fn config() -> Config {
@@ -22,8 +21,6 @@ fn config() -> Config {
 /// Fuzzes contracts for the newest compiler, each for so many transactions.
 fn fuzz(contracts: &str, executions: u64) -> Ended {
     let build = Sandbox::single(contracts).build();
-    let errors: Vec<_> = build.diagnostics.iter().filter(|said| said.severity == Severity::Error).collect();
-    assert!(errors.is_empty(), "{errors:#?}");
     fuzz_build(&build, &config(), 1, executions)
 }
 
@@ -48,13 +45,13 @@ fn fuzzed(ended: &Ended) -> Vec<String> {
 
 #[test]
 fn constructors_that_resist_are_told() {
-    let ended = fuzz(
+    let mut sandbox = Sandbox::single(
         "contract Burns { constructor(uint x) { while (true) { x++; } } function f() external {} }
          contract Ether { constructor() payable { require(msg.value >= 1 ether); } function f() external pure { assert(false); } }
          contract Never { constructor(uint x) { require(x != x); } function f() external {} }
          contract Nothing { constructor() { assembly { return(0, 0) } } function f() external {} }",
-        300,
     );
+    let ended = fuzz_with_errors(&sandbox.build(), &config(), 1, 300, &[]);
     assert_eq!(ended.errors.len(), 2, "{:#?}", ended.errors);
     // The endless constructor starts first and yields to the other.
     assert!(ended.errors[1].starts_with("Burns: its constructor refused all"), "{:#?}", ended.errors);
@@ -79,7 +76,7 @@ fn what_a_chain_would_not_take_is_fuzzed_and_told() {
         "//- foundry.toml\n[profile.default]\nsrc = '.'\noptimizer = true\n\
          //- A.sol\n// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n{contracts}"
     ));
-    let ended = fuzz_build(&optimized.build(), &Config::default(), 1, 4_000);
+    let ended = fuzz_with_errors(&optimized.build(), &Config::default(), 1, 4_000, &[]);
     assert_eq!(ended.errors.len(), 2, "{:#?}", ended.errors);
     assert!(
         ended.errors[0].starts_with("Big: its code has 25") && ended.errors[0].contains("EIP-170"),
@@ -96,7 +93,6 @@ fn what_a_chain_would_not_take_is_fuzzed_and_told() {
     assert_eq!(fuzz_build(&annotated.build(), &Config::default(), 1, 100).errors, [] as [&str; 0]);
     // Nobody deploys what was compiled without the optimizer.
     let ended = fuzz(&contracts, 4_000);
-    assert_eq!(ended.errors, [] as [&str; 0]);
     assert_eq!(found(&ended), [("Big".to_owned(), 4), ("Starts".to_owned(), 6)]);
 }
 
@@ -129,7 +125,6 @@ fn callees_that_resist_are_nobodys_defect() {
 ",
     );
     let ended = fuzz_build(&sandbox.build(), &Config::default(), 1, 6_000);
-    assert_eq!(ended.errors, [] as [String; 0]);
     assert_eq!(fuzzed(&ended), ["Calls", "Gone", "Maker", "Tells"]);
     expect![[r#"
         warning[self-destruct] 13: contract can be destroyed by anyone: ask()
@@ -166,7 +161,6 @@ fn attackers_that_never_stop_are_stopped() {
 ",
     );
     let ended = fuzz_build(&sandbox.build(), &config(), 1, 600);
-    assert_eq!(ended.errors, [] as [String; 0]);
     assert_eq!(fuzzed(&ended), ["Bomb", "Echo", "Egg", "Fuse", "Hen"]);
     expect![[r#"
         information[reentrancy] 6: call can be re-entered while state is not up to date: shout(alice) (alice reenters with the same call)
@@ -186,7 +180,6 @@ fn three_thousand_functions_are_fuzzed() {
     let ended = fuzz(&format!("contract Wide {{ uint sum;\n{functions}}}"), 10_000);
     assert_eq!(fuzzed(&ended), ["Wide"]);
     assert!(ended.progress[0].paths > 1_000, "{} paths", ended.progress[0].paths);
-    assert_eq!(ended.errors, [] as [&str; 0]);
 }
 
 #[test]
@@ -211,7 +204,6 @@ fn code_that_runs_until_its_gas_is_gone_ends() {
         contract Child { Nursery public parent; constructor() { parent = Nursery(msg.sender); } function f() external {} }",
         150,
     );
-    assert_eq!(ended.errors, [] as [String; 0]);
     assert_eq!(fuzzed(&ended), ["Child", "Deep", "Loops", "Nursery", "Ping", "Pong"]);
     assert_eq!(found(&ended), [("Loops".to_owned(), 10), ("Deep".to_owned(), 15)]);
     for progress in &ended.progress {
@@ -247,7 +239,6 @@ fn odd_interfaces_are_fuzzed() {
          }",
         4_000,
     );
-    assert_eq!(ended.errors, [] as [String; 0]);
     let mut lines: Vec<u32> = found(&ended).into_iter().map(|(_, line)| line).collect();
     lines.sort_unstable();
     // Anyone destroys the contract of the fifth line, which has an assertion as well.
@@ -309,14 +300,13 @@ fn what_is_kept_stays_below_its_bound() {
 #[test]
 fn a_smaller_bound_counts_while_it_runs() {
     let build = Sandbox::single(HOARD).build();
-    let (send, events) = mpsc::channel();
     let options = Options { workers: 2, seed: 1, executions: Some(40_000), until_quiet: true, ..Options::default() };
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    let (campaign, events) = start(options);
     campaign.rebase(&build, &Config::default(), 1);
-    while !matches!(events.recv().unwrap(), Event::Found { .. }) {}
+    while !matches!(events.recv(), Event::Found { .. }) {}
     let config = Config { memory: Some(2), ..Config::default() };
     campaign.configure(&config);
-    while !matches!(events.recv().unwrap(), Event::Quiet { .. }) {}
+    while !matches!(events.recv(), Event::Quiet { .. }) {}
     campaign.pause_and_wait();
     let progress = campaign.progress();
     // Beside what the session keeps, each of two fuzzers may hold on to what went since its last turn.

@@ -1,7 +1,7 @@
 //! What people wrote for Foundry, Echidna and Medusa: which of it holds, as these tools say, and what is told of it.
 
 use crate::support::{
-    campaign::{fuzz, fuzz_build},
+    campaign::{assert_ran, fuzz, fuzz_with_errors},
     fixture, forge,
     running::Running,
     sandbox::Sandbox,
@@ -99,7 +99,8 @@ fn properties_are_broken_where_forge_breaks_them() {
 
 /// Compares what is told of test contracts, as errors, and as level, oracle, line and message of findings.
 fn check(sandbox: &mut Sandbox, expected: Expect) {
-    let ended = fuzz_build(&sandbox.build(), &sandbox.project().config, 1, EXECUTIONS);
+    let ended = fuzz_with_errors(&sandbox.build(), &sandbox.project().config, 1, EXECUTIONS, &[]);
+    assert_ran(&ended.findings, &ended.progress);
     let told = ended.findings.iter().map(|finding| {
         let (level, oracle, line) = (finding.level.name(), finding.violation.oracle, finding.lines.line);
         format!("{level}[{oracle}] {}:{line}: {}\n", finding.file, finding.message)

@@ -1,7 +1,10 @@
 //! Why a constructor refuses, as it is told: how it ends, and which parameters have to be contracts. Each of the contracts cannot be
 //! deployed with what is there, and each sentence about a parameter was shown by running.
 
-use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
+use crate::support::{
+    campaign::{fuzz_build, fuzz_with_errors},
+    sandbox::Sandbox,
+};
 use bellwether::project::Config;
 
 const TOKEN: &str = "interface IToken {
@@ -18,7 +21,7 @@ library Check {
 /// The reason that is told of a contract with this constructor.
 fn why(constructor: &str) -> String {
     let mut sandbox = Sandbox::single(&format!("{TOKEN}contract C {{ {constructor} function f() external {{}} }}"));
-    let ended = fuzz_build(&sandbox.build(), &Config::default(), 1, 100);
+    let ended = fuzz_with_errors(&sandbox.build(), &Config::default(), 1, 100, &[]);
     assert_eq!(ended.errors.len(), 1, "{:#?}", ended.errors);
     let told = ended.errors[0].strip_prefix("C: ").unwrap_or_else(|| panic!("{:#?}", ended.errors));
     // How many are tried depends on the gas that they take.

@@ -1,21 +1,20 @@
 //! Annotations: what is found, what holds, and what is refused.
 
-use crate::support::{campaign::options, sandbox::Sandbox};
+use crate::support::{
+    campaign::{options, start},
+    sandbox::Sandbox,
+};
 use bellwether::{
     compile::Build,
-    fuzz::{Campaign, Event, verdict::Verdict},
+    fuzz::{Event, verdict::Verdict},
     project::Config,
 };
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, mpsc},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// By line: `holds`, `broken`, or the label of the doubt. A finding is shown with its message.
 fn verdicts(build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
     assert!(!build.has_errors(), "{:#?}", build.diagnostics);
-    let (send, events) = mpsc::channel();
-    let campaign = Campaign::start(options(build, 1, 6_000), Arc::new(move |event| drop(send.send(event)))).unwrap();
+    let (campaign, events) = start(options(build, 1, 6_000));
     campaign.rebase(build, &Config::default(), 1);
     events.iter().find(|event| matches!(event, Event::Quiet { .. })).unwrap();
     let (mut verdicts, findings) = (BTreeMap::new(), campaign.findings());

@@ -11,7 +11,6 @@ fn check(contract: &str, expected: Expect) {
 /// The same with a small budget, for a proxy that can delegate to itself until the gas runs out.
 fn check_recursive(contract: &str, expected: Expect) {
     let ended = fuzz_build(&Sandbox::single(contract).build(), &Default::default(), 1, 2_000);
-    assert!(!ended.progress.is_empty(), "{:?}", ended.errors);
     expected.assert_eq(&told::text(&ended.findings));
 }
 

@@ -74,7 +74,6 @@ fn found(oracle: &OracleMeta, example: &str) -> Vec<String> {
     let switched_on = (oracle.level == Level::Off).then(|| (oracle.id.to_owned(), Level::Warning));
     let config = Config { oracles: BTreeMap::from_iter(switched_on), ..Config::default() };
     let ended = fuzz_build(&build, &config, 1, 20_000);
-    assert_eq!(ended.errors, [""; 0], "{}", oracle.id);
     let is_about = |finding: &&Arc<Finding>| finding.violation.oracle == oracle.id || finding.level <= Level::Warning;
     let told = ended
         .findings

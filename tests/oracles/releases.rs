@@ -371,7 +371,6 @@ fn column(release: &str, settings: &str) -> Vec<Result<(), String>> {
     // Several defects are also a missing access control, which has no row.
     let (config, _) = Config::from_json(&serde_json::json!({ "oracles": { "access-control": "off" } }));
     let ended = fuzz_build(&build, &config, 1, EXECUTIONS);
-    assert_eq!(ended.errors, [""; 0], "{release}");
     let told = |pair: &Pair, is_defect: bool| -> BTreeSet<(&'static str, u32)> {
         let file = path(pair, is_defect);
         let of_file = ended.findings.iter().filter(|finding| finding.file == file);

@@ -56,8 +56,7 @@ impl Upgraded {
     fn to(&mut self, after: &str) -> Vec<Arc<Finding>> {
         self.sandbox.write("src/Vault.sol", after);
         self.generation += 1;
-        let build = self.running.turn_to(&mut self.sandbox, self.generation);
-        assert!(!build.has_errors(), "{:?}", build.diagnostics);
+        self.running.turn_to(&mut self.sandbox, self.generation);
         self.running.campaign.findings()
     }
 }

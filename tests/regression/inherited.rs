@@ -1,7 +1,7 @@
 //! Findings under a project's own tests: the production `assert` is reported, and its regression test inherits the test contract.
 
 use crate::{
-    support::{campaign::fuzz_contracts, forge::forge_test},
+    support::{campaign::fuzz_with_errors, forge::forge_test},
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
 use bellwether::{
@@ -107,8 +107,13 @@ fn red_then_green(place: &Workplace, findings: &[Finding]) {
 fn production_asserts_that_fail_under_tests() {
     let place =
         Workplace::of_files([FOUNDRY, ("src/Safe.sol", SOURCE), ("test/Safe.t.sol", &[TESTS, MORE_TESTS].concat())]);
-    let ended =
-        fuzz_contracts(&place.build, &place.project.config, 1, 1_000, &["Pranked", "Plain", "Invariants", "Unopened"]);
+    let ended = fuzz_with_errors(
+        &place.build,
+        &place.project.config,
+        1,
+        1_000,
+        &["Pranked", "Plain", "Invariants", "Unopened"],
+    );
     let mut found: Vec<Finding> = ended.findings.iter().map(|finding| Finding::clone(finding)).collect();
     found.sort_by_key(|finding| (finding.file.clone(), finding.span));
     let told =

@@ -1,7 +1,7 @@
 //! Findings that start from a state inside a test, from a contract that only a test deploys, or from a deploy script.
 
 use crate::{
-    support::{campaign::fuzz_contracts, forge::forge_test},
+    support::{campaign::fuzz_with_errors, forge::forge_test},
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
 use bellwether::{
@@ -62,7 +62,7 @@ contract DeskTest {{
 }
 
 fn assertions(place: &Workplace, contract: &str) -> Vec<Finding> {
-    let ended = fuzz_contracts(&place.build, &place.project.config, 1, 1_500, &[contract]);
+    let ended = fuzz_with_errors(&place.build, &place.project.config, 1, 1_500, &[contract]);
     let failing = ended.findings.iter().filter(|it| it.violation.oracle == "assertion");
     failing.map(|finding| Finding::clone(finding)).collect()
 }

@@ -2,6 +2,7 @@
 //! call of the sequence that shows a finding.
 
 use crate::support::{
+    campaign::start,
     fixture,
     forge::{forge_fmt, forge_test},
 };
@@ -9,7 +10,7 @@ use bellwether::{
     code::Programs,
     compile::{Build, Compiler, Severity, Timeouts, Toolchain, default_cache},
     finding::{Discovery, Finding, TestFiles, Verified, describe, last_violations, regression_path, tell},
-    fuzz::{Campaign, Event, Options},
+    fuzz::{Event, Options},
     harness::Harness,
     input::Sequence,
     oracle::{self, OracleSet, Violation},
@@ -20,7 +21,7 @@ use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
     path::Path,
-    sync::{Arc, LazyLock, mpsc},
+    sync::{Arc, LazyLock},
 };
 use tempfile::TempDir;
 
@@ -155,7 +156,6 @@ impl Workplace {
 
     /// The first shrunk finding that is `wanted` while this contract is fuzzed. The campaign stops there.
     pub fn first_found(&self, contract: &str, seed: u64, wanted: impl Fn(&Finding) -> bool) -> Option<Finding> {
-        let (send, events) = mpsc::channel();
         let options = Options {
             workers: 1,
             seed,
@@ -165,7 +165,7 @@ impl Workplace {
             contracts: [contract.to_owned()].into(),
             ..Options::default()
         };
-        let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+        let (campaign, events) = start(options);
         campaign.rebase(&self.build, &self.project.config, 1);
         let found =
             events.iter().take_while(|event| !matches!(event, Event::Quiet { .. })).find_map(|event| match event {

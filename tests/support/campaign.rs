@@ -16,6 +16,70 @@ pub struct Ended {
     pub errors: Vec<String>,
 }
 
+impl Ended {
+    /// Fails the test unless everything compiled and was deployed, and something ran.
+    pub fn checked(self) -> Self {
+        assert!(self.errors.is_empty(), "not everything was fuzzed: {:#?}", self.errors);
+        assert_ran(&self.findings, &self.progress);
+        self
+    }
+}
+
+/// Fails the test if a campaign has no findings because it ran no transaction.
+pub fn assert_ran(findings: &[Arc<Finding>], progress: &[Progress]) {
+    assert!(!findings.is_empty() || progress.iter().any(|it| it.executions > 0), "no transaction ran");
+}
+
+/// Fails the test on a compiler error.
+pub fn assert_compiles(build: &Build) {
+    assert!(!build.has_errors(), "the sources do not compile: {:#?}", build.diagnostics);
+}
+
+/// The events of a campaign. `Event::Panicked` fails the test when it is read, or else when this is dropped.
+pub struct Events(mpsc::Receiver<Event>);
+
+impl Events {
+    pub fn channel() -> (mpsc::Sender<Event>, Self) {
+        let (send, events) = mpsc::channel();
+        (send, Self(events))
+    }
+
+    /// Waits for the next event.
+    pub fn recv(&self) -> Event {
+        self.iter().next().expect("the campaign is running")
+    }
+
+    /// Waits for one event after another.
+    pub fn iter(&self) -> impl Iterator<Item = Event> {
+        self.0.iter().inspect(assert_no_panic)
+    }
+
+    /// The events so far, without waiting.
+    pub fn try_iter(&self) -> impl Iterator<Item = Event> {
+        self.0.try_iter().inspect(assert_no_panic)
+    }
+}
+
+impl Drop for Events {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            self.try_iter().for_each(drop);
+        }
+    }
+}
+
+fn assert_no_panic(event: &Event) {
+    if let Event::Panicked { report, .. } = event {
+        panic!("the fuzzer panicked: {report}");
+    }
+}
+
+/// Starts a campaign that has no build yet.
+pub fn start(options: Options) -> (Campaign, Events) {
+    let (send, events) = Events::channel();
+    (Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap(), events)
+}
+
 /// Transactions without news after which a contract is taken to have shown what there is. Chosen by hand, and five times what tests use
 /// that wait for nothing else: in fixtures whatever is found has to be found.
 const QUIET_AFTER: u64 = 100_000;
@@ -45,8 +109,13 @@ pub fn fuzz_build(build: &Arc<Build>, config: &Config, seed: u64, executions: u6
     fuzz_contracts(build, config, seed, executions, &[])
 }
 
-/// The same for contracts of these names only; for all, if there are none.
+/// Fuzzes the named contracts, or all if none is named. Fails the test on any error, and if nothing ran.
 pub fn fuzz_contracts(build: &Arc<Build>, config: &Config, seed: u64, executions: u64, contracts: &[&str]) -> Ended {
+    fuzz_with_errors(build, config, seed, executions, contracts).checked()
+}
+
+/// Like `fuzz_contracts`, for tests that expect compiler or deployment errors.
+pub fn fuzz_with_errors(build: &Arc<Build>, config: &Config, seed: u64, executions: u64, contracts: &[&str]) -> Ended {
     let names = contracts.iter().map(|name| (*name).to_owned()).collect();
     run(build, config, Options { contracts: names, ..options(build, seed, executions) })
 }
@@ -58,7 +127,7 @@ pub fn options(build: &Build, seed: u64, executions: u64) -> Options {
     Options { workers: 1, seed, executions, until_quiet: true, quiet_after: QUIET_AFTER, ..Options::default() }
 }
 
-/// Runs a campaign to its end.
+/// Runs a campaign to its end. The caller must look at `errors`, or call `checked`.
 pub fn run(build: &Arc<Build>, config: &Config, options: Options) -> Ended {
     let mut errors: Vec<String> = build
         .diagnostics
@@ -66,10 +135,9 @@ pub fn run(build: &Arc<Build>, config: &Config, options: Options) -> Ended {
         .filter(|diagnostic| diagnostic.severity == Severity::Error)
         .map(|diagnostic| diagnostic.message.clone())
         .collect();
-    let (send, events) = mpsc::channel();
-    let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    let (campaign, events) = start(options);
     campaign.rebase(build, config, 1);
-    for event in &events {
+    for event in events.iter() {
         match event {
             Event::Quiet { .. } => break,
             Event::Undeployable { harness, why, .. } => errors.push(format!("{}: {why}", harness.compiled().name)),
@@ -77,7 +145,7 @@ pub fn run(build: &Arc<Build>, config: &Config, options: Options) -> Ended {
             Event::Worldless { build, contract, why, .. } => {
                 errors.push(format!("{}: {why}", build.contract(contract).name));
             }
-            Event::Panicked { report, .. } => errors.push(report),
+            Event::Panicked { .. } => unreachable!("`Events` fails the test"),
             Event::Found { .. } | Event::Shrunk { .. } | Event::Fixed { .. } => {}
         }
     }

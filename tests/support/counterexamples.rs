@@ -30,6 +30,7 @@ pub(super) fn run_from(files: &[Value], build: &Arc<Build>, config: &Config, exe
         std::fs::write(path, file.to_string()).unwrap();
     }
     run(build, config, Options { archive: Some(Arc::new(store(corpus.path()))), ..options(build, 1, executions) })
+        .checked()
 }
 
 /// Replaces the fixture's sequences with those of the findings.

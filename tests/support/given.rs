@@ -1,9 +1,10 @@
 //! Triage of a given call sequence, without any search.
 
-use super::{sandbox::Sandbox, told};
+use super::{campaign::assert_compiles, sandbox::Sandbox, told};
 use bellwether::{
     code::Programs,
     compile::Build,
+    evm::Status,
     finding::{self, Discovery, Finding},
     harness::Harness,
     input::{Sequence, Transaction},
@@ -26,6 +27,7 @@ pub fn findings_after(
     calls: &str,
     edit: impl Fn(Transaction) -> Transaction,
 ) -> Vec<Arc<Finding>> {
+    assert_compiles(build);
     let id = build.find_contract("", contract).unwrap_or_else(|| panic!("no {contract}: {:#?}", build.diagnostics));
     let harness = Arc::new(Harness::new(build.clone(), Arc::new(Programs::of(build)), id).unwrap());
     let account = |name: &str| {
@@ -39,11 +41,14 @@ pub fn findings_after(
     let parse = |call: &str| Transaction::from_text(call.trim(), &harness.calls, World::owner(), &account).unwrap();
     let sequence =
         Sequence { setup: harness.setup.clone(), transactions: calls.split(';').map(parse).map(edit).collect() };
+    let mut last_call_ran = false;
     harness.run(&mut harness.executor(), &sequence, |step| {
+        last_call_ran = step.left == 0 && step.outcome.status != Status::Refused;
         if (1..sequence.transactions.len()).contains(&step.left) {
             assert_eq!(step.outcome.told(|_| None), "ok", "{contract}: {} calls before the end of {calls}", step.left);
         }
     });
+    assert!(last_call_ran, "{contract}: the last call did not run: {calls}");
     let config = Config::default();
     let mut oracles = OracleSet::of(&harness, oracle::enabled(&config));
     let violations = finding::last_violations(&harness, &mut harness.executor(), &mut oracles, &sequence);
@@ -64,6 +69,7 @@ pub fn findings_after(
 /// Compares the findings of these calls on the last contract of a source.
 pub fn check(calls: &str, source: &str, expected: Expect) {
     let build = Sandbox::new(&format!("//- src/A.sol\npragma solidity ^0.8.0;\n{source}")).build();
+    assert_compiles(&build);
     let last = build.contracts.iter().max_by_key(|contract| contract.span.start).unwrap();
     expected.assert_eq(&told::text(&findings(&build, &last.name, calls)));
 }

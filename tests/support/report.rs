@@ -17,8 +17,7 @@ pub fn report(sandbox: &mut Sandbox, contracts: Vec<String>, executions: u64) ->
         contracts,
         ..Options::default()
     });
-    let build = running.turn_to(sandbox, 1);
-    assert!(!build.has_errors(), "{:?}", build.left_out);
+    running.turn_to(sandbox, 1);
     let mut report = Report::new(1, 1);
     for event in running.events.iter().take_while(|event| !matches!(event, Event::Quiet { .. })) {
         report.add_event(".", &event);

@@ -1,12 +1,15 @@
 //! A campaign with one worker that is turned to one build after another, and what it told.
 
-use super::sandbox::Sandbox;
+use super::{
+    campaign::{Events, assert_compiles, assert_ran, start},
+    sandbox::Sandbox,
+};
 use bellwether::{
     compile::Build,
     finding::Finding,
     fuzz::{Campaign, Event, Options, Progress},
 };
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 
 /// Transactions without news after which tests call a contract quiet. Chosen by hand: the engine's own default is fifty times as many.
 pub const QUIET_AFTER: u64 = 20_000;
@@ -19,7 +22,7 @@ pub fn until_quiet(seed: u64) -> Options {
 /// A campaign that stops when nothing new is found.
 pub struct Running {
     pub campaign: Campaign,
-    pub events: mpsc::Receiver<Event>,
+    pub events: Events,
 }
 
 impl Running {
@@ -32,18 +35,24 @@ impl Running {
         let running = Self::start(seed);
         running.turn_to(sandbox, 1);
         running.rest(1);
+        running.assert_ran();
         running
     }
 
     pub fn start_with(options: Options) -> Self {
-        let (send, events) = mpsc::channel();
-        let campaign = Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+        let (campaign, events) = start(options);
         Self { campaign, events }
     }
 
-    /// Builds what is there now, and turns to it.
+    /// Fails the test if there are no findings because no transaction ran.
+    pub fn assert_ran(&self) {
+        assert_ran(&self.campaign.findings(), &self.campaign.progress());
+    }
+
+    /// Compiles the sandbox and rebases the campaign on it. A compiler error fails the test.
     pub fn turn_to(&self, sandbox: &mut Sandbox, generation: u64) -> Arc<Build> {
         let build = sandbox.build();
+        assert_compiles(&build);
         let config = sandbox.project().config;
         self.campaign.rebase(&build, &config, generation);
         build
@@ -52,7 +61,7 @@ impl Running {
     /// The first finding, once it is shrunk.
     pub fn found(&self) -> Arc<Finding> {
         loop {
-            match self.events.recv().unwrap() {
+            match self.events.recv() {
                 Event::Shrunk { finding, .. } => return finding,
                 Event::Quiet { .. } => panic!("nothing found"),
                 _ => {}
@@ -67,7 +76,7 @@ impl Running {
 
     /// Waits until nothing new is found on this build.
     pub fn rest(&self, of: u64) {
-        while !matches!(self.events.recv().unwrap(), Event::Quiet { generation } if generation == of) {}
+        while !matches!(self.events.recv(), Event::Quiet { generation } if generation == of) {}
     }
 
     /// How far the contract of this name is.

@@ -1,7 +1,7 @@
 //! The findings in a few lines of Solidity, as a text that a test compares whole.
 
 use super::{recordings, sandbox::Sandbox};
-use bellwether::{compile::Severity, finding::Finding, project::Config};
+use bellwether::{finding::Finding, project::Config};
 use std::{panic::Location, sync::Arc};
 
 /// The findings of all contracts, each as level, oracle, line, message and reason.
@@ -14,8 +14,6 @@ pub fn findings(sandbox: &mut Sandbox) -> String {
 #[track_caller]
 pub fn findings_under(sandbox: &mut Sandbox, config: &Config) -> String {
     let build = sandbox.build();
-    let errors = build.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Error);
-    assert_eq!(errors.map(|error| &error.message).collect::<Vec<_>>(), Vec::<&String>::new());
     text(&recordings::findings(Location::caller().file(), &build, config))
 }
 
