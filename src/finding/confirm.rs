@@ -1,9 +1,9 @@
 //! Confirming a finding: its sequence is replayed from a clean world, and the last call has to show the violation.
 
 use super::{
-    because::because,
     call_site::call_site,
     compared::compared,
+    explain::because,
     failing_check::failing_check,
     identity,
     ignore::ignored,

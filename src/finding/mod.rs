@@ -3,15 +3,14 @@
 //! sequence found, which a shrunk one later replaces.
 
 mod annotation;
-mod because;
 mod call_site;
 mod compared;
 mod confirm;
-mod currency;
 mod decided;
 mod distinct;
 mod divergence;
 mod escape;
+mod explain;
 mod failing_check;
 mod fix;
 mod identity;
@@ -21,6 +20,7 @@ mod line_values;
 mod mock_helpers;
 mod model;
 mod on_base;
+mod overflow;
 mod overwritten;
 mod pattern;
 mod regression;
@@ -28,12 +28,12 @@ mod saved;
 mod shrink;
 mod signatures;
 mod slots;
+mod staleness;
 mod story;
 mod summary;
 mod trace;
 mod turning_point;
 mod upgrade;
-mod wrapped;
 mod wrapper;
 
 pub(crate) use self::{

@@ -10,7 +10,6 @@ pub mod adapt;
 pub mod brief;
 pub(crate) mod call_text;
 pub mod calls;
-mod change_places;
 pub mod dictionary;
 pub mod encode;
 pub mod env;
@@ -32,6 +31,7 @@ mod restrict;
 pub mod sequence;
 pub mod setup;
 mod signed;
+mod swap_accounts;
 mod test_rules;
 pub mod text;
 mod transaction;
@@ -41,7 +41,7 @@ pub mod value;
 pub mod words;
 
 #[cfg(test)]
-mod properties;
+mod proptests;
 
 pub use crate::compat::input::*;
 

@@ -1,6 +1,6 @@
 //! An [`Action`] is one call of a sequence, and how it becomes a call of the EVM in a world.
 
-use super::{attacker, ground::World};
+use super::{attacker, environment::World};
 use crate::{
     evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot},
     input::{BlockWords, CallTable, Deployment, EnvStep, SetupStep, Transaction},

@@ -4,7 +4,7 @@ use super::{
     action::Action,
     actors::users,
     draft::{Draft, Prepared},
-    ground::World,
+    environment::World,
 };
 use crate::{
     evm::Status,

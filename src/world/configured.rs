@@ -2,7 +2,7 @@
 //! honoured is an error, since the fuzzer would otherwise test a different world.
 
 use super::{
-    ground::WorldError,
+    environment::WorldError,
     mocks::Mock,
     wanted_type::{exactly, stand_in_for},
 };

@@ -1,6 +1,6 @@
 //! The setup calls in `[world.CONTRACT]` of `bellwether.toml`. A call that fails is an error.
 
-use super::{action::Action, actors::ACTORS, configured_values::account, draft::Draft, ground::WorldError};
+use super::{action::Action, actors::ACTORS, configured_values::account, draft::Draft, environment::WorldError};
 use crate::{
     evm::{Snapshot, Status},
     input::Transaction,

@@ -1,6 +1,6 @@
 //! The constructor arguments and the chain id that `[world.CONTRACT]` of `bellwether.toml` fixes.
 
-use super::{actors::ACTORS, ground::WorldError};
+use super::{actors::ACTORS, environment::WorldError};
 use crate::{
     input::{CallTable, Setup, Value, call_text::value_of_setting},
     project::{WorldConfig, suggestion},

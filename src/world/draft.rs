@@ -2,8 +2,8 @@
 //! first, and with others if those fail.
 
 use super::{
-    action::Action, blueprint::Blueprint, companions::Dependencies, creators::factories, ground::World,
-    plain::Defaults, wanted_type::ANY_CONTRACT,
+    action::Action, blueprint::Blueprint, creators::factories, defaults::Defaults, dependencies::Dependencies,
+    environment::World, wanted_type::ANY_CONTRACT,
 };
 use crate::{
     code::{Programs, Stage},
@@ -32,7 +32,7 @@ const FEW: u64 = 4;
 
 /// A candidate world under construction.
 pub(super) struct Draft<'a> {
-    pub(super) companions: Dependencies,
+    pub(super) dependencies: Dependencies,
     pub(super) world: World,
     pub(super) generator: Generator,
     pub(super) rng: ChaCha8Rng,
@@ -54,19 +54,19 @@ pub(super) struct Prepared {
 
 impl<'a> Draft<'a> {
     /// A world of these dependencies, in which nothing is deployed.
-    pub(super) fn new(companions: Dependencies, world: World, build: &'a Build, programs: &'a Arc<Programs>) -> Self {
-        let main = companions.blueprints[0].contract().expect("the main instance is of a contract");
+    pub(super) fn new(dependencies: Dependencies, world: World, build: &'a Build, programs: &'a Arc<Programs>) -> Self {
+        let main = dependencies.blueprints[0].contract().expect("the main instance is of a contract");
         let mut executor = Executor::new(programs.clone(), build.contract(main).evm_version);
         executor.prefer(main);
-        executor.set_detailed(companions.catch_all_stub().is_some());
-        let generator = generator(&companions, build, programs);
+        executor.set_detailed(dependencies.catch_all_stub().is_some());
+        let generator = generator(&dependencies, build, programs);
         let rng = ChaCha8Rng::seed_from_u64(1);
-        Self { companions, world, generator, rng, executor, gas: 0, build, programs, main, asked: Vec::new() }
+        Self { dependencies, world, generator, rng, executor, gas: 0, build, programs, main, asked: Vec::new() }
     }
 
     /// Rebuilds the generator after the instances changed.
     pub(super) fn renew_calls(&mut self) {
-        self.generator = generator(&self.companions, self.build, self.programs);
+        self.generator = generator(&self.dependencies, self.build, self.programs);
     }
 
     /// A deployment of an instance that succeeds, and the state after it.
@@ -74,7 +74,7 @@ impl<'a> Draft<'a> {
         let constructor = &self.generator.calls.instance(id).interface.constructor;
         let has_choice = !constructor.inputs.is_empty() || constructor.is_payable();
         let tries = if id == InstanceId::MAIN { MAIN_TRIES } else { DEPENDENCY_TRIES };
-        let is_proxy = matches!(self.companions.blueprints[usize::from(id.0)], Blueprint::Proxy { .. });
+        let is_proxy = matches!(self.dependencies.blueprints[usize::from(id.0)], Blueprint::Proxy { .. });
         let (mut is_endless, mut rejected) = (false, None);
         for attempt in 0..if has_choice { tries } else { 1 } {
             if !self.has_gas() {
@@ -147,7 +147,7 @@ impl<'a> Draft<'a> {
 
     /// Records the functions that the last run called on the catch-all stub.
     fn record_stub_calls(&mut self) {
-        let Some(stand_in) = self.companions.catch_all_stub() else { return };
+        let Some(stand_in) = self.dependencies.catch_all_stub() else { return };
         let at = World::address(stand_in);
         let calls = self.executor.observation().calls.nodes().iter();
         for selector in calls.filter(|call| call.target == at).filter_map(|call| call.selector()) {
@@ -216,12 +216,12 @@ impl<'a> Draft<'a> {
 }
 
 /// The source of calls in a world of these dependencies.
-fn generator(companions: &Dependencies, build: &Build, programs: &Programs) -> Generator {
-    let calls = companions.calls(build);
+fn generator(dependencies: &Dependencies, build: &Build, programs: &Programs) -> Generator {
+    let calls = dependencies.calls(build);
     let mut accounts = World::senders();
     accounts.extend(calls.deployed().map(|(_, instance)| instance.address));
     let mut generator = Generator::new(Arc::new(calls), vec![World::owner()], accounts);
-    let code = companions.blueprints.iter().flat_map(Blueprint::code);
+    let code = dependencies.blueprints.iter().flat_map(Blueprint::code);
     let stages = code.flat_map(|contract| [Stage::Creation, Stage::Runtime].map(|stage| programs.id(contract, stage)));
     generator.dictionary = Dictionary::from_words(stages.flat_map(|id| programs.get(id).constants().iter().copied()));
     generator

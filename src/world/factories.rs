@@ -50,7 +50,7 @@ impl Draft<'_> {
             let programs = self.programs.recognise(&cloned.map_or(code, |it| after.code(it)), Stage::Runtime);
             programs.iter().any(|id| self.programs.get(*id).contract == self.main)
         };
-        self.companions.created_at = Some(after.created().filter(|at| !state.has_code(*at)).find(is_main)?);
+        self.dependencies.created_at = Some(after.created().filter(|at| !state.has_code(*at)).find(is_main)?);
         self.renew_calls();
         Some(after)
     }

@@ -5,7 +5,7 @@ use super::{
     action::Action,
     collections::APPROVE_ALL,
     draft::{Draft, Prepared},
-    ground::World,
+    environment::World,
 };
 use crate::{
     evm::{Snapshot, Status, selectors::TRANSFER_FROM},
@@ -35,11 +35,11 @@ impl Draft<'_> {
         let tokens: Vec<Token> = others().filter_map(|id| self.token(id)).take(MAX_TOKENS).collect();
         let markets = others().filter(|id| {
             let instance = table.instance(behind(*id).unwrap_or(*id));
-            !self.companions.callers.contains(id)
+            !self.dependencies.callers.contains(id)
                 && instance.interface.by_signature("transferFrom(address,address,uint256)").is_none()
                 && memchr::memmem::find(&state.code(instance.address), &TRANSFER_FROM).is_some()
         });
-        let helpers = self.companions.callers.iter().copied().chain(markets.take(MAX_MARKETS));
+        let helpers = self.dependencies.callers.iter().copied().chain(markets.take(MAX_MARKETS));
         let spenders =
             Vec::from_iter([InstanceId::MAIN].into_iter().chain(helpers).map(|id| table.instance(id).address));
         let mut prepared = Prepared { calls: Vec::new(), state };

@@ -4,11 +4,11 @@
 use super::{
     action::Action,
     blueprint::Blueprint,
-    companions::Dependencies,
     configured_values::fixed_arguments,
+    dependencies::Dependencies,
     draft::Draft,
+    environment::{World, WorldError},
     factories::FACTORY,
-    ground::{World, WorldError},
 };
 use crate::{
     compile::ContractId,
@@ -41,7 +41,7 @@ pub(super) struct Settled {
     /// The plan; an error if the configuration cannot be honoured.
     pub(super) plan: Result<Plan, WorldError>,
     /// Its instances.
-    pub(super) companions: Dependencies,
+    pub(super) dependencies: Dependencies,
     /// Whether the main instance was deployed.
     pub(super) is_deployed: bool,
     /// Whether it has initializers and none could be called.
@@ -60,7 +60,7 @@ impl Draft<'_> {
         Arc::make_mut(&mut self.generator.calls).fixed_arguments = fixed;
         let mut state = self.world.genesis.clone();
         let (mut steps, mut is_deployed) = (Vec::new(), true);
-        for id in self.companions.deployment_order() {
+        for id in self.dependencies.deployment_order() {
             match self.deploy(id, &state) {
                 Some((deployment, after)) => {
                     steps.push(SetupStep::Deploy(deployment));
@@ -70,7 +70,7 @@ impl Draft<'_> {
                     is_deployed = false;
                     steps.push(SetupStep::Deploy(self.first_deployment(id)));
                 }
-                None => match self.companions.blueprints[usize::from(id.0)] {
+                None => match self.dependencies.blueprints[usize::from(id.0)] {
                     Blueprint::Contract(contract) if !self.is_needed_by_main(id) => return Err(contract),
                     _ => is_deployed = false,
                 },
@@ -100,26 +100,26 @@ impl Draft<'_> {
             state = funding.state;
         }
         let refused = if is_deployed { self.reverting_selectors(&state) } else { BTreeSet::new() };
-        let companions = self.companions.clone();
+        let dependencies = self.dependencies.clone();
         let configured = self.configured_calls(config, is_deployed.then_some(state));
         let plan = configured.map(|calls| {
             let configured_calls = calls.len();
             steps.extend(calls.into_iter().map(SetupStep::Call));
             let setup = Setup::new(steps).expect("the main instance is deployed once");
             let calls = Arc::unwrap_or_clone(self.generator.calls);
-            Plan { world: self.world, calls, setup, configured_calls, blueprints: self.companions.blueprints }
+            Plan { world: self.world, calls, setup, configured_calls, blueprints: self.dependencies.blueprints }
         });
-        Ok(Settled { plan, companions, is_deployed, is_locked, refused, asked: self.asked })
+        Ok(Settled { plan, dependencies, is_deployed, is_locked, refused, asked: self.asked })
     }
 
     /// Whether another instance creates the main one.
     fn is_created(&self) -> bool {
-        self.companions.blueprints[0] == Blueprint::Created(self.main)
+        self.dependencies.blueprints[0] == Blueprint::Created(self.main)
     }
 
     /// Whether an instance is the main one's factory or implementation.
     fn is_needed_by_main(&self, id: InstanceId) -> bool {
-        match self.companions.blueprints[0] {
+        match self.dependencies.blueprints[0] {
             Blueprint::Proxy { implementation, .. } | Blueprint::Delegator { implementation, .. } => {
                 implementation == id
             }

@@ -5,18 +5,18 @@
 
 use super::{
     blueprint::Blueprint,
+    candidate_cache::CandidateCache,
     clones::cloners,
-    companions::{Choice, Dependencies},
     configured,
     creators::{MAX_FACTORIES, factories},
     crytic,
+    dependencies::{Choice, Dependencies},
+    environment::{World, WorldError},
     foundry::{self, is_suite, only_sets_up},
-    ground::{World, WorldError},
     implementations::implementations,
     plan::{Plan, Settled},
     proxies::{is_made_for_a_proxy, proxies},
     ranking::{Winner, best_world},
-    tried::CandidateCache,
 };
 use crate::{
     code::Programs,
@@ -152,23 +152,23 @@ impl Planner<'_> {
                 Strategy::Deploy | Strategy::Proxy(_) | Strategy::Delegator(_) => (None, None),
             };
             let choice = Choice { build, programs, refused: &self.refused, asked, configured: (main, config) };
-            let mut companions = Dependencies::of(main, factory, choice);
+            let mut dependencies = Dependencies::of(main, factory, choice);
             if let Strategy::Proxy(by) = strategy {
-                companions.put_behind_proxy(main, by, choice);
+                dependencies.put_behind_proxy(main, by, choice);
             }
             if let Strategy::SuppliedFactory(_) = strategy {
-                companions.supply_factory(main, choice);
+                dependencies.supply_factory(main, choice);
             }
             if let Strategy::Clone(_) = strategy {
-                companions.provide_cloned(main, choice);
+                dependencies.provide_cloned(main, choice);
             }
             if let Strategy::Delegator(code) = strategy {
-                companions.delegate_to(main, code, choice);
+                dependencies.delegate_to(main, code, choice);
             }
-            let world = match World::new(build, programs, &companions.blueprints) {
+            let world = match World::new(build, programs, &dependencies.blueprints) {
                 Ok(world) => world,
                 Err(error) => {
-                    let found = unlinkable(build, programs, main, &companions.blueprints);
+                    let found = unlinkable(build, programs, main, &dependencies.blueprints);
                     if found.is_subset(&self.refused) {
                         return Err(error);
                     }
@@ -176,7 +176,7 @@ impl Planner<'_> {
                     continue;
                 }
             };
-            match self.tried.settle(companions, world, build, programs, config) {
+            match self.tried.settle(dependencies, world, build, programs, config) {
                 Ok(settled) => return Ok(settled),
                 Err(contract) => {
                     if let Some(error) = configured::refused(build, contract, config) {
@@ -196,9 +196,9 @@ fn unlinkable(
     main: ContractId,
     blueprints: &[Blueprint],
 ) -> BTreeSet<ContractId> {
-    let companions = blueprints.iter().flat_map(Blueprint::code).filter(|contract| *contract != main);
+    let dependencies = blueprints.iter().flat_map(Blueprint::code).filter(|contract| *contract != main);
     let cannot = |contract: &ContractId| World::new(build, programs, &[Blueprint::Contract(*contract)]).is_err();
-    companions.filter(cannot).collect()
+    dependencies.filter(cannot).collect()
 }
 
 /// How the main instance is deployed.

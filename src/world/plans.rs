@@ -2,11 +2,11 @@
 //! changes one contract of many, and planning a large world takes longer than compiling it.
 
 use super::{
-    ground::WorldError,
+    candidate_cache::{CachedCandidate, CandidateCache},
+    environment::WorldError,
     plan::Plan,
     planner::find_plan,
     ranking::Winner,
-    tried::{CachedCandidate, CandidateCache},
 };
 use crate::{
     code::Programs,

@@ -45,7 +45,7 @@ pub(super) fn proxies(build: &Build, programs: &Programs, main: ContractId) -> V
 impl Draft<'_> {
     /// Whether a step deploys the main instance as a proxy that calls its implementation at once.
     pub(super) fn initializes(&self, step: &SetupStep) -> bool {
-        let is_proxy = matches!(self.companions.blueprints[0], Blueprint::Proxy { .. });
+        let is_proxy = matches!(self.dependencies.blueprints[0], Blueprint::Proxy { .. });
         let calls = |argument: &Value| matches!(argument, Value::Bytes(data) if !data.is_empty());
         match step {
             SetupStep::Deploy(main) if main.instance == InstanceId::MAIN && is_proxy => {
@@ -62,7 +62,7 @@ impl Draft<'_> {
         let main = table.main();
         let keeps_nothing = || self.world.genesis.changes(state).iter().all(|(of, ..)| *of != main.address);
         let knows_itself = || state.code(main.address).windows(20).any(|bytes| bytes == main.address.as_slice());
-        let may_tell = match self.companions.blueprints[0] {
+        let may_tell = match self.dependencies.blueprints[0] {
             Blueprint::Proxy { .. } => true,
             Blueprint::Contract(_) => knows_itself() && keeps_nothing(),
             Blueprint::StandIn(_) | Blueprint::Delegator { .. } | Blueprint::Created(_) | Blueprint::SetUp(_) => false,

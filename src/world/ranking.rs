@@ -2,14 +2,14 @@
 //! to build while its seeds hold, so an edit of a function body costs one replay of them and no search.
 
 use super::{
-    companions::{
+    candidate_cache::CandidateCache,
+    dependencies::{
         Choice,
         alternatives::{Alternatives, Picks},
     },
-    ground::{World, WorldError},
+    environment::{World, WorldError},
     plan::{Plan, Settled},
     rehearsal::{Rehearsal, is_grant},
-    tried::CandidateCache,
 };
 use crate::{
     code::Programs,
@@ -58,7 +58,8 @@ pub(super) fn best_world(
     tried: &mut CandidateCache,
     winner: &mut Option<Winner>,
 ) -> Result<Plan, WorldError> {
-    let alternatives = Alternatives::of(&declared.companions, declared.plan.as_ref().ok().map(|it| &it.setup), choice);
+    let alternatives =
+        Alternatives::of(&declared.dependencies, declared.plan.as_ref().ok().map(|it| &it.setup), choice);
     let is_small = |plan: &Plan| plan.calls.main().interface.state_changing().len() < MANY_FUNCTIONS;
     if alternatives.pick(&Picks::new()).deployment_order() == [InstanceId::MAIN]
         && declared.plan.as_ref().is_ok_and(is_small)
@@ -175,9 +176,9 @@ impl Ranking<'_> {
         if picks.len() != swaps.len() || picks.iter().zip(swaps).any(|(pick, swap)| *pick >= Some(swap.options.len())) {
             return None;
         }
-        let companions = self.alternatives.pick(picks);
-        let world = World::new(build, programs, &companions.blueprints).ok()?;
-        let settled = self.tried.settle(companions, world, build, programs, config).ok()?;
+        let dependencies = self.alternatives.pick(picks);
+        let world = World::new(build, programs, &dependencies.blueprints).ok()?;
+        let settled = self.tried.settle(dependencies, world, build, programs, config).ok()?;
         Some((settled.plan.ok().filter(|_| settled.is_deployed)?, settled.is_locked))
     }
 

@@ -18,7 +18,7 @@ impl Draft<'_> {
     /// Finds the calls that fill the registries of a world, in which all instances are deployed.
     pub(super) fn register(&mut self, mut state: Snapshot) -> Prepared {
         let table = self.generator.calls.clone();
-        let kept = self.companions.kept.iter();
+        let kept = self.dependencies.kept.iter();
         let kept: Vec<(String, Address)> =
             kept.filter_map(|(name, id)| Some((name.clone(), table.instance((*id)?).address))).collect();
         let mut calls = Vec::new();
@@ -50,7 +50,7 @@ impl Draft<'_> {
     fn possible_registries(&self) -> BTreeSet<InstanceId> {
         let (types, calls) = (self.programs.contract_types(self.build), &self.generator.calls);
         let mut asked = BTreeSet::new();
-        for (id, blueprint) in (0..).map(InstanceId).zip(&self.companions.blueprints) {
+        for (id, blueprint) in (0..).map(InstanceId).zip(&self.dependencies.blueprints) {
             let Some(contract) = blueprint.contract() else { continue };
             if types.keys(self.build, contract).is_empty() {
                 continue;

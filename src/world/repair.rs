@@ -1,7 +1,7 @@
 //! Repairs default arguments that a constructor, an initializer or a factory rejects. Random ones that pass are mostly
 //! absurd.
 
-use super::{draft::Draft, plain::PERIOD};
+use super::{defaults::PERIOD, draft::Draft};
 use crate::{evm::START, input::Value};
 use alloy_primitives::U256;
 

@@ -100,7 +100,7 @@ impl Draft<'_> {
 
     pub(super) fn is_initializer(&self, call: CallId) -> bool {
         let function = self.generator.calls.function(call);
-        let blueprint = &self.companions.blueprints[usize::from(call.target.0)];
+        let blueprint = &self.dependencies.blueprints[usize::from(call.target.0)];
         is_initializer(self.build, blueprint.contract(), function)
     }
 }

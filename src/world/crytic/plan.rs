@@ -14,9 +14,9 @@ use crate::{
     world::{
         actors::{INITIAL_BALANCE, users},
         blueprint::Blueprint,
-        companions::Choice,
+        dependencies::Choice,
+        environment::{World, WorldError},
         foundry::{Instances, artifact, may_cheat, set_up},
-        ground::{World, WorldError},
         plan::Plan,
     },
 };

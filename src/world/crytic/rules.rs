@@ -6,7 +6,7 @@ use crate::{
         FunctionFilter,
         crytic::{CryticConfig, Tool},
     },
-    world::ground::WorldError,
+    world::environment::WorldError,
 };
 use std::collections::BTreeSet;
 

@@ -9,7 +9,7 @@ use crate::{
     evm::{CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Instruments, Snapshot, Status},
     input::{EnvStep, Generator, PropertyKind, Setup, SetupStep, Transaction},
     project::WorldConfig,
-    world::{action::Action, companions::Choice, ground::World, plan::Plan},
+    world::{action::Action, dependencies::Choice, environment::World, plan::Plan},
 };
 use alloy_primitives::{Address, Bytes, U256};
 use rand::SeedableRng;

@@ -4,7 +4,7 @@
 use crate::{
     evm::CHEATCODE_ADDRESS,
     input::{Instance, Interface, Origin},
-    world::companions::name,
+    world::dependencies::name,
 };
 use alloy_json_abi::JsonAbi;
 use std::sync::{Arc, LazyLock};

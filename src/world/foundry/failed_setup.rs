@@ -6,7 +6,7 @@ use crate::{
     compile::{Build, NodeKind},
     evm::{CallTarget, Executor, Failure, FailureKind},
     input::Setup,
-    world::{ground::WorldError, plan::Plan},
+    world::{environment::WorldError, plan::Plan},
 };
 
 /// The plan that ends at the failing step, which `executor` ran last. Returns `error` if no production `assert` failed.

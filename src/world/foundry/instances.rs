@@ -9,8 +9,8 @@ use crate::{
     world::{
         blueprint::Blueprint,
         clones::implementation_of,
-        companions::{Choice, interface, name},
-        ground::World,
+        dependencies::{Choice, interface, name},
+        environment::World,
     },
 };
 use alloy_json_abi::Function;

@@ -14,8 +14,8 @@ use crate::{
     project::WorldConfig,
     world::{
         blueprint::Blueprint,
-        companions::{Choice, name},
-        ground::World,
+        dependencies::{Choice, name},
+        environment::World,
         plan::Plan,
     },
 };

@@ -21,8 +21,8 @@ use crate::{
     project::{ChainConfig, TestConfig, WorldConfig},
     world::{
         blueprint::Blueprint,
-        companions::Choice,
-        ground::{World, WorldError},
+        dependencies::Choice,
+        environment::{World, WorldError},
         plan::Plan,
     },
 };

@@ -3,7 +3,7 @@
 use crate::{
     code::Programs,
     evm::{CONSOLE_ADDRESS, Call, CallKind, CallTarget, Executor, Instruments, Snapshot},
-    world::ground::World,
+    world::environment::World,
 };
 use alloy_primitives::{Address, Bytes, U256};
 use std::{collections::BTreeMap, sync::Arc};

@@ -7,7 +7,7 @@ use crate::{
     input::{CallTable, InstanceId, Setup},
     world::{
         action::Action,
-        ground::{World, WorldError},
+        environment::{World, WorldError},
     },
 };
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! The senders of an invariant run. Without `targetSender`, forge sends from random addresses and from those in the state.
 
 use super::targets::Targets;
-use crate::{evm::TEST_ADDRESS, world::ground::World};
+use crate::{evm::TEST_ADDRESS, world::environment::World};
 use alloy_primitives::{Address, keccak256};
 
 /// More unrelated senders than a sequence has calls.

@@ -2,7 +2,7 @@
 
 use crate::{
     input::{CallId, EnvStep, Field, Generator, Origin, Transaction, Type, Value},
-    world::{actors::ACTORS, ground::World, plain::Defaults},
+    world::{actors::ACTORS, defaults::Defaults, environment::World},
 };
 use alloy_primitives::{Address, U256};
 

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     evm::Snapshot,
     input::{CallId, CallTable, Function, FunctionKind, Generator, InstanceId, Transaction, Type},
-    world::ground::World,
+    world::environment::World,
 };
 use alloy_primitives::U256;
 use std::rc::Rc;

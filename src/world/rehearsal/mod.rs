@@ -10,7 +10,7 @@ mod runner;
 
 pub(super) use enablers::is_grant;
 
-use super::{ground::World, plan::Plan};
+use super::{environment::World, plan::Plan};
 use crate::{
     code::Programs,
     evm::Snapshot,

@@ -3,7 +3,7 @@
 use crate::{
     evm::{Executor, FailureKind, Snapshot, Status},
     input::{CallTable, Setup, Transaction},
-    world::{action::Action, ground::World},
+    world::{action::Action, environment::World},
 };
 use alloy_primitives::{Address, U256};
 use std::{collections::BTreeSet, rc::Rc};

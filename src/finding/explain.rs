@@ -2,10 +2,9 @@
 
 use super::{
     compared::{Comparison, side},
-    divergence, overwritten,
+    divergence, overflow, overwritten,
     slots::{Slots, number},
     story::{self, ending, told_call},
-    wrapped,
 };
 use crate::{
     evm::{Outcome, Status},
@@ -55,7 +54,7 @@ fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Compariso
             story::name(harness, *accepted).unwrap_or_else(|| accepted.to_string())
         ),
         Grounds::Broken { expected, ended, .. } => broken(harness, *expected, ended),
-        Grounds::Wraps(difference) => wrapped::because(harness, difference),
+        Grounds::Wraps(difference) => overflow::because(harness, difference),
         Grounds::Overwrites(overwriting) => overwritten::because(harness, overwriting),
         Grounds::InSetup => "It fails during setup, so the contract cannot be deployed this way.".to_owned(),
         Grounds::OtherArguments(other) => {

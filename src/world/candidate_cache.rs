@@ -5,9 +5,9 @@
 use super::{
     action::Action,
     blueprint::Blueprint,
-    companions::Dependencies,
+    dependencies::Dependencies,
     draft::Draft,
-    ground::World,
+    environment::World,
     plan::{Plan, Settled},
 };
 use crate::{
@@ -45,7 +45,7 @@ pub(super) struct CachedCandidate {
 /// The inputs that determine a candidate's result.
 #[derive(Debug, PartialEq)]
 struct Inputs {
-    companions: Dependencies,
+    dependencies: Dependencies,
     creations: Vec<Bytes>,
     genesis: Snapshot,
     config: WorldConfig,
@@ -77,7 +77,7 @@ impl CandidateCache {
     /// Runs a candidate unless its result is cached. The error is a dependency that cannot be deployed.
     pub(super) fn settle(
         &mut self,
-        companions: Dependencies,
+        dependencies: Dependencies,
         mut world: World,
         build: &Build,
         programs: &Arc<Programs>,
@@ -87,13 +87,13 @@ impl CandidateCache {
             world.genesis = world.genesis.with_chain_id(id);
         }
         let inputs = Inputs {
-            companions: companions.clone(),
+            dependencies: dependencies.clone(),
             creations: world.creations.clone(),
             genesis: world.genesis.clone(),
             config: config.clone(),
         };
         if let Some(tried) = self.now.iter().find(|tried| tried.inputs == inputs) {
-            return Ok(tried.result.clone()?.settled(&companions, world, build));
+            return Ok(tried.result.clone()?.settled(&dependencies, world, build));
         }
         let similar = self.similar(&inputs);
         self.now.extend(similar.iter().cloned());
@@ -101,15 +101,15 @@ impl CandidateCache {
         if let Some(tried) = known {
             self.now.push(tried.clone());
             let found = tried.result.clone()?;
-            return Ok(found.settled(&companions, world, build));
+            return Ok(found.settled(&dependencies, world, build));
         }
         let mut founds = similar.iter().filter_map(|tried| tried.result.as_ref().ok());
         let holds = founds.find(|found| found.still_holds(&inputs, &world, build, programs)).cloned();
         if let Some(found) = holds {
             self.now.push(Arc::new(CachedCandidate { inputs, result: Ok(found.clone()) }));
-            return Ok(found.settled(&companions, world, build));
+            return Ok(found.settled(&dependencies, world, build));
         }
-        let settled = Draft::new(companions, world, build, programs).settle(config);
+        let settled = Draft::new(dependencies, world, build, programs).settle(config);
         let result = match &settled {
             Ok(settled) => CachedResult::of(settled).map(Ok),
             Err(contract) => Some(Err(*contract)),
@@ -139,13 +139,13 @@ impl CachedCandidate {
 impl Inputs {
     /// Whether a world differs from this one at most in the code of its dependencies.
     fn has_the_same_main(&self, other: &Self) -> bool {
-        let blueprints = &self.companions.blueprints;
+        let blueprints = &self.dependencies.blueprints;
         let main = blueprints[0].contract();
         // The code of a created contract is a part of its factory's.
         let is_deployed = !matches!(blueprints[0], Blueprint::Created(_));
         let mut codes = blueprints.iter().zip(self.creations.iter().zip(&other.creations));
         is_deployed
-            && self.companions == other.companions
+            && self.dependencies == other.dependencies
             && self.config == other.config
             && codes.all(|(blueprint, (code, other))| code == other || blueprint.contract() != main)
     }
@@ -158,7 +158,7 @@ impl CachedResult {
         Some(Self {
             setup: plan.setup.clone(),
             configured_calls: plan.configured_calls,
-            created_at: settled.companions.created_at,
+            created_at: settled.dependencies.created_at,
             is_deployed: settled.is_deployed,
             is_locked: settled.is_locked,
             refused: settled.refused.clone(),
@@ -168,9 +168,9 @@ impl CachedResult {
 
     /// Whether the setup is large and still succeeds with the dependencies' new code.
     fn still_holds(&self, inputs: &Inputs, world: &World, build: &Build, programs: &Arc<Programs>) -> bool {
-        let companions = self.companions(&inputs.companions);
-        let main = companions.blueprints[0].contract().expect("the main instance is of a contract");
-        let calls = companions.calls(build);
+        let dependencies = self.dependencies(&inputs.dependencies);
+        let main = dependencies.blueprints[0].contract().expect("the main instance is of a contract");
+        let calls = dependencies.calls(build);
         let mut executor = Executor::new(programs.clone(), build.contract(main).evm_version);
         executor.prefer(main);
         let mut state = inputs.genesis.clone();
@@ -182,23 +182,23 @@ impl CachedResult {
         self.is_deployed && self.setup.steps().len() >= LARGE && self.setup.steps().iter().all(&mut succeeds)
     }
 
-    fn companions(&self, planned: &Dependencies) -> Dependencies {
-        let mut companions = planned.clone();
-        companions.created_at = self.created_at;
-        companions
+    fn dependencies(&self, planned: &Dependencies) -> Dependencies {
+        let mut dependencies = planned.clone();
+        dependencies.created_at = self.created_at;
+        dependencies
     }
 
     /// Restores the cached result.
     fn settled(self, planned: &Dependencies, world: World, build: &Build) -> Settled {
-        let companions = self.companions(planned);
+        let dependencies = self.dependencies(planned);
         let Self { setup, configured_calls, is_deployed, is_locked, refused, asked, .. } = self;
         let plan = Plan {
             world,
-            calls: companions.calls(build),
+            calls: dependencies.calls(build),
             setup,
             configured_calls,
-            blueprints: companions.blueprints.clone(),
+            blueprints: dependencies.blueprints.clone(),
         };
-        Settled { plan: Ok(plan), companions, is_deployed, is_locked, refused, asked }
+        Settled { plan: Ok(plan), dependencies, is_deployed, is_locked, refused, asked }
     }
 }

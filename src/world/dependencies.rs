@@ -9,7 +9,7 @@ use super::{
     blueprint::Blueprint,
     clones::may_clone,
     configured,
-    ground::World,
+    environment::World,
     implementations::created_implementation,
     mocks::Mock,
     registration::registers,
@@ -73,7 +73,7 @@ pub(super) struct Dependencies {
 impl Dependencies {
     /// The instances of the world of `main`, which a `factory` creates if there is one.
     pub(super) fn of(main: ContractId, factory: Option<ContractId>, choice: Choice<'_>) -> Self {
-        let mut companions = Self {
+        let mut dependencies = Self {
             blueprints: Vec::new(),
             interfaces: Vec::new(),
             fitting: BTreeMap::new(),
@@ -84,24 +84,24 @@ impl Dependencies {
             unused: BTreeSet::new(),
         };
         match factory {
-            None => drop(companions.add(Blueprint::Contract(main), choice)),
+            None => drop(dependencies.add(Blueprint::Contract(main), choice)),
             Some(factory) => {
-                companions.add(Blueprint::Created(main), choice);
-                companions.add(Blueprint::Contract(factory), choice);
+                dependencies.add(Blueprint::Created(main), choice);
+                dependencies.add(Blueprint::Contract(factory), choice);
             }
         }
         if choice.asked.is_some() {
-            companions.provide_untyped(main, choice);
+            dependencies.provide_untyped(main, choice);
         }
-        companions.complete(0, factory, choice);
-        companions.provide_callers(main, factory, choice);
-        if companions.interfaces.iter().any(|interface| interface.functions.iter().any(registers)) {
-            companions.provide_registered(factory, choice);
+        dependencies.complete(0, factory, choice);
+        dependencies.provide_callers(main, factory, choice);
+        if dependencies.interfaces.iter().any(|interface| interface.functions.iter().any(registers)) {
+            dependencies.provide_registered(factory, choice);
         }
-        companions.provide_literals(factory, choice);
-        companions.expect_created(main, choice);
-        companions.fit_all(choice);
-        companions
+        dependencies.provide_literals(factory, choice);
+        dependencies.expect_created(main, choice);
+        dependencies.fit_all(choice);
+        dependencies
     }
 
     /// Adds the contracts that the instances expect at hard-coded addresses.

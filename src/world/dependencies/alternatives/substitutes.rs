@@ -6,7 +6,7 @@ use crate::{
     input::{InstanceId, Setup, SetupStep},
     world::{
         blueprint::Blueprint,
-        companions::{Choice, Dependencies, MAX_INSTANCES, blueprint_of, candidates, counted, fits, interface},
+        dependencies::{Choice, Dependencies, MAX_INSTANCES, blueprint_of, candidates, counted, fits, interface},
         initializer::is_initializer,
     },
 };

@@ -1,7 +1,7 @@
 //! Default arguments: plausible values to try first. An amount is ample for all actors, an address is the deployer's,
 //! and bytes are empty. Other numbers follow their names: a start is now, a period is a day, a fee is small.
 
-use super::ground::World;
+use super::environment::World;
 use crate::{
     evm::START,
     input::{Generator, Parameter, Type, Value},
