@@ -16,6 +16,7 @@ mod large;
 mod nested;
 mod passes;
 mod repeats;
+mod setup;
 mod test_steps;
 mod together;
 

@@ -6,8 +6,8 @@ use crate::{
     evm::DEFAULT_SENDER,
     harness::{Harness, HarnessKind},
     input::{
-        BlockWords, CallId, Deed, EnvStep, Field, FunctionKind, Position, Reaction, Sequence, Setup, SetupStep, Shape,
-        Transaction, Type, Value, ValuePart, set_word, words,
+        BlockWords, CallId, Deed, EnvStep, Field, FunctionKind, Position, Reaction, Sequence, Shape, Transaction, Type,
+        Value, ValuePart, set_word, words,
     },
     world::World,
 };
@@ -24,8 +24,6 @@ const MAX_ENUMERATED: u64 = 20;
 pub(super) const LARGE: u64 = 1 << 16;
 /// Remainders that are tried for a large word. Heuristic.
 const MAX_REMAINDERS: usize = 32;
-/// A setup with more steps than this has several removed at once. Heuristic.
-const FEW_STEPS: usize = 8;
 
 /// One run of a step from its start. The results up to the last interruption are cached.
 pub(super) struct Attempt<'a> {
@@ -77,45 +75,6 @@ impl Attempt<'_> {
         };
         let ends_in_test = sequence.transactions.is_empty() && !self.harness.test_steps(&sequence.setup).is_empty();
         ends_in_test || self.harness.suite().is_some() && sequence.transactions.iter().enumerate().any(is_misplaced)
-    }
-
-    /// Removes all instances of a large world that no call reaches. It runs first, since every later pass replays the
-    /// setup.
-    pub(super) fn drop_unused_instances(&mut self) {
-        let steps = self.best.setup.steps();
-        if steps.len() <= FEW_STEPS {
-            return;
-        }
-        let mut executor = self.harness.executor();
-        executor.set_detailed(true);
-        let mut reached: Vec<BTreeSet<Address>> = Vec::new();
-        self.harness.run(&mut executor, &self.best, |step| {
-            let calls = step.executor.observation().calls.nodes().iter();
-            reached.push(calls.flat_map(|call| [call.target, call.code]).collect());
-        });
-        let calls = &self.harness.calls;
-        let address = |step: &SetupStep| match step {
-            SetupStep::Deploy(deployment) => calls.instance(deployment.instance).address,
-            SetupStep::Call(call) => call.at.unwrap_or_else(|| calls.instance(call.call.target).address),
-        };
-        let mut used: BTreeSet<Address> = reached.iter().skip(steps.len()).flatten().copied().collect();
-        used.insert(calls.main().address);
-        // Keep the instances that the setup steps of used instances reach.
-        loop {
-            let before = used.len();
-            for (step, reached) in steps.iter().zip(&reached) {
-                if used.contains(&address(step)) {
-                    used.extend(reached);
-                }
-            }
-            if used.len() == before {
-                break;
-            }
-        }
-        let kept = steps.iter().filter(|step| used.contains(&address(step))).cloned().collect();
-        if let Some(setup) = Setup::new(kept) {
-            self.keep(Sequence { setup, ..self.best.clone() });
-        }
     }
 
     /// Removes runs of calls, long ones first, never the last call.
@@ -393,80 +352,6 @@ impl Attempt<'_> {
         for (field, _) in call_back.map(|call| call.words(&self.harness.calls)).unwrap_or_default() {
             if matches!(field, Field::Argument { .. } | Field::Value) {
                 self.lower(index, Caller::Called, &field);
-            }
-        }
-    }
-
-    pub(super) fn simplify_setup(&mut self) {
-        // Of a large world, few instances are needed.
-        let mut size = self.best.setup.steps().len() / FEW_STEPS;
-        while size > 1 {
-            self.drop_steps(size);
-            size /= 2;
-        }
-        self.drop_steps(1);
-        for nth in 0..self.best.setup.deployments().count() {
-            self.simplify_deployment(nth);
-        }
-        for at in 0..self.best.setup.steps().len() {
-            self.simplify_setup_call(at);
-        }
-    }
-
-    /// Removes runs of steps of the setup, the last first.
-    fn drop_steps(&mut self, size: usize) {
-        let mut end = self.best.setup.steps().len();
-        while end > 0 {
-            let start = end.saturating_sub(size);
-            if let Some(setup) = self.best.setup.without(start..end) {
-                self.keep(Sequence { setup, ..self.best.clone() });
-            }
-            end = start;
-        }
-    }
-
-    /// Lowers the words of a call of the setup.
-    fn simplify_setup_call(&mut self, at: usize) {
-        let Some(call) = self.best.setup.call(at) else { return };
-        let calls = self.harness.calls.clone();
-        let function = calls.function(call.call);
-        for (field, _) in call.words(&calls) {
-            let Field::Argument { index, position } = &field else { continue };
-            let Some(input) = function.inputs.get(usize::from(*index)) else { continue };
-            if input.ty.leaf(&position.path).is_some_and(Type::is_contract) {
-                continue;
-            }
-            self.descend(
-                Toward::of(&input.ty, position),
-                |best| best.setup.call(at).and_then(|call| call.word(&field)),
-                |best, word| best.setup.call_mut(at).is_some_and(|call| call.set_word(function, &field, word)),
-            );
-        }
-    }
-
-    /// Simplifies one deployment of the setup.
-    fn simplify_deployment(&mut self, nth: usize) {
-        const THERE: &str = "no deployment of a setup goes while it is made simple";
-        let read = |best: &Sequence| best.setup.deployments().nth(nth).expect(THERE).clone();
-        let mut candidate = self.best.clone();
-        candidate.setup.deployments_mut().nth(nth).expect(THERE).value = U256::ZERO;
-        self.keep(candidate);
-        let deployment = read(&self.best);
-        let parameters = self.harness.calls.instance(deployment.instance).interface.constructor.inputs.clone();
-        for (index, (parameter, value)) in parameters.iter().zip(&deployment.arguments).enumerate() {
-            for (position, _) in words(value, &parameter.ty) {
-                if parameter.ty.leaf(&position.path).is_some_and(Type::is_contract) {
-                    continue;
-                }
-                let shape = Toward::of(&parameter.ty, &position);
-                self.descend(
-                    shape,
-                    |best| crate::input::words::word(&read(best).arguments[index], &position),
-                    |best, word| {
-                        let deployment = best.setup.deployments_mut().nth(nth).expect(THERE);
-                        set_word(&mut deployment.arguments[index], &parameter.ty, &position, word)
-                    },
-                );
             }
         }
     }
