@@ -251,7 +251,6 @@ impl Dependencies {
         self.blueprints.iter().position(is_it).map(|at| InstanceId(at as u16))
     }
 
-    /// Adds an instance.
     fn add(&mut self, blueprint: Blueprint, choice: Choice<'_>) -> InstanceId {
         self.interfaces.push(Arc::new(interface_of(&blueprint, choice)));
         self.blueprints.push(blueprint);
@@ -418,7 +417,6 @@ impl Dependencies {
             .restricted(self.unused.clone(), is_fuzzed)
     }
 
-    /// The address of an instance.
     fn address(&self, id: InstanceId) -> Address {
         let created = self.created_at.filter(|_| id == InstanceId::MAIN);
         created.or_else(|| self.placed.get(&id).copied()).unwrap_or_else(|| World::address(id))
