@@ -5,7 +5,6 @@ use crate::support::forge;
 use crate::support::npm;
 use crate::support::pypi;
 use crate::support::redact::redact;
-use crate::support::slow;
 use expect_test::expect;
 use serde_json::Value;
 use std::{
@@ -138,10 +137,8 @@ fn reports_name_the_library_and_not_its_wrapper() {
 
 /// Another reader counts the same.
 #[test]
+#[ignore = "slow"]
 fn junit_is_read_by_another_reader() {
-    if !slow::is_asked() {
-        return;
-    }
     let python = pypi::executables("junitparser==5.0.3").join("python");
     let folder = project(&FILES);
     written(folder.path(), &["--format", "junit", "--out", "junit.xml"], "junit.xml");
@@ -577,10 +574,8 @@ fn lcov(program: &str) -> Command {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_real_lcov_reads_it() {
-    if !slow::is_asked() {
-        return;
-    }
     let folder = project(&FILES[..2]);
     written(folder.path(), &["--lcov", "lcov.info"], "lcov.info");
     let run = |program: &str, arguments: &[&str]| {
@@ -607,10 +602,8 @@ fn the_real_lcov_reads_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_committee_s_schema_accepts_the_log() {
-    if !slow::is_asked() {
-        return;
-    }
     let folder = project(&FILES);
     written(folder.path(), &["--format", "sarif", "--out", "run.sarif"], "run.sarif");
     let package = npm::package("@microsoft/sarif-multitool@5.7.0");
@@ -654,10 +647,8 @@ fn the_committee_s_schema_accepts_the_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_in_a_real_browser() {
-    if !slow::is_asked() {
-        return;
-    }
     let folder = hostile();
     written(folder.path(), &["--html", "page.html"], "page.html");
     let pictures = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("html");

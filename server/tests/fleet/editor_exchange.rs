@@ -4,7 +4,6 @@ use crate::client;
 use crate::client::{Client, poll::poll_until, project::Project, uri};
 use crate::servers;
 use crate::support::files;
-use crate::support::slow;
 use serde_json::{Value, json};
 use std::{
     path::{Path, PathBuf},
@@ -91,10 +90,8 @@ fn what_another_machine_found_appears_also_while_the_editor_rests() {
 
 /// The same on a server where the editor may only read, at a campaign that begins later: until then nothing is made there.
 #[test]
+#[ignore = "slow"]
 fn what_another_machine_found_comes_through_a_server() {
-    if !slow::is_asked() {
-        return;
-    }
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_with_roles(store.path());
     let place = |who: &str| format!("nats://{who}@127.0.0.1:{}/night", server.port());
@@ -116,10 +113,8 @@ fn what_another_machine_found_comes_through_a_server() {
 
 /// The same from a bucket that the editor's keys may only read.
 #[test]
+#[ignore = "slow"]
 fn what_another_machine_found_comes_from_a_bucket_that_is_only_read() {
-    if !slow::is_asked() {
-        return;
-    }
     let (server, keys) = servers::s3_with_roles("corpora", [servers::READS, servers::FUZZES]);
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     let [reader, fuzzer] = keys.each_ref().map(|[id, secret]| {

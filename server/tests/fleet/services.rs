@@ -8,7 +8,6 @@ use crate::machines::{
 use crate::servers;
 use crate::servers::{poll::poll_until, proxy::Proxy};
 use crate::support::files::files;
-use crate::support::slow;
 use bellwether::corpus::{
     exchange::{MAX_RECORD, Record, Topic},
     store::Kind,
@@ -24,10 +23,8 @@ use std::{
 
 /// A status of a campaign that nobody has used is an error, and makes nothing there.
 #[test]
+#[ignore = "slow"]
 fn who_only_looks_makes_no_stream() {
-    if !slow::is_asked() {
-        return;
-    }
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let unused = "no fleet data at this location; check the address, or begin one with `bellwether fuzz --join`";
     let server = servers::nats(store.path());
@@ -54,10 +51,8 @@ fn publish_to_nats(port: u16, subject: &str, content: &[u8]) {
 
 /// What the server has for long, and has forgotten that it was sent, is not copied there again.
 #[test]
+#[ignore = "slow"]
 fn a_corpus_is_copied_to_a_nats_server_once() {
-    if !slow::is_asked() {
-        return;
-    }
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let [one, empty] = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
     let [one, empty] = [&one, &empty].map(|folder| folder.path().to_str().unwrap());
@@ -107,10 +102,8 @@ fn share_by_a_bucket(scheme: &str, environment: &[(&str, &str)], remedy: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn processes_share_by_an_s3_server() {
-    if !slow::is_asked() {
-        return;
-    }
     let server = servers::s3("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     share_by_a_bucket("s3", &aws(&endpoint), "check the bucket, AWS_ACCESS_KEY_ID");
@@ -175,10 +168,8 @@ fn run_together(machines: usize, place: Place<'_>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_and_eight_machines_lose_nothing_on_a_nats_server() {
-    if !slow::is_asked() {
-        return;
-    }
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
     for machines in [2, 8] {
@@ -188,10 +179,8 @@ fn two_and_eight_machines_lose_nothing_on_a_nats_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_and_eight_machines_lose_nothing_on_an_s3_server() {
-    if !slow::is_asked() {
-        return;
-    }
     let server = servers::s3("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     for machines in [2, 8] {
@@ -202,10 +191,8 @@ fn two_and_eight_machines_lose_nothing_on_an_s3_server() {
 
 /// A bucket that cannot be reached for a while: it is told, and what was found meanwhile is shared afterwards.
 #[test]
+#[ignore = "slow"]
 fn an_s3_server_may_go_away_and_come_back() {
-    if !slow::is_asked() {
-        return;
-    }
     let (project, server) = (several(6), servers::s3("corpora"));
     let proxy = Proxy::before(server.port());
     let [near, far] = [server.port(), proxy.port()].map(|port| format!("http://127.0.0.1:{port}"));
@@ -227,10 +214,8 @@ fn an_s3_server_may_go_away_and_come_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn processes_share_by_a_server_like_azures() {
-    if !slow::is_asked() {
-        return;
-    }
     let server = servers::azure("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     let environment = [("AZURE_STORAGE_USE_EMULATOR", "true"), ("AZURITE_BLOB_STORAGE_URL", endpoint.as_str())];
@@ -238,10 +223,8 @@ fn processes_share_by_a_server_like_azures() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn processes_share_by_a_server_like_googles() {
-    if !slow::is_asked() {
-        return;
-    }
     let server = servers::google("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     // A key that the server does not ask for.
@@ -251,10 +234,8 @@ fn processes_share_by_a_server_like_googles() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn processes_share_by_a_nats_server() {
-    if !slow::is_asked() {
-        return;
-    }
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
     share(&format!("nats://127.0.0.1:{}/night", server.port()), &[]);
@@ -266,10 +247,8 @@ fn processes_share_by_a_nats_server() {
 
 /// Whoever may publish can publish anything: it is refused, told once, and the run goes on.
 #[test]
+#[ignore = "slow"]
 fn messages_that_lie_are_refused_and_the_run_goes_on() {
-    if !slow::is_asked() {
-        return;
-    }
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
     let at = |campaign: &str| format!("nats://127.0.0.1:{}/{campaign}", server.port());
@@ -341,10 +320,8 @@ fn certificate_and_key(folder: &Path) -> [PathBuf; 2] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_nats_server_may_ask_for_certificates_and_passwords() {
-    if !slow::is_asked() {
-        return;
-    }
     let store = tempfile::tempdir().unwrap();
     let [certificate, key] = certificate_and_key(store.path());
     let server = servers::nats_configured(
@@ -380,10 +357,8 @@ fn a_nats_server_may_ask_for_certificates_and_passwords() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_nats_server_may_ask_for_a_token_or_for_a_certificate_of_each_machine() {
-    if !slow::is_asked() {
-        return;
-    }
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_configured(store.path(), "authorization { token: \"s3cret\" }");
     share(&format!("nats://s3cret@127.0.0.1:{}/night", server.port()), &[]);
@@ -421,10 +396,8 @@ fn a_nats_server_may_ask_for_a_token_or_for_a_certificate_of_each_machine() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_nats_server_may_ask_for_credentials_of_an_operator() {
-    if !slow::is_asked() {
-        return;
-    }
     let (store, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (server, text) = servers::operator::nats_of_operator(store.path());
     let place = format!("nats://127.0.0.1:{}/night", server.port());
@@ -458,10 +431,8 @@ fn a_nats_server_may_ask_for_credentials_of_an_operator() {
 
 /// A run whose server has no room left goes on, says so once, and keeps what it finds.
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_behind_the_server_stops_nobody() {
-    if !slow::is_asked() {
-        return;
-    }
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
     let Some(server) = servers::nats_on_small_disk(store.path(), 96 << 10) else {
         let _ = writeln!(std::io::stderr(), "not run: this user may not mount a disk of its own");
@@ -482,10 +453,8 @@ fn a_full_disk_behind_the_server_stops_nobody() {
 
 /// The same for a folder on a disk that is full.
 #[test]
+#[ignore = "slow"]
 fn a_folder_on_a_full_disk_stops_nobody() {
-    if !slow::is_asked() {
-        return;
-    }
     let (project, place) = (several(6), tempfile::tempdir().unwrap());
     let Some(mut run) = servers::on_small_disk(place.path(), 96 << 10) else {
         let _ = writeln!(std::io::stderr(), "not run: this user may not mount a disk of its own");
@@ -514,10 +483,8 @@ fn a_folder_on_a_full_disk_stops_nobody() {
 
 /// Who may read alone sees what was found and takes it along; whoever fuzzes writes.
 #[test]
+#[ignore = "slow"]
 fn a_nats_server_may_give_each_role_what_it_needs() {
-    if !slow::is_asked() {
-        return;
-    }
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_with_roles(store.path());
     let place = |who: &str| format!("nats://{who}@127.0.0.1:{}/night", server.port());
@@ -543,10 +510,8 @@ fn a_nats_server_may_give_each_role_what_it_needs() {
 
 /// The same for a bucket.
 #[test]
+#[ignore = "slow"]
 fn a_bucket_may_give_each_role_what_it_needs() {
-    if !slow::is_asked() {
-        return;
-    }
     let (server, keys) = servers::s3_with_roles("corpora", [servers::READS, servers::FUZZES]);
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     let [reader, fuzzer] = keys.each_ref().map(|[id, secret]| {
@@ -570,10 +535,8 @@ fn a_bucket_may_give_each_role_what_it_needs() {
 /// Three workers on one campaign: one is killed, one is stopped and continued, and the server is killed and started again. Nothing that
 /// was found is lost, nobody's number stays taken, and the findings are those of one machine.
 #[test]
+#[ignore = "slow"]
 fn nothing_is_lost_with_a_machine_or_with_the_server() {
-    if !slow::is_asked() {
-        return;
-    }
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
     let mut server = servers::nats(store.path());
     let place = format!("nats://127.0.0.1:{}/night", server.port());
@@ -635,10 +598,8 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_nats_server_that_lost_its_store_gets_the_records_again() {
-    if !slow::is_asked() {
-        return;
-    }
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let mut server = servers::nats(store.path());
     let address = format!("nats://127.0.0.1:{}/night", server.port());

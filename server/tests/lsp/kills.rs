@@ -11,7 +11,6 @@ use crate::client::{
     uri, vscode,
 };
 use crate::raw::{Raw, children, initialize, server, wait_until_gone};
-use crate::support::slow;
 use serde_json::{Value, json};
 use std::io::Write;
 
@@ -26,10 +25,8 @@ impl Chance {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killed_at_any_moment_it_starts_again_as_if_nothing_had_been() {
-    if !slow::is_asked() {
-        return;
-    }
     let rounds = std::env::var("BELLWETHER_ROUNDS").map_or(5, |rounds| rounds.parse().unwrap());
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");

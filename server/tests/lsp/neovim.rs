@@ -6,7 +6,6 @@
 use crate::client;
 use crate::client::project::Project;
 use crate::support::neovim;
-use crate::support::slow;
 use std::path::Path;
 
 /// The processes that inherited a variable of the environment.
@@ -24,10 +23,8 @@ fn heirs(variable: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_day_in_neovim() {
-    if !slow::is_asked() {
-        return;
-    }
     let project = Project::fixture("vault");
     let root = project.root();
     let home = root.with_file_name("home");

@@ -7,7 +7,6 @@
 
 use crate::client::{Client, project::Project, uri};
 use crate::raw;
-use crate::support::slow;
 use serde_json::{Value, json};
 use std::{io::Write, path::Path};
 
@@ -110,10 +109,8 @@ fn median(values: &[u64]) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_a_long_day_what_is_shown_is_what_a_fresh_server_shows() {
-    if !slow::is_asked() {
-        return;
-    }
     let edits: usize = std::env::var("BELLWETHER_EDITS").map_or(40, |edits| edits.parse().unwrap());
     let mut chance = Chance(1);
     let first = Text::Good(contract(0, "", ""));

@@ -4,15 +4,12 @@
 #![cfg(target_os = "linux")]
 
 use crate::support::forge;
-use crate::support::slow;
 use bellwether::compile::default_cache;
 use std::{path::Path, process::Command};
 
 #[test]
+#[ignore = "slow"]
 fn a_day_in_a_real_workbench() {
-    if !slow::is_asked() {
-        return;
-    }
     let compilers = default_cache().join("solc");
     std::fs::create_dir_all(&compilers).unwrap();
     let output = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("vscode");

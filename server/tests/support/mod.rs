@@ -23,5 +23,3 @@ pub mod poll;
 pub mod pypi;
 #[path = "../../../tests/support/redact.rs"]
 pub mod redact;
-#[path = "../../../tests/support/slow.rs"]
-pub mod slow;
