@@ -1,6 +1,7 @@
 //! The base revision is reconstructed as it was: for findings, storage layouts and behaviour.
 
 use crate::client::project::Project;
+use crate::support::assert_fuzzed;
 use serde_json::Value;
 use std::{collections::BTreeSet, fs, process::Command};
 
@@ -51,6 +52,7 @@ impl Repository {
     /// The oracle of each error and warning, with why it is known.
     fn findings(&self, options: &str) -> Vec<String> {
         let report = self.run(format!("fuzz {options}").trim());
+        assert_fuzzed(&report);
         let serious = report["findings"].as_array().unwrap().iter().filter(|it| it["severity"] != "information");
         serious
             .map(|it| format!("{} {}", it["oracle"].as_str().unwrap(), it["known"].as_str().unwrap_or("new")))
@@ -206,6 +208,7 @@ fn an_initializer_beside_a_proxy_is_enough_for_a_warning() {
         let repository = Repository::of(&[("src/Front.sol", proxy), ("src/Kiln.sol", contracts)]);
         repository.edit("src/Kiln.sol", old, new);
         let report = repository.run("fuzz");
+        assert_fuzzed(&report);
         let layouts = report["findings"].as_array().unwrap().iter().filter(|it| it["oracle"] == "layout-change");
         BTreeSet::from_iter(layouts.map(|it| format!("{} {}", it["contract"], it["severity"]).replace('"', "")))
     };

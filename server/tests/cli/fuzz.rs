@@ -1,5 +1,6 @@
 //! The command line as programs and people meet it: exit codes, JSON, saved findings, and errors that say what to do.
 
+use crate::support::assert_fuzzed;
 use crate::support::files::texts;
 use crate::support::redact::redact;
 use expect_test::{Expect, expect};
@@ -179,7 +180,8 @@ fn a_saved_finding_becomes_a_regression_test() {
 #[test]
 fn nothing_found_is_exit_code_0_and_a_finding_that_is_switched_off_is_nothing() {
     let folder = counter();
-    let output = bellwether(folder.path(), &with(&["fuzz", ".", "--oracle", "assertion=off"]));
+    let output = bellwether(folder.path(), &with(&["fuzz", ".", "--oracle", "assertion=off", "--format", "json"]));
+    assert_fuzzed(&json(&output));
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
 

@@ -1,6 +1,7 @@
 //! Findings that a person says are meant: by comments, by entries of `bellwether.toml`, and by levels of a place. They are still
 //! found, told apart, and fail no build; and an ignore that ignores nothing is told.
 
+use crate::support::assert_fuzzed;
 use crate::support::redact::redact;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
@@ -152,6 +153,7 @@ fn a_place_has_its_own_level_and_the_last_entry_that_fits_counts() {
     let severity = |config: &str| {
         let output = fuzz(&counter("", "", config), &["--format", "json"]);
         let json: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_fuzzed(&json);
         (output.status.code(), json["findings"][0]["severity"].as_str().unwrap_or("none").to_owned())
     };
     for (config, code, expected) in [

@@ -1,6 +1,7 @@
 //! `fuzz FILE` compiles the file with its imports, and fuzzes only its contracts.
 
 use crate::client::project::Project;
+use crate::support::assert_fuzzed;
 use serde_json::Value;
 use std::process::Command;
 
@@ -25,6 +26,7 @@ fn only_the_contracts_of_the_given_file_are_fuzzed() {
     {
         let output = fuzz(file);
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_fuzzed(&report);
         let fuzzed: Vec<&Value> = report["contracts"].as_array().unwrap().iter().map(|it| &it["name"]).collect();
         assert_eq!((output.status.code(), fuzzed), (Some(code), vec![&Value::from(contract)]), "{report:#}");
         assert_eq!(report.to_string().contains("Broken.sol"), file.starts_with("test"), "{report:#}");

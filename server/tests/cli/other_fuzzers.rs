@@ -1,6 +1,7 @@
 //! Corpora of other fuzzers: what forge, Echidna and Medusa keep is where a run starts, and they start from ours. forge is the real one;
 //! files of Echidna and Medusa are written here as those two write them.
 
+use crate::support::assert_fuzzed;
 use crate::support::files::files;
 use crate::support::forge::forge_test;
 use flate2::{Compression, write::GzEncoder};
@@ -88,6 +89,7 @@ fn found_in(folder: &Path, path: &str, options: &[&str]) -> Vec<(String, String)
     let briefly = ["fuzz", path, "--workers", "1", "--seed", "1", "--executions", "40", "--format", "json", "--quiet"];
     let output = bellwether(folder, &[&briefly[..], options].concat());
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_fuzzed(&report);
     let text = |finding: &Value, field: &str| finding[field].as_str().unwrap().to_owned();
     let findings = report["findings"].as_array().unwrap().iter();
     let found = findings.map(|finding| (text(finding, "oracle"), text(finding, "contract")));

@@ -1,5 +1,6 @@
 //! The fuzzer gets to the code: worlds from tests and from `[world]`, and the coverage of its own calls.
 
+use crate::support::assert_fuzzed;
 use crate::{client::project::Project, report_schema};
 use serde_json::{Value, json};
 use std::process::Command;
@@ -31,6 +32,7 @@ fn fuzz(project: &Project, options: &str) -> Value {
 
 /// The oracles of the errors and warnings.
 fn oracles(report: &Value) -> Vec<&str> {
+    assert_fuzzed(report);
     let serious = report["findings"].as_array().unwrap().iter().filter(|it| it["severity"] != "information");
     serious.map(|it| it["oracle"].as_str().unwrap()).collect()
 }
@@ -143,6 +145,7 @@ fn tokens_with_a_fee_or_callbacks_are_used_where_they_are_named() {
     {
         project.write("bellwether.toml", &format!("[world.A]\nparameters.token_ = \"{mock}\"\n"));
         let report = fuzz(&project, "--executions=3000");
+        assert_fuzzed(&report);
         let failing = report["findings"].as_array().unwrap().iter().filter(|it| it["oracle"] == "assertion");
         assert_eq!(failing.map(|it| it["line"].clone()).collect::<Value>(), lines, "{mock}: {report:#}");
     }

@@ -3,6 +3,7 @@
 use crate::client;
 use crate::client::{Client, poll::poll_until, project::Project, uri};
 use crate::servers;
+use crate::support::assert_fuzzed;
 use crate::support::files;
 use serde_json::{Value, json};
 use std::{
@@ -47,6 +48,7 @@ fn find_there(locked: &str, place: &str, environment: &[(&str, &str)]) -> usize 
         .output()
         .unwrap();
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    assert_fuzzed(&report);
     report["findings"].as_array().unwrap().len()
 }
 

@@ -2,6 +2,7 @@
 
 #![allow(dead_code, reason = "each test uses a part")]
 
+use crate::support::assert_fuzzed;
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
@@ -153,6 +154,7 @@ pub(crate) fn share(place: &str, environment: &[(&str, &str)]) {
     assert!(sent > 3, "{sent}");
 
     let alone = fuzz(stages().path(), &["--seed", "7", "--executions", FEW]);
+    assert_fuzzed(&alone);
     assert_eq!(ids(&alone).len(), 0, "alone it takes longer");
     let second = place.fuzz(stages().path(), &["--seed", "7", "--executions", FEW]);
     assert_eq!(ids(&second), ids(&first));

@@ -434,11 +434,8 @@ fn a_nats_server_may_ask_for_credentials_of_an_operator() {
 #[ignore = "slow"]
 fn a_full_disk_behind_the_server_stops_nobody() {
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
-    let Some(server) = servers::nats_on_small_disk(store.path(), 96 << 10) else {
-        let _ = writeln!(std::io::stderr(), "not run: this user may not mount a disk of its own");
-        return;
-    };
-    let alone = fuzz(project.path(), &["--seed", "1", "--executions", "300000"]);
+    let server = servers::nats_on_small_disk(store.path(), 96 << 10);
+    let alone = fuzz(project.path(), &["--seed", "1", "--executions", "60000"]);
     let place = format!("nats://127.0.0.1:{}/night", server.port());
     let briefly = ["fuzz", ".", "--workers", "1", "--format", "json", "--progress", "plain", "--seed", "1"];
     let output = bellwether(project.path(), &[&briefly[..], &["--executions", "300000", "--join", &place]].concat());
@@ -456,10 +453,7 @@ fn a_full_disk_behind_the_server_stops_nobody() {
 #[ignore = "slow"]
 fn a_folder_on_a_full_disk_stops_nobody() {
     let (project, place) = (several(6), tempfile::tempdir().unwrap());
-    let Some(mut run) = servers::on_small_disk(place.path(), 96 << 10) else {
-        let _ = writeln!(std::io::stderr(), "not run: this user may not mount a disk of its own");
-        return;
-    };
+    let mut run = servers::on_small_disk(place.path(), 96 << 10);
     let budget = ["--seed", "1", "--executions", "100000"];
     let alone = fuzz(project.path(), &budget);
     let join = place.path().to_str().unwrap();
@@ -540,7 +534,7 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
     let mut server = servers::nats(store.path());
     let place = format!("nats://127.0.0.1:{}/night", server.port());
-    let alone = fuzz(project.path(), &["--seed", "1", "--executions", "300000"]);
+    let alone = fuzz(project.path(), &["--seed", "1", "--executions", "60000"]);
     assert_eq!(ids(&alone).len(), 6, "{alone:#}");
 
     let start = |seconds: &str| {
@@ -555,7 +549,7 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
         let kept = project.path().join(folder).join("1");
         files(&kept).into_iter().map(|file| file.strip_prefix(&kept).unwrap().to_owned()).collect()
     };
-    let [mut killed, stopped, lasting] = [start("600"), start("60"), start("60")];
+    let [mut killed, stopped, lasting] = ["0"; 3].map(start);
     poll_until("three machines", || numbers(&status()).len() == 3);
     poll_until("a finding", || number(&status()["shared"]["findings"]) > 0);
     killed.kill();
@@ -571,6 +565,8 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
     let late = start("5");
     poll_until("a third machine", || numbers(&status()).len() == 3);
     let late = late.report();
+    stopped.signal("-INT");
+    lasting.signal("-INT");
     let [stopped, lasting] = [stopped.report(), lasting.report()];
     for report in [&late, &stopped, &lasting] {
         assert_eq!(ids(report), ids(&alone), "{report:#}");

@@ -22,7 +22,7 @@ fn annotations_get_squiggles_lenses_and_completion() {
     let (mut client, path) = (Client::open_folder(&project.root(), project.options()), project.path("src/Meter.sol"));
     client.open(&path);
     let both = |all: &[Value]| (all.len() == 2).then(|| all.to_vec());
-    let mut shown = client.diagnostics_within(&path, std::time::Duration::from_secs(120), both).unwrap();
+    let mut shown = client.diagnostics_within(&path, crate::client::PATIENCE, both).unwrap();
     shown.sort_by_key(|it| it["range"]["start"]["line"].as_u64());
     assert!(shown[0]["message"].as_str().unwrap().starts_with("invariant can be broken: add("), "{shown:?}");
     assert!(

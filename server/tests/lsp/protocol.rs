@@ -250,7 +250,9 @@ fn what_is_looked_at_is_guessed_until_it_is_told() {
     let log = client.shut_down();
     let focus: Vec<&str> = log.lines().filter_map(|line| Some(line.split_once("focus looked=")?.1)).collect();
     let last = |focus: &str| focus.ends_with("changed=\"A.sol\"");
-    assert!(focus[0].starts_with("\"B.sol\""), "guessed: {focus:#?}");
+    // The first build may end before both files are open.
+    let mut before_save = focus.iter().take_while(|it| !it.ends_with("changed=\"B.sol\""));
+    assert!(before_save.any(|it| it.starts_with("\"B.sol\"")), "guessed: {focus:#?}");
     assert!(focus.contains(&"\"A.sol\" changed=\"B.sol\""), "told: {focus:#?}");
     assert!(focus.last().is_some_and(|it| it.starts_with("\"-\"") && last(it)), "nothing: {focus:#?}");
 }

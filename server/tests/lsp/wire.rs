@@ -235,6 +235,14 @@ mod linux {
     use raw::{Raw, children, initialize, resident, server, wait_until_gone};
     use std::process::Command;
 
+    /// The vault with a source that no cache has, so that the server must start solc.
+    fn uncached_vault() -> Project {
+        let project = Project::fixture("vault");
+        let text = std::fs::read_to_string(project.path("src/Vault.sol")).unwrap();
+        project.write("src/Vault.sol", &format!("{text}// {:?}\n", std::time::SystemTime::now()));
+        project
+    }
+
     /// A server with a finding, told to somebody who answers nothing.
     fn found(project: &Project, command: Command) -> (Raw, Vec<Value>) {
         let mut raw = Raw::start(command);
@@ -366,7 +374,7 @@ mod linux {
 
     #[test]
     fn a_killed_parent_ends_the_server_and_its_compilers_even_if_the_input_stays_open() {
-        let project = Project::fixture("vault");
+        let project = uncached_vault();
         let mut shell = Command::new("sh");
         // The shell has our end of the pipes, and so has the server.
         shell.args(["-c", "exec 3<&0; \"$0\" lsp --log warn <&3 & wait", env!("CARGO_BIN_EXE_bellwether")]);
@@ -388,7 +396,7 @@ mod linux {
         for (end, stopped) in
             [("shutdown", false), ("exit", false), ("kill", false), ("shutdown", true), ("exit", true)]
         {
-            let project = Project::fixture("vault");
+            let project = uncached_vault();
             let (mut raw, _) = found(&project, server());
             let workers = children(raw.id());
             for worker in workers.iter().filter(|_| stopped) {

@@ -113,30 +113,28 @@ fn with_jetstream(mut command: Command, port: u16, folder: &Path, configuration:
 }
 
 /// What runs a program that follows, for which this folder is a disk of so many bytes. None if this user may not make one.
-pub(crate) fn on_small_disk(folder: &Path, bytes: u64) -> Option<Command> {
+pub(crate) fn on_small_disk(folder: &Path, bytes: u64) -> Command {
     let unshared = ["--user", "--map-root-user", "--mount", "--kill-child", "sh", "-c"];
     let mount = format!("mount -t tmpfs -o size={bytes} tmpfs \"$0\"");
     let tried = Command::new("unshare").args(unshared).arg(&mount).arg(folder).output();
-    if !tried.is_ok_and(|output| output.status.success()) {
-        return None;
-    }
+    let is_allowed = tried.as_ref().is_ok_and(|output| output.status.success());
+    assert!(is_allowed, "cannot mount a tmpfs; allow user namespaces, or pass `--skip full_disk`: {tried:?}");
     let mut command = Command::new("unshare");
     command.args(unshared).arg(format!("{mount} && exec \"$@\"")).arg(folder);
-    Some(command)
+    command
 }
 
 /// One that stores its streams on a disk of this many bytes, which only it sees. None if this user may not make one.
-pub(crate) fn nats_on_small_disk(folder: &Path, bytes: u64) -> Option<Server> {
-    on_small_disk(folder, bytes)?;
+pub(crate) fn nats_on_small_disk(folder: &Path, bytes: u64) -> Server {
     let configuration = tempfile::NamedTempFile::new().unwrap();
     // The server would otherwise see at its start that the disk is small, and refuse streams that could become larger.
     std::fs::write(&configuration, "jetstream { max_file_store: 4GB, max_memory_store: 256MB }").unwrap();
     let (executable, folder) = (nats_server(), folder.to_owned());
-    Some(Server::start(move |port| {
-        let mut command = on_small_disk(&folder, bytes).unwrap();
+    Server::start(move |port| {
+        let mut command = on_small_disk(&folder, bytes);
         command.arg(&executable);
         with_jetstream(command, port, &folder, configuration.path())
-    }))
+    })
 }
 
 /// The executable of NATS.

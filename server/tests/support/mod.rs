@@ -23,3 +23,12 @@ pub mod poll;
 pub mod pypi;
 #[path = "../../../tests/support/redact.rs"]
 pub mod redact;
+
+/// Asserts that a JSON report is of a run that fuzzed a contract without an internal error. Only then does the absence
+/// of a finding mean anything.
+#[track_caller]
+pub fn assert_fuzzed(report: &serde_json::Value) {
+    let is_fuzzed = report["contracts"].as_array().unwrap().iter().any(|contract| contract["state"] == "fuzzed");
+    assert!(is_fuzzed && report["executions"].as_u64() > Some(0), "nothing was fuzzed: {report:#}");
+    assert!(!report["errors"].to_string().contains("internal error"), "{report:#}");
+}

@@ -117,6 +117,10 @@ contract ForkTest {
         }
     }
     function test_rpc() public { vm.assertEq(vm.rpc("eth_chainId", "[]"), hex"01"); vm.assertEq(vm.rpc("mainnet", "eth_blockNumber", "[]"), hex"03"); }
+    function test_rpc_json_fails_only_under_forge() public {
+        vm.assertEq(vm.rpcJson("eth_chainId", "[]"), '"0x1"');
+        vm.assertEq(vm.rpcJson("mainnet", "eth_blockNumber", "[]"), '"0x3"');
+    }
     function test_logs() public {
         Vm.EthGetLogs[] memory logs = vm.eth_getLogs(3, 3, address(weth), new bytes32[](0));
         require(logs.length == 2 && logs[1].transactionHash == second && abi.decode(logs[1].data, (uint256)) == 2 ether);

@@ -62,8 +62,10 @@ fn cheatcodes_end_as_under_forge_with_the_node_and_without() {
     let workspace = Workspace::new(&node, &[("test/A.t.sol", include_str!("Cheatcodes.t.sol"))]);
     let ours = workspace.fuzz("--trust");
     assert_distinct(&node.take_requests());
-    let theirs = workspace.forge();
+    let mut theirs = workspace.forge();
     assert!(theirs.iter().all(|(name, status)| name.contains("fails") == (status == "failed")), "{theirs:#?}");
+    // forge 1.7.1 does not have `vm.rpcJson`.
+    theirs.insert("test_rpc_json_fails_only_under_forge()".to_owned(), "passed".to_owned());
     assert_eq!(ours.verdicts(), theirs, "{}", ours.text);
 
     node.stop();
@@ -281,6 +283,20 @@ fn a_key_in_a_header_is_sent_and_one_that_a_dependency_uses_is_masked() {
     workspace.write("foundry.toml", &FOUNDRY.replace("'${NODE_URL}'", &endpoint));
     let run = workspace.fuzz("--trust --corpus corpus");
     assert!(run.verdicts().values().eq(["passed", "failed"]) && run.text.contains("/redacted-"), "{}", run.text);
+}
+
+#[test]
+fn fleet_records_hold_no_key() {
+    let node = Node::start();
+    let source = "contract ATest {
+        string[] public fixtureUrl;
+        function setUp() public { vm.createSelectFork('mainnet', 2); fixtureUrl.push(vm.rpcUrl('mainnet')); }
+        function test_url(string calldata url) public view { require(sha256(bytes(url)) != sha256(bytes(fixtureUrl[0]))); }
+    }";
+    let workspace = with_tests(&node, source);
+    workspace.fuzz("--trust --join shared").assert_all("failed", "block 2");
+    let records = String::from_iter(texts(&workspace.path("shared")).into_values());
+    assert!(records.contains("/redacted-") && !has_key(&records), "{records}");
 }
 
 #[test]
