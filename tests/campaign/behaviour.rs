@@ -1,6 +1,6 @@
 //! The behaviour diff between two builds.
 
-use crate::support::{campaign::start, forge::forge_test, sandbox::Sandbox, slow};
+use crate::support::{campaign::start, forge::forge_test, sandbox::Sandbox};
 use bellwether::{
     compile::Compiler,
     diff::{DiffReport, Version},
@@ -224,10 +224,8 @@ fn a_pinned_test_is_run_before_it_is_written() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn under_forge_a_pinned_behaviour_passes_on_its_version_only() {
-    if !slow::is_asked() {
-        return;
-    }
     let edits = [0, 2, 5, 7].map(|at| (MUTANTS[at].0, MUTANTS[at].1));
     let edits = [&edits[..], &[("+= msg.value", "+= msg.value + 1")]].concat();
     let (sandbox, report) = diff_in("", BANK, &edits);

@@ -7,7 +7,7 @@
 
 use crate::support::{
     campaign::{Ended, build, fuzz_build},
-    counterexamples, fixture, projects, slow,
+    counterexamples, fixture, projects,
 };
 use bellwether::{
     finding::Finding,
@@ -149,10 +149,8 @@ fn places_are_exact_with_the_optimizer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn places_are_exact_through_the_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     for name in ["places", "checks", "wallet", "takeover", "payments"] {
         check(&fixture(name), |project| project.compiler.via_ir = true);
     }
@@ -164,10 +162,8 @@ fn optimized_ir(project: &mut Project) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn places_are_as_exact_as_the_optimized_ir_tells() {
-    if !slow::is_asked() {
-        return;
-    }
     for name in ["checks", "wallet", "takeover", "payments"] {
         check(&fixture(name), optimized_ir);
     }

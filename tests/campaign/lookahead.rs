@@ -1,7 +1,7 @@
 //! Lookahead on what compilers make of Solidity: every jump is known, what is declared unreachable is never entered, and
 //! paths are told apart by what is ahead of them.
 
-use crate::support::{campaign, projects, sandbox::Sandbox, slow};
+use crate::support::{campaign, projects, sandbox::Sandbox};
 use alloy_primitives::{U256, keccak256};
 use bellwether::{
     code::{BlockId, ProgramId, Programs, Stage},
@@ -139,18 +139,14 @@ fn nothing_declared_unreachable_is_entered_with_the_optimizer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_declared_unreachable_is_entered_through_the_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     check_fixtures(|project| project.compiler.via_ir = true);
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_declared_unreachable_is_entered_through_the_optimized_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     check_fixtures(|project| {
         project.compiler.via_ir = true;
         project.compiler.optimizer = Some(true);

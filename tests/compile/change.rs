@@ -4,7 +4,6 @@
 use crate::support::{
     edit::{Built, Edit, PIPELINES, PRAGMA, Pipeline, pipelines},
     sandbox::Sandbox,
-    slow,
 };
 use bellwether::code::ContractLineage;
 use std::collections::BTreeSet;
@@ -18,8 +17,8 @@ fn check_in(pipelines: &[Pipeline], old: &str, new: &str) {
 }
 
 #[track_caller]
-fn check(old: &str, new: &str) {
-    check_in(pipelines(4), old, new);
+fn check(via_ir: bool, old: &str, new: &str) {
+    check_in(pipelines(via_ir), old, new);
 }
 
 /// Nothing at all is changed, generated code included.
@@ -30,6 +29,10 @@ fn check_same_in(pipelines: &[Pipeline], old: &str, new: &str) {
         let changed: Vec<_> = edit.change.changed().map(|(id, block)| (edit.new.name(id), block)).collect();
         assert_eq!(changed, [], "{pipeline:?}\n{new}");
     }
+}
+
+fn without_optimized_ir(via_ir: bool) -> &'static [Pipeline] {
+    if via_ir { &PIPELINES[2..3] } else { &PIPELINES[..2] }
 }
 
 const VAULT: &str = "
@@ -88,74 +91,74 @@ fn vault(from: &str, to: &str) -> String {
     VAULT.replace(from, to)
 }
 
-#[test]
-fn lines_and_comments_at_the_top_change_nothing() {
-    check_same_in(pipelines(4), VAULT, &format!("\n// More.\n\n{}", vault("total = 1;", "/* one */ total = 1; // 1")));
+fn lines_and_comments_at_the_top_change_nothing(via_ir: bool) {
+    check_same_in(
+        pipelines(via_ir),
+        VAULT,
+        &format!("\n// More.\n\n{}", vault("total = 1;", "/* one */ total = 1; // 1")),
+    );
 }
 
-#[test]
-fn a_constant() {
-    check(VAULT, &vault("amount / 1000;", "amount / 1001; //~"));
-    check(VAULT, &vault("start + 5) {", "start + 6) { //~"));
-    check(VAULT, &vault("total = 1;", "total = 7; //~"));
+fn an_edited_constant_changes_its_line(via_ir: bool) {
+    check(via_ir, VAULT, &vault("amount / 1000;", "amount / 1001; //~"));
+    check(via_ir, VAULT, &vault("start + 5) {", "start + 6) { //~"));
+    check(via_ir, VAULT, &vault("total = 1;", "total = 7; //~"));
 }
 
-#[test]
-fn an_operator() {
-    check(VAULT, &vault("part * 2;", "part + 2; //~"));
-    check(VAULT, &vault("total - amount;", "total * amount; //~"));
-    check(VAULT, &vault("msg.value > 10,", "msg.value < 10, //~\n"));
+fn an_edited_operator_changes_its_line(via_ir: bool) {
+    check(via_ir, VAULT, &vault("part * 2;", "part + 2; //~"));
+    check(via_ir, VAULT, &vault("total - amount;", "total * amount; //~"));
+    check(via_ir, VAULT, &vault("msg.value > 10,", "msg.value < 10, //~\n"));
 }
 
-#[test]
-fn a_statement_more() {
-    check(VAULT, &vault("balances[to] = amount;", "balances[to] = amount;\n        owner = to; //~"));
-    check(VAULT, &vault("part = part * 2;", "part = part * 2;\n            part = part / 7; //~"));
+fn an_inserted_statement_changes_its_line(via_ir: bool) {
+    check(via_ir, VAULT, &vault("balances[to] = amount;", "balances[to] = amount;\n        owner = to; //~"));
+    check(via_ir, VAULT, &vault("part = part * 2;", "part = part * 2;\n            part = part / 7; //~"));
 }
 
-#[test]
-fn a_statement_less() {
+fn a_deleted_statement_changes_only_adjacent_lines(via_ir: bool) {
     check(
+        via_ir,
         VAULT,
         &vault("balances[to] = amount;\n        emit Paid(to, amount);", "emit Paid(to, amount); //~?")
             .replace("i < 3; i++) {", "i < 3; i++) { //~?"),
     );
 }
 
-#[test]
-fn a_modifier_counts_where_it_is_used() {
+fn an_edited_modifier_changes_each_use(via_ir: bool) {
     let new = vault("msg.sender == owner,", "msg.sender != owner, //~\n");
-    check(VAULT, &new);
-    let edit = Edit::of(PIPELINES[0], VAULT, &new);
-    assert!(edit.change.changed().count() >= 2, "both functions that use it");
+    check(via_ir, VAULT, &new);
+    if !via_ir {
+        let edit = Edit::of(PIPELINES[0], VAULT, &new);
+        assert!(edit.change.changed().count() >= 2, "both functions that use it");
+    }
 }
 
-#[test]
-fn functions_in_another_order_are_the_same() {
+fn reordering_functions_changes_nothing(via_ir: bool) {
     let deposit = VAULT.find("    function deposit").unwrap();
     let fee = VAULT.find("    function fee").unwrap();
     let pay = VAULT.find("    function pay").unwrap();
     let (head, tail) = (&VAULT[..deposit], &VAULT[pay..]);
     let new = format!("{head}{}{}{tail}", &VAULT[fee..pay], &VAULT[deposit..fee]);
-    check_same_in(&PIPELINES[..2], VAULT, &new);
-    check(VAULT, &new);
+    if !via_ir {
+        check_same_in(&PIPELINES[..2], VAULT, &new);
+    }
+    check(via_ir, VAULT, &new);
 }
 
-#[test]
-fn another_name_for_a_local_changes_nothing() {
+fn renaming_a_local_changes_nothing(via_ir: bool) {
     let new = VAULT.replace("part", "share").replace("uint256 amount) external", "uint256 much) external");
     let new = new.replace("total - amount", "total - much").replace("balances[to] = amount", "balances[to] = much");
     let new = new.replace("emit Paid(to, amount)", "emit Paid(to, much)");
-    check_same_in(pipelines(4), VAULT, &new);
+    check_same_in(pipelines(via_ir), VAULT, &new);
 }
 
-#[test]
-fn a_function_more_leaves_the_others_alone() {
+fn an_added_function_changes_no_other(via_ir: bool) {
     let new = vault(
         "    function pay(",
         "    function extra(uint256 x) external { //~?\n        total = x * 77; //~\n    }\n\n    function pay(",
     );
-    for pipeline in pipelines(4) {
+    for pipeline in pipelines(via_ir) {
         let edit = Edit::of(*pipeline, VAULT, &new);
         assert_eq!(edit.mistakes(*pipeline), Vec::<String>::new(), "{pipeline:?}");
         let (changed, all) = edit.share(edit.new.find("Vault"));
@@ -163,8 +166,7 @@ fn a_function_more_leaves_the_others_alone() {
     }
 }
 
-#[test]
-fn a_called_function_is_told_from_another_one() {
+fn calling_another_function_is_a_change(via_ir: bool) {
     let old = "contract A {
     uint256 public total;
     function f(uint256 x) external { total = one(x); }
@@ -172,11 +174,10 @@ fn a_called_function_is_told_from_another_one() {
     function one(uint256 x) internal view returns (uint256) { return x + total * 3 + gasleft(); }
     function two(uint256 x) internal view returns (uint256) { return x + total * 5 + gasleft(); }
 }";
-    check_in(pipelines(3), old, &old.replace("total = one(x); }", "total = two(x); } //~"));
+    check_in(without_optimized_ir(via_ir), old, &old.replace("total = one(x); }", "total = two(x); } //~"));
 }
 
-#[test]
-fn an_immutable_is_told_from_another_one() {
+fn reading_another_immutable_is_a_change(via_ir: bool) {
     let old = "contract A {
     uint256 immutable a;
     uint256 immutable b;
@@ -188,9 +189,11 @@ fn an_immutable_is_told_from_another_one() {
         return b * 5;
     }
 }";
-    check_in(pipelines(3), old, &old.replace("a * 3;", "b * 3; //~"));
+    check_in(without_optimized_ir(via_ir), old, &old.replace("a * 3;", "b * 3; //~"));
     // One place more to fill is no change of the constructor.
-    check_in(&PIPELINES[..2], old, &old.replace("a * 3;", "a * 3 + a; //~"));
+    if !via_ir {
+        check_in(&PIPELINES[..2], old, &old.replace("a * 3;", "a * 3 + a; //~"));
+    }
 }
 
 const FACTORY: &str = "contract Child {
@@ -206,9 +209,8 @@ contract Factory {
 }
 ";
 
-#[test]
-fn code_inside_of_code_is_not_looked_at_twice() {
-    for pipeline in pipelines(4) {
+fn editing_a_child_does_not_change_its_factory(via_ir: bool) {
+    for pipeline in pipelines(via_ir) {
         let edit = Edit::of(*pipeline, FACTORY, &FACTORY.replace("to + 1000;", "to + 3000 * gasleft(); //~"));
         assert_eq!(edit.mistakes(*pipeline), Vec::<String>::new(), "{pipeline:?}");
         assert!(edit.change.is_unchanged(edit.new.find("Factory")), "{pipeline:?}");
@@ -248,8 +250,7 @@ fn a_contract_in_another_file_is_the_same() {
     assert!(edit.change.is_unchanged(edit.new.find("Child")));
 }
 
-#[test]
-fn inherited_and_library_code_counts_for_every_contract_that_has_it() {
+fn an_edited_library_changes_every_user(via_ir: bool) {
     let base = "pragma solidity ^0.8.20;
 library Half {
     function take(uint256 x) internal pure returns (uint256) {
@@ -268,7 +269,7 @@ contract Base {
             "{PRAGMA} import \"./Base.sol\"; contract {name} is Base {{ function only{name}() external {{ kept = 1; }} }}"
         )
     };
-    for pipeline in pipelines(4) {
+    for pipeline in pipelines(via_ir) {
         let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n{}", pipeline.settings()));
         sandbox.write("src/Base.sol", base);
         sandbox.write("src/One.sol", &user("One"));
@@ -287,13 +288,12 @@ contract Base {
     }
 }
 
-#[test]
-fn other_settings_edit_nothing_and_what_was_edited_meanwhile_is_known_by_its_text() {
+fn edits_are_located_by_text_when_settings_change(via_ir: bool) {
     let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n{}", PIPELINES[0].settings()));
     sandbox.write("src/A.sol", &format!("{PRAGMA}{VAULT}"));
     let old = Built::new(sandbox.build());
     let contract = old.find("Vault");
-    for pipeline in &pipelines(4)[1..] {
+    for pipeline in pipelines(via_ir).iter().filter(|it| **it != PIPELINES[0]) {
         sandbox.write("foundry.toml", &pipeline.settings());
         sandbox.write("src/A.sol", &format!("{PRAGMA} // a comment\n{VAULT}"));
         let edit = Edit::between(old.clone(), Built::new(sandbox.build()));
@@ -315,9 +315,18 @@ fn other_settings_edit_nothing_and_what_was_edited_meanwhile_is_known_by_its_tex
 }
 
 #[test]
-fn compilers_of_old() {
-    let between: &[&str] = if slow::is_asked_for(" with 0.5 and 0.6") { &["0.5.17", "0.6.12"] } else { &[] };
-    for solc in ["0.4.26", "0.7.6"].iter().chain(between) {
+fn edits_are_located_with_solc_0_4_and_0_7() {
+    check_releases(["0.4.26", "0.7.6"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn edits_are_located_with_solc_0_5_and_0_6() {
+    check_releases(["0.5.17", "0.6.12"]);
+}
+
+fn check_releases(releases: [&str; 2]) {
+    for solc in releases {
         let old = format!(
             "pragma solidity {solc};
 contract Piggy {{
@@ -350,3 +359,20 @@ contract Piggy {{
         check_in(legacy, &old, &old.replace("owner = msg.sender;", "owner = tx.origin; //~"));
     }
 }
+
+crate::test_both_pipelines!(
+    lines_and_comments_at_the_top_change_nothing,
+    an_edited_constant_changes_its_line,
+    an_edited_operator_changes_its_line,
+    an_inserted_statement_changes_its_line,
+    a_deleted_statement_changes_only_adjacent_lines,
+    an_edited_modifier_changes_each_use,
+    reordering_functions_changes_nothing,
+    renaming_a_local_changes_nothing,
+    an_added_function_changes_no_other,
+    calling_another_function_is_a_change,
+    reading_another_immutable_is_a_change,
+    editing_a_child_does_not_change_its_factory,
+    an_edited_library_changes_every_user,
+    edits_are_located_by_text_when_settings_change,
+);

@@ -4,7 +4,6 @@ use crate::support::{
     edit::{Built, Edit, PIPELINES, Pipeline},
     fixture,
     sandbox::Sandbox,
-    slow,
 };
 use bellwether::code::{ContractLineage, Programs};
 use proptest::{prelude::any, test_runner::TestRunner};
@@ -190,17 +189,13 @@ fn through_the_optimizer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn through_the_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     check(PIPELINES[2], 30, 120);
 }
 
 #[test]
+#[ignore = "slow"]
 fn through_the_optimized_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     check(PIPELINES[3], 120, 500);
 }

@@ -2,7 +2,7 @@
 //! what passes must pass under both, and what fails must fail under both for the same reason.
 
 use crate::support::{
-    forge, npm, slow,
+    forge, npm,
     solidity_tests::{Ready, SOLC, Tests, call, failed, function, reason},
 };
 use alloy_primitives::{Address, Bytes, U256, keccak256};
@@ -59,10 +59,8 @@ fn tests_pass_and_fail_as_they_should() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tests_end_as_they_end_under_forge() {
-    if !slow::is_asked() {
-        return;
-    }
     let ended = OURS.run();
     let outcome = forge::forge_test(&OURS.sandbox.lock().unwrap().root(), &[SOLC], &[]);
     let passed: Vec<String> = ended.iter().filter(|(_, why)| why.is_none()).map(|(test, _)| test.clone()).collect();
@@ -118,10 +116,8 @@ fn comparable(why: &str) -> String {
 
 /// `BELLWETHER_ROUNDS` says how many hundreds of random tests are run.
 #[test]
+#[ignore = "slow"]
 fn random_tests_end_as_they_end_under_forge() {
-    if !slow::is_asked() {
-        return;
-    }
     let rounds = std::env::var("BELLWETHER_ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(3);
     for seed in 0..rounds {
         let tests = random_tests(seed, 100);
@@ -164,9 +160,11 @@ fn on_forge_std() -> Tests {
     Tests::of(&sources)
 }
 
+static ON_FORGE_STD: LazyLock<Tests> = LazyLock::new(on_forge_std);
+
 #[test]
 fn tests_on_forge_std_pass() {
-    let tests = on_forge_std();
+    let tests = &*ON_FORGE_STD;
     let ended = tests.run();
     assert!(ended.len() >= 9, "{ended:?}");
     assert_eq!(failed(&ended), []);
@@ -175,23 +173,35 @@ fn tests_on_forge_std_pass() {
     let vm = tests.build.contracts.iter().find(|contract| contract.name == "Vm").unwrap();
     let unknown = vm.abi.functions().filter(|function| !known.contains(&function.selector().0));
     assert_eq!(unknown.map(|function| function.signature()).collect::<Vec<_>>(), [""; 0]);
-    if slow::is_asked_for(" under forge") {
-        let outcome = forge::forge_test(&tests.sandbox.lock().unwrap().root(), &[SOLC], &[]);
-        assert_eq!(outcome.failed, [], "{}", outcome.output);
-        assert_eq!(outcome.passed, ended.into_keys().collect::<Vec<_>>());
-    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn tests_on_forge_std_pass_under_forge() {
+    assert_passes_under_forge(&ON_FORGE_STD);
+}
+
+fn assert_passes_under_forge(tests: &Tests) {
+    let outcome = forge::forge_test(&tests.sandbox.lock().unwrap().root(), &[SOLC], &[]);
+    assert_eq!(outcome.failed, [], "{}", outcome.output);
+    assert_eq!(outcome.passed, tests.run().into_keys().collect::<Vec<_>>(), "{}", outcome.output);
+}
+
+fn isolated() -> Tests {
+    let source = include_str!("cheatcodes/isolated/Isolated.t.sol");
+    Tests::configured("isolate = true", &[("src/Isolated.sol".into(), source.into())])
 }
 
 #[test]
 fn isolated_calls_are_transactions() {
-    let source = include_str!("cheatcodes/isolated/Isolated.t.sol");
-    let tests = Tests::configured("isolate = true", &[("src/Isolated.sol".into(), source.into())]);
-    let ended = tests.run();
+    let ended = isolated().run();
     assert_eq!((failed(&ended), ended.len()), (vec![], 4));
-    if slow::is_asked_for(" under forge") {
-        let outcome = forge::forge_test(&tests.sandbox.lock().unwrap().root(), &[SOLC], &[]);
-        assert_eq!(outcome.passed, ended.into_keys().collect::<Vec<_>>(), "{}", outcome.output);
-    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn isolated_calls_are_transactions_under_forge() {
+    assert_passes_under_forge(&isolated());
 }
 
 #[test]
@@ -300,8 +310,7 @@ fn the_page_lists_the_table() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/cheatcodes.md");
     let should = cheatcode_document();
     if std::env::var_os("BELLWETHER_UPDATE").is_some() {
-        std::fs::write(path, should).unwrap();
-        return;
+        std::fs::write(&path, &should).unwrap();
     }
     let text = std::fs::read_to_string(path).unwrap_or_default();
     assert!(

@@ -22,7 +22,7 @@
 
 mod table;
 
-use crate::support::{sandbox::Sandbox, slow};
+use crate::support::sandbox::Sandbox;
 use alloy_primitives::{Bytes, U256};
 use bellwether::{
     code::{Program, Programs},
@@ -378,12 +378,10 @@ fn check(solc: &str, via_ir: bool, optimizers: &[bool]) {
 }
 
 macro_rules! configurations {
-    ($($name:ident => ($solc:literal, $via_ir:literal, $optimizers:expr)),* $(,)?) => {$(
+    ($($(#[$attribute:meta])* $name:ident => ($solc:literal, $via_ir:literal, $optimizers:expr)),* $(,)?) => {$(
         #[test]
+        $(#[$attribute])*
         fn $name() {
-            if $via_ir && !slow::is_asked() {
-                return;
-            }
             check($solc, $via_ir, &$optimizers);
         }
     )*};
@@ -397,7 +395,9 @@ configurations! {
     legacy_0_7_6 => ("0.7.6", false, [false, true]),
     legacy_0_8_0 => ("0.8.0", false, [false, true]),
     legacy_0_8_37 => ("0.8.37", false, [false, true]),
+    #[ignore = "slow"]
     ir_0_8_13 => ("0.8.13", true, [true]),
+    #[ignore = "slow"]
     ir_0_8_37 => ("0.8.37", true, [false, true]),
 }
 

@@ -5,7 +5,6 @@ use crate::support::{
     fixture, forge,
     running::Running,
     sandbox::Sandbox,
-    slow,
 };
 use bellwether::{
     finding::{Finding, TestChange, regression_path, regression_test},
@@ -82,10 +81,8 @@ fn failing_under_forge(sandbox: &Sandbox, options: &[&str]) -> BTreeSet<String> 
 }
 
 #[test]
+#[ignore = "slow"]
 fn properties_are_broken_where_forge_breaks_them() {
-    if !slow::is_asked() {
-        return;
-    }
     let sandbox = copy("harness");
     let ours = broken(&FOUND.1);
     let mut theirs = failing_under_forge(&sandbox, &["--fuzz-seed", "1"]);
@@ -135,10 +132,8 @@ fn test_contracts_that_cannot_run_say_why_and_the_others_go_on() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_property_becomes_a_test_that_fails_until_the_contract_is_mended() {
-    if !slow::is_asked() {
-        return;
-    }
     let sandbox = copy("harness");
     let (project, found) = &*FOUND;
     let mut files: BTreeMap<PathBuf, String> = BTreeMap::new();

@@ -1,6 +1,6 @@
 //! Contracts that are called and fail, calls that go on where nobody meant them to, and ether that nobody sends on.
 
-use crate::support::{sandbox::Sandbox, slow, told};
+use crate::support::{pipeline_settings, sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
 /// Compares what is found in a contract, as level, oracle, line, message and reason.
@@ -21,8 +21,7 @@ const CALLED: &str = "contract B { uint256 public total;
     function add(uint256 number) external { require(number <= 10, \"too much\"); total += number; } }
 contract A { B private b = new B(); uint256 public count;";
 
-#[test]
-fn a_contract_that_fails_goes_unnoticed_however_it_is_compiled() {
+fn an_unchecked_revert_is_reported(via_ir: bool) {
     let source = format!(
         "pragma solidity ^0.8.20;\n{CALLED}
         function add(uint256 number) external {{
@@ -33,10 +32,8 @@ fn a_contract_that_fails_goes_unnoticed_however_it_is_compiled() {
         warning[exception-disorder] 6: failure of the called contract goes unnoticed: add(11)
           The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
     "#]];
-    for settings in ["optimizer = false", "optimizer = true", "via_ir = true", "optimizer = true\nvia_ir = true"] {
-        if !settings.contains("via_ir") || slow::is_asked() {
-            expected.assert_eq(&found(settings, &source));
-        }
+    for settings in pipeline_settings(via_ir) {
+        expected.assert_eq(&found(&settings, &source));
     }
 }
 
@@ -411,3 +408,5 @@ fn what_was_queued_by_anybody_is_passed_on() {
         expect![""],
     );
 }
+
+crate::test_both_pipelines!(an_unchecked_revert_is_reported,);

@@ -1,36 +1,34 @@
 //! Checked arithmetic that refuses a call: where it is told if that is asked for, and where it is not. What else the compiler checks is
 //! weighed in `tests/oracles/weights.rs`.
 
-use crate::support::{sandbox::Sandbox, slow, told};
+use crate::support::{pipeline_settings, sandbox::Sandbox, told};
 use bellwether::project::Config;
 use expect_test::{Expect, expect};
 
 /// Compares what is found in a contract with `checked-arithmetic` switched on, however it is compiled.
-fn check(contract: &str, expected: Expect) {
+fn check(via_ir: bool, contract: &str, expected: Expect) {
     let (config, warnings) = Config::from_json(&serde_json::json!({ "oracles": { "checked-arithmetic": "warning" } }));
     assert_eq!(warnings, []);
-    let mut first = None;
-    for settings in ["optimizer = false", "optimizer = true", "via_ir = true", "optimizer = true\nvia_ir = true"] {
-        if settings.contains("via_ir") && !slow::is_asked_for(" through the IR") {
-            continue;
-        }
+    for settings in pipeline_settings(via_ir) {
         let mut sandbox = Sandbox::new("");
         sandbox.write("foundry.toml", &format!("[profile.default]\n{settings}"));
         sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.20;\n{contract}"));
-        let told = told::findings_under(&mut sandbox, &config);
-        let first: &String = first.get_or_insert_with(|| told.clone());
-        assert_eq!(told, *first, "{settings}");
+        expected.assert_eq(&told::findings_under(&mut sandbox, &config));
     }
-    expected.assert_eq(&first.unwrap());
 }
 
 #[test]
-fn it_is_told_only_when_asked_for() {
-    let contract = "contract A { function f(uint256 x) external pure returns (uint256) {
+fn the_oracle_is_off_by_default() {
+    expect![""].assert_eq(&told::findings(&mut Sandbox::single(INCREMENT)));
+}
+
+const INCREMENT: &str = "contract A { function f(uint256 x) external pure returns (uint256) {
         return x + 1; } }";
-    expect![""].assert_eq(&told::findings(&mut Sandbox::single(contract)));
+
+fn an_overflow_is_reported_when_enabled(via_ir: bool) {
     check(
-        contract,
+        via_ir,
+        INCREMENT,
         expect![[r#"
         warning[checked-arithmetic] 3: arithmetic can overflow: f(2^256 − 1)
           The result does not fit its type, so that the call reverts.
@@ -38,9 +36,9 @@ fn it_is_told_only_when_asked_for() {
     );
 }
 
-#[test]
-fn each_operation_has_its_place() {
+fn each_operation_is_reported_at_its_line(via_ir: bool) {
     check(
+        via_ir,
         "contract A { uint8 public small; int256 public signed; uint256 public last;
             function add(uint8 x) external { small += x; }
             function subtract(uint256 x) external { last = 1000 - x; }
@@ -65,9 +63,9 @@ fn each_operation_has_its_place() {
     );
 }
 
-#[test]
-fn what_cannot_overflow_is_no_finding() {
+fn bounded_arithmetic_is_no_finding(via_ir: bool) {
     check(
+        via_ir,
         "contract A { uint256 public total; mapping(address => uint256) public balances; uint8 public small;
             function add(uint8 x, uint16 y) external { total = uint256(x) + y; }
             function guard(uint256 x) external { require(x < 1000 && total < 1000, \"too much\"); total += x; }
@@ -81,9 +79,9 @@ fn what_cannot_overflow_is_no_finding() {
     );
 }
 
-#[test]
-fn what_may_go_around_is_no_finding_of_this_kind() {
+fn unchecked_arithmetic_is_no_finding(via_ir: bool) {
     check(
+        via_ir,
         "contract A { uint256 public hash; uint256 public calls;
             function mix(uint256 x) external { unchecked { hash = uint256(keccak256(abi.encode(hash))) + x % 7; } }
             function low(uint256 x) external { hash = uint256(uint8(x)); }
@@ -92,9 +90,9 @@ fn what_may_go_around_is_no_finding_of_this_kind() {
     );
 }
 
-#[test]
-fn a_panic_that_is_handled_is_no_finding() {
+fn a_panic_that_is_handled_is_no_finding(via_ir: bool) {
     check(
+        via_ir,
         "contract A { uint256 public last;
             function twice(uint256 x) external view returns (uint256) { require(msg.sender == address(this)); return x * 2; }
             function attempt(uint256 x) external { try this.twice(x) returns (uint256 y) { last = y; } catch { last = 0; } }
@@ -104,3 +102,11 @@ fn a_panic_that_is_handled_is_no_finding() {
         expect![[""]],
     );
 }
+
+crate::test_both_pipelines!(
+    an_overflow_is_reported_when_enabled,
+    each_operation_is_reported_at_its_line,
+    bounded_arithmetic_is_no_finding,
+    unchecked_arithmetic_is_no_finding,
+    a_panic_that_is_handled_is_no_finding,
+);

@@ -1,7 +1,7 @@
 //! Arithmetic that goes around, and near misses that are meant that way or that nobody can do.
 
 use crate::given;
-use crate::support::{sandbox::Sandbox, slow, told};
+use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
 /// Compares what is found in a contract, as level, oracle, line, message and reason.
@@ -368,10 +368,8 @@ fn the_operation_is_known_with_and_without_the_optimizer() {
 
 /// Conversions are masks there, like any other.
 #[test]
+#[ignore = "slow"]
 fn the_operation_is_known_through_the_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     for optimizer in [false, true] {
         expect![
             "4: sum can wrap around; 6: difference can wrap around; 8: product can wrap around; 12: sum can wrap around"

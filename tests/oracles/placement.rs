@@ -5,7 +5,6 @@ use crate::support::{
     campaign::{self, fuzz_build},
     counterexamples, given,
     sandbox::Sandbox,
-    slow,
 };
 use bellwether::{
     code::Programs,
@@ -78,9 +77,9 @@ fn shown_operands(finding: &Finding) -> Option<String> {
 }
 
 /// `expected` lists the differences without the optimizer, with it, with via-IR, and with both.
-fn check(source: &str, expected: [Expect; 4]) {
+fn check(via_ir: bool, source: &str, expected: [Expect; 4]) {
     for (settings, expected) in [PLAIN, OPTIMIZED, IR, OPTIMIZED_IR].into_iter().zip(expected) {
-        if !settings.contains("via_ir") || slow::is_asked_for(" with via-IR") {
+        if settings.contains("via_ir") == via_ir {
             expected.assert_eq(&differences(settings, source));
         }
     }
@@ -104,9 +103,8 @@ const TANK: &str = "contract A {
     }
 }";
 
-#[test]
-fn an_assertion_in_a_merged_tail_keeps_its_place_and_its_names() {
-    check(TANK, [expect![""], expect![""], expect![""], expect![""]]);
+fn an_assertion_in_a_merged_tail_keeps_its_location_and_operands(via_ir: bool) {
+    check(via_ir, TANK, [expect![""], expect![""], expect![""], expect![""]]);
 }
 
 #[test]
@@ -120,9 +118,9 @@ fn assertions_that_share_a_tail_are_two_findings_with_their_own_ids() {
     assert_eq!(ids(OPTIMIZED), plain);
 }
 
-#[test]
-fn merged_functions_modifiers_and_branches_keep_their_places() {
+fn merged_functions_modifiers_and_branches_keep_their_locations(via_ir: bool) {
     check(
+        via_ir,
         "contract A {
             uint256 public x; uint256 public y; uint256[] list;
             function one(uint256 a) external pure { assert(a != 5); } //~ one(5) => a is 5, 5 is 5
@@ -163,9 +161,9 @@ fn merged_functions_modifiers_and_branches_keep_their_places() {
     );
 }
 
-#[test]
-fn an_overflow_in_a_merged_tail_keeps_its_place() {
+fn an_overflow_in_a_merged_tail_keeps_its_location(via_ir: bool) {
     check(
+        via_ir,
         "contract A {
             uint256 public x; uint256 public y; uint256 public total;
             function take(uint256 a) external { require(x == 0); unchecked { total -= a; } } //~ alice: take(1)
@@ -175,9 +173,9 @@ fn an_overflow_in_a_merged_tail_keeps_its_place() {
     );
 }
 
-#[test]
-fn a_failure_in_a_dependency_is_shown_at_the_call_that_ran() {
+fn a_failure_in_a_dependency_is_shown_at_the_call_that_ran(via_ir: bool) {
     check(
+        via_ir,
         "import '../lib/kit/Kit.sol';
         contract A {
             uint256 public x; uint256 public y;
@@ -190,9 +188,9 @@ fn a_failure_in_a_dependency_is_shown_at_the_call_that_ran() {
     );
 }
 
-#[test]
-fn operands_are_those_of_the_assertion_with_the_sign_of_their_type() {
+fn operands_are_those_of_the_assertion_with_the_sign_of_their_type(via_ir: bool) {
     check(
+        via_ir,
         "contract A {
             struct Order { int128 amount; }
             uint256 constant CLOSED = 1; mapping(uint256 => uint256) stage; Order order; uint256 public x;
@@ -249,9 +247,9 @@ fn operands_are_those_of_the_assertion_with_the_sign_of_their_type() {
     );
 }
 
-#[test]
-fn the_operands_of_a_property_are_those_of_the_assertion_that_failed() {
+fn the_operands_of_a_property_are_those_of_the_assertion_that_failed(via_ir: bool) {
     check(
+        via_ir,
         "contract A {
             event log_named_uint(string key, uint256 val);
             uint256 public three = 3; uint256 public seven = 7;
@@ -403,13 +401,10 @@ fn the_optimizer_moves_no_failure_in_random_contracts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn failures_in_random_contracts_are_as_exact_as_via_ir_allows() {
-    if slow::is_asked() {
-        expect![[r#"
-            342 exact, 0 at a function, 0 elsewhere
-            301 exact, 41 at a function, 0 elsewhere"#]]
-        .assert_eq(&format!("{}\n{}", agreement(IR), agreement(OPTIMIZED_IR)));
-    }
+    expect!["342 exact, 0 at a function, 0 elsewhere"].assert_eq(&agreement(IR));
+    expect!["301 exact, 41 at a function, 0 elsewhere"].assert_eq(&agreement(OPTIMIZED_IR));
 }
 
 /// Replays the findings of all fixtures on other builds, and lists those whose failure is at another line there.
@@ -449,13 +444,20 @@ fn moved_in_fixtures(optimizer: bool, via_ir: bool) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_places_in_all_fixtures_with_the_optimizer() {
-    if !slow::is_asked() {
-        return;
-    }
     // The optimizer removes `balance - amount >= 0`, so only the subtraction on the next line runs.
     expect![[r#"
         overflow: overflow at Locker.sol:27 is at Locker.sol:28
     "#]]
     .assert_eq(&moved_in_fixtures(true, false));
 }
+
+crate::test_both_pipelines!(
+    an_assertion_in_a_merged_tail_keeps_its_location_and_operands,
+    merged_functions_modifiers_and_branches_keep_their_locations,
+    an_overflow_in_a_merged_tail_keeps_its_location,
+    a_failure_in_a_dependency_is_shown_at_the_call_that_ran,
+    operands_are_those_of_the_assertion_with_the_sign_of_their_type,
+    the_operands_of_a_property_are_those_of_the_assertion_that_failed,
+);

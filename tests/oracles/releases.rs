@@ -2,7 +2,7 @@
 //! between releases only as the language does. A release has its own code for checks, fallback functions and calls, and the optimizer
 //! and the IR have theirs.
 
-use crate::support::{campaign::fuzz_build, sandbox::Sandbox, slow};
+use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
 use bellwether::{
     compile::Severity,
     project::{Config, Level},
@@ -449,10 +449,8 @@ fn each_oracle_tells_defects_from_near_misses_under_each_release() {
 
 /// The IR calls a function variable by a number that it looks up, so that no word leads anywhere else in the code.
 #[test]
+#[ignore = "slow"]
 fn each_oracle_tells_defects_from_near_misses_through_the_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     check(
         &[
             ("ir", "0.8.37", "optimizer = false\nvia_ir = true"),

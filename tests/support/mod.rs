@@ -17,7 +17,6 @@ pub mod redact;
 pub mod report;
 pub mod running;
 pub mod sandbox;
-pub mod slow;
 pub mod solidity_tests;
 pub mod token;
 pub mod told;
@@ -39,4 +38,28 @@ pub fn projects() -> Vec<PathBuf> {
     roots.sort();
     assert!(!roots.is_empty());
     roots
+}
+
+/// Makes two tests of each `fn NAME(via_ir: bool)`: `NAME::legacy`, and the slow `NAME::via_ir`.
+#[macro_export]
+macro_rules! test_both_pipelines {
+    ($($name:ident),+ $(,)?) => {$(
+        mod $name {
+            #[test]
+            fn legacy() {
+                super::$name(false);
+            }
+
+            #[test]
+            #[ignore = "slow"]
+            fn via_ir() {
+                super::$name(true);
+            }
+        }
+    )+};
+}
+
+/// The lines of `foundry.toml` for a pipeline, without and with the optimizer.
+pub fn pipeline_settings(via_ir: bool) -> [String; 2] {
+    [false, true].map(|optimizer| format!("optimizer = {optimizer}\nvia_ir = {via_ir}"))
 }

@@ -1,6 +1,6 @@
 //! What a source says of slots, however it is compiled.
 
-use crate::support::{sandbox::Sandbox, slow, told};
+use crate::support::{sandbox::Sandbox, told};
 use bellwether::compile::SlotExpression;
 use expect_test::expect;
 
@@ -61,10 +61,8 @@ fn the_writes_are_known_with_and_without_the_optimizer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_writes_are_known_through_the_ir() {
-    if !slow::is_asked() {
-        return;
-    }
     for optimizer in [false, true] {
         assert_eq!(found_when_compiled(optimizer, true), PLACES, "optimizer: {optimizer}");
     }
