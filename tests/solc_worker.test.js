@@ -94,10 +94,22 @@ test('megabytes of source fit the memory', async (t) => {
   assertCompiles(await worker.compile(COUNTER + ('// ' + 'x'.repeat(96) + '\n').repeat(40_000)));
 });
 
-test('the end of stdin ends it in the middle of a compilation', async () => {
-  const worker = startWorker(packageFolder(NEWEST));
+test('the end of stdin ends it in the middle of a compilation', async (t) => {
+  const folder = temporaryFolder(t);
+  const started = path.join(folder, 'started');
+  write(folder, 'soljson.js', `
+    function compileForever() {
+      require('fs').writeFileSync(${JSON.stringify(started)}, '');
+      for (;;);
+    }
+    module.exports = {
+      ...require(${JSON.stringify(path.join(__dirname, 'compile', 'mock_solc.js'))}),
+      cwrap: (name) => (name === 'solidity_compile' ? compileForever : () => '0.8.0+commit.00000000'),
+    };`);
+  const worker = startWorker(folder);
   await worker.next();
-  worker.send(JSON.stringify({ id: 1, input: inputOf(COUNTER + ('// ' + 'x'.repeat(96) + '\n').repeat(160_000)) }));
+  worker.send(JSON.stringify({ id: 1, input: inputOf(COUNTER) }));
+  while (!fs.existsSync(started)) await new Promise((resolve) => setTimeout(resolve, 5));
   const { code, unread } = await worker.end();
   assert.equal(code, 0);
   assert.deepEqual(unread, []);

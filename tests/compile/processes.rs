@@ -18,10 +18,27 @@ use std::{
     time::Duration,
 };
 
-/// Time enough for a small contract on a busy machine, and short enough to wait for in a test.
+/// The timeout for an answer in tests that wait for it to expire. The mock compiles nothing, so it needs a fraction of this.
 const SHORT: Duration = Duration::from_secs(4);
 
-/// A project whose compiler is a script: `does` comes before a real compiler of the newest version is run.
+/// The version that `mock_solc.js` reports.
+const VERSION: &str = "0.8.37+commit.00000000";
+/// The folder of the mock's npm package in a cache.
+const PACKAGE: &str = "solc/0.8.37/node_modules/solc";
+
+/// A private cache whose only compiler is `mock_solc.js`.
+fn mock_cache(sandbox: &Sandbox) -> PathBuf {
+    let cache = sandbox.root().with_file_name("mock-cache");
+    let package = cache.join(PACKAGE);
+    if !package.is_dir() {
+        std::fs::create_dir_all(&package).unwrap();
+        std::fs::write(package.join("package.json"), "{}").unwrap();
+        std::fs::write(package.join("soljson.js"), include_str!("mock_solc.js")).unwrap();
+    }
+    cache
+}
+
+/// A project whose solc is a shell script that runs the commands in `does`, and then the mock.
 struct Scripted {
     sandbox: Sandbox,
     toolchain: Toolchain,
@@ -30,35 +47,24 @@ struct Scripted {
 
 impl Scripted {
     fn new(does: &str, limits: Timeouts) -> Self {
-        let mut sandbox = Sandbox::single("contract A { uint256 public x; }");
-        // Fetches the compiler, if it was never needed before, and writes the script that runs it.
-        let real = sandbox.build().contracts[0].solc.clone();
-        let packages = sandbox.cache().join("solc");
-        let folder = packages.join(format!("{}.{}.{}", real.major, real.minor, real.patch)).join("node_modules/solc");
+        let sandbox = Sandbox::single("contract A {}");
         let script = format!(
-            "#!/bin/sh\ncd '{root}'\nif [ \"$1\" = --version ]; then echo 'Version: {real}'; exit; fi\n{does}\n\
-             exec node '{worker}' '{folder}' --standard-json\n",
+            "#!/bin/sh\ncd '{root}'\nif [ \"$1\" = --version ]; then echo 'Version: {VERSION}'; exit; fi\n{does}\n\
+             exec node '{mock}'\n",
             root = sandbox.root().display(),
-            worker = packages.join("solc_worker.js").display(),
-            folder = folder.display(),
+            mock = mock_cache(&sandbox).join(PACKAGE).join("soljson.js").display(),
         );
         sandbox.write("tools/solc", &script);
         let executable = std::fs::Permissions::from_mode(0o755);
         std::fs::set_permissions(sandbox.root().join("tools/solc"), executable).unwrap();
         sandbox.write("bellwether.toml", "solc = \"tools/solc\"\n");
-        sandbox.write("A.sol", "pragma solidity ^0.8.20;\ncontract A { uint256 public y; }");
         let toolchain = Toolchain::waiting(limits);
-        let compiler = Compiler::sharing(&toolchain, &sandbox.cache(), &sandbox.root(), &sandbox.root(), true);
+        let compiler = Compiler::sharing(&toolchain, &mock_cache(&sandbox), &sandbox.root(), &sandbox.root(), true);
         Self { sandbox, toolchain, compiler }
     }
 
     fn build(&mut self) -> Build {
         self.compiler.build(&self.sandbox.project())
-    }
-
-    fn version(&self) -> String {
-        let script = std::fs::read_to_string(self.sandbox.root().join("tools/solc")).unwrap();
-        script.split("Version: ").nth(1).unwrap().split('\'').next().unwrap().replace(".g++", ".gcc")
     }
 
     /// The number of a process that the script wrote into a file.
@@ -112,9 +118,8 @@ fn a_compiler_that_dies_again_is_told_with_its_version_and_what_to_do_and_tried_
     let mut scripted = Scripted::new("if [ ! -e well ]; then kill -9 $$; fi", Timeouts::default());
     let build = scripted.build();
     let told = format!(
-        "solc {} was killed by signal 9 while it compiled A.sol, and once more when it was started again. If memory is short, close \
-         other programs; the next save tries again. Until then the last code that compiled is fuzzed",
-        scripted.version()
+        "solc {VERSION} was killed by signal 9 while it compiled A.sol, and once more when it was started again. If memory is short, close \
+         other programs; the next save tries again. Until then the last code that compiled is fuzzed"
     );
     assert_eq!(errors(&build), [told]);
     assert_eq!(build.failed.iter().collect::<Vec<_>>(), ["A.sol"]);
@@ -129,9 +134,8 @@ fn a_compiler_that_says_nothing_is_ended_with_all_that_it_started_and_told_with_
     let mut scripted = Scripted::new(hang, short_answers());
     let build = scripted.build();
     let told = format!(
-        "solc {} gave no answer within 4 s while it compiled A.sol, and was ended. The next save starts it again; until then the last \
-         code that compiled is fuzzed",
-        scripted.version()
+        "solc {VERSION} gave no answer within 4 s while it compiled A.sol, and was ended. The next save starts it again; until then the last \
+         code that compiled is fuzzed"
     );
     assert_eq!(errors(&build), [told]);
     for file in ["parent", "child"] {
@@ -155,9 +159,8 @@ fn through_the_ir_contracts_are_compiled_before_tests_so_that_a_test_that_takes_
     assert_eq!(names(&build), ["A"]);
     assert_eq!(build.failed.iter().collect::<Vec<_>>(), ["test/A.t.sol"]);
     let told = format!(
-        "solc {} gave no answer within 4 s while it compiled test/A.t.sol, and was ended. The next save starts it again; until then the \
-         last code that compiled is fuzzed",
-        scripted.version()
+        "solc {VERSION} gave no answer within 4 s while it compiled test/A.t.sol, and was ended. The next save starts it again; until then the \
+         last code that compiled is fuzzed"
     );
     assert_eq!(errors(&build), [told]);
     scripted.sandbox.write("well", "");
@@ -214,9 +217,9 @@ fn sharing(toolchain: &Toolchain, cache: &Path, sandbox: &Sandbox, trusted: bool
 #[test]
 fn a_package_that_was_stopped_is_ended_and_starts_afresh() {
     let (sandbox, toolchain) = (plain("contract A {}"), Toolchain::waiting(short_answers()));
-    let mut compiler = sharing(&toolchain, &sandbox.cache(), &sandbox, true);
+    let mut compiler = sharing(&toolchain, &mock_cache(&sandbox), &sandbox, true);
     assert_eq!(errors(&compiler.build(&sandbox.project())), [] as [&str; 0]);
-    let [worker] = workers(&sandbox.cache())[..] else { panic!("{:?}", workers(&sandbox.cache())) };
+    let [worker] = workers(&mock_cache(&sandbox))[..] else { panic!("{:?}", workers(&mock_cache(&sandbox))) };
     assert!(Command::new("kill").args(["-STOP", &worker.to_string()]).status().unwrap().success());
     sandbox.write("B.sol", "pragma solidity ^0.8.20;\ncontract B { uint256 public z; }");
     let build = compiler.build(&sandbox.project());
@@ -229,9 +232,9 @@ fn a_package_that_was_stopped_is_ended_and_starts_afresh() {
 #[test]
 fn a_package_that_was_killed_while_it_rested_is_started_again() {
     let (sandbox, toolchain) = (plain("contract A {}"), Toolchain::waiting(Timeouts::default()));
-    let mut compiler = sharing(&toolchain, &sandbox.cache(), &sandbox, true);
+    let mut compiler = sharing(&toolchain, &mock_cache(&sandbox), &sandbox, true);
     compiler.build(&sandbox.project());
-    let [worker] = workers(&sandbox.cache())[..] else { panic!("{:?}", workers(&sandbox.cache())) };
+    let [worker] = workers(&mock_cache(&sandbox))[..] else { panic!("{:?}", workers(&mock_cache(&sandbox))) };
     assert!(Command::new("kill").args(["-KILL", &worker.to_string()]).status().unwrap().success());
     sandbox.write("B.sol", "pragma solidity ^0.8.20;\ncontract B { uint256 public z; }");
     assert_eq!(errors(&compiler.build(&sandbox.project())), [] as [&str; 0]);
@@ -241,7 +244,7 @@ fn a_package_that_was_killed_while_it_rested_is_started_again() {
 fn projects_share_one_process_and_those_that_are_not_trusted_another() {
     let toolchain = Toolchain::waiting(Timeouts::default());
     let sandboxes = ["contract A {}", "contract AA {}", "contract AAA {}"].map(plain);
-    let cache = sandboxes[0].cache();
+    let cache = mock_cache(&sandboxes[0]);
     let mut compilers = Vec::new();
     for (sandbox, trusted, processes) in [(&sandboxes[0], true, 1), (&sandboxes[1], true, 1), (&sandboxes[2], false, 2)]
     {
@@ -258,12 +261,12 @@ fn projects_share_one_process_and_those_that_are_not_trusted_another() {
 fn a_package_that_nobody_asks_ends_and_the_next_build_starts_it_again() {
     let toolchain = Toolchain::waiting(Timeouts { rest: Duration::from_millis(50), ..Timeouts::default() });
     let sandbox = plain("contract A {}");
-    let mut compiler = sharing(&toolchain, &sandbox.cache(), &sandbox, true);
+    let mut compiler = sharing(&toolchain, &mock_cache(&sandbox), &sandbox, true);
     compiler.build(&sandbox.project());
-    poll_until("the end of the one that rests", || workers(&sandbox.cache()).is_empty());
+    poll_until("the end of the one that rests", || workers(&mock_cache(&sandbox)).is_empty());
     sandbox.write("B.sol", "pragma solidity ^0.8.20;\ncontract B { uint256 public z; }");
     assert_eq!(errors(&compiler.build(&sandbox.project())), [] as [&str; 0]);
-    poll_until("the end of the one that rests", || workers(&sandbox.cache()).is_empty());
+    poll_until("the end of the one that rests", || workers(&mock_cache(&sandbox)).is_empty());
 }
 
 #[test]
@@ -273,7 +276,7 @@ fn without_trust_the_next_best_compiler_is_used() {
     project.distrust("");
     let root = scripted.sandbox.root();
     let sprung: PathBuf = root.join("sprung");
-    let mut compiler = Compiler::sharing(&scripted.toolchain, &scripted.sandbox.cache(), &root, &root, false);
+    let mut compiler = Compiler::sharing(&scripted.toolchain, &mock_cache(&scripted.sandbox), &root, &root, false);
     let build = compiler.build(&project);
     assert_eq!((errors(&build), build.contracts.len(), sprung.exists()), (vec![], 1, false));
 }
