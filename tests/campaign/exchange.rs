@@ -14,7 +14,10 @@ use bellwether::{
     fuzz::Options,
 };
 use serde_json::{Value, json};
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, LazyLock},
+    time::Duration,
+};
 
 /// Its defect takes three calls in a row.
 const STAGES: &str = "contract Stages {
@@ -78,10 +81,12 @@ fn first(sandbox: &mut Sandbox) -> (Vec<String>, Vec<Record>) {
     (found, first.sent())
 }
 
+static FIRST_ON_STAGES: LazyLock<(Vec<String>, Vec<Record>)> = LazyLock::new(|| first(&mut Sandbox::single(STAGES)));
+
 #[test]
 fn what_one_machine_found_another_has_after_a_few_runs() {
     let mut sandbox = Sandbox::single(STAGES);
-    let (found, sent) = first(&mut sandbox);
+    let (found, sent) = FIRST_ON_STAGES.clone();
     assert!(sent.iter().any(|record| record.kind == Kind::Finding) && sent.iter().any(|it| it.kind == Kind::Entry));
 
     assert_eq!(Machine::new(4, Some(FEW)).run(&mut sandbox), [] as [&str; 0], "alone it takes longer");
@@ -95,8 +100,7 @@ fn what_one_machine_found_another_has_after_a_few_runs() {
 
 #[test]
 fn only_what_makes_the_calls_again_is_sent() {
-    let mut sandbox = Sandbox::single(STAGES);
-    let (_, sent) = first(&mut sandbox);
+    let (_, sent) = FIRST_ON_STAGES.clone();
     for Record { text, .. } in &sent {
         for of_the_source in ["require", "assert(", "stage !=", "beef1234", "message", "because", "result"] {
             assert!(!text.contains(of_the_source), "{of_the_source} in {text}");
@@ -107,8 +111,7 @@ fn only_what_makes_the_calls_again_is_sent() {
 
 #[test]
 fn a_record_of_another_interface_is_adapted() {
-    let mut sandbox = Sandbox::single(STAGES);
-    let (_, sent) = first(&mut sandbox);
+    let (_, sent) = FIRST_ON_STAGES.clone();
     let more = "uint256 public stage;\n    constructor(uint8) {}\n    function more(int8) external {}";
     let edited = STAGES.replace("uint256 public stage;", more);
     let mut other = Sandbox::single(&edited);
@@ -135,7 +138,7 @@ fn id_of(text: &str) -> String {
 #[test]
 fn what_no_fuzzer_would_do_is_refused() {
     let mut sandbox = Sandbox::single(STAGES);
-    let (_, sent) = first(&mut sandbox);
+    let (_, sent) = FIRST_ON_STAGES.clone();
     let longest =
         sent.iter().filter(|record| record.kind == Kind::Entry).max_by_key(|record| record.text.len()).unwrap();
     let whole: Value = serde_json::from_str(&longest.text).unwrap();
@@ -176,7 +179,7 @@ fn what_no_fuzzer_would_do_is_refused() {
 #[test]
 fn a_finding_that_does_not_fail_is_not_shown() {
     let mut sandbox = Sandbox::single(STAGES);
-    let (_, sent) = first(&mut sandbox);
+    let (_, sent) = FIRST_ON_STAGES.clone();
     let finding = sent.iter().find(|record| record.kind == Kind::Finding).unwrap();
     let mut lie: Value = serde_json::from_str(&finding.text).unwrap();
     // Without the call that leads there.

@@ -38,8 +38,9 @@ fn the_same_seed_finds_the_same_with_the_same_calls() {
             ended.progress.iter().map(|p| (p.executions, p.paths, p.branches, p.instructions)).collect();
         (findings, progress)
     };
-    assert_eq!(run(7), run(7));
-    assert_eq!(run(7).0.len(), 1);
+    let first = run(7);
+    assert_eq!(first, run(7));
+    assert_eq!(first.0.len(), 1);
 }
 
 #[test]
@@ -55,15 +56,10 @@ fn executions_are_counted_exactly() {
 #[test]
 fn a_finding_is_told_as_it_was_found_and_again_when_it_is_shrunk() {
     let mut sandbox = Sandbox::single(COUNTER);
-    let running = Running::start(3);
+    let (running, mut told) = (Running::start(3), Vec::new());
     running.turn_to(&mut sandbox, 1);
-    running.rest(1);
-    assert!(running.campaign.findings()[0].shrunk);
-    // Not by `rest`, which reads what it passes.
-    let (again, mut told) = (Running::start(3), Vec::new());
-    again.turn_to(&mut sandbox, 1);
     while !matches!(told.last(), Some(Event::Shrunk { .. })) {
-        told.push(again.events.recv());
+        told.push(running.events.recv());
     }
     let [Event::Found { finding: first, .. }, Event::Shrunk { finding: last, .. }] = &told[..] else {
         panic!("{told:?}")
@@ -72,9 +68,9 @@ fn a_finding_is_told_as_it_was_found_and_again_when_it_is_shrunk() {
     assert_eq!((&first.id, first.discovery, first.lines), (&last.id, last.discovery, last.lines));
     assert_eq!(last.message, "assertion can fail: add(10), add(10), check()");
     assert_ne!(first.sequence, last.sequence, "or it shows nothing");
-    for running in [running, again] {
-        running.campaign.stop();
-    }
+    running.campaign.pause_and_wait();
+    assert!(running.campaign.findings()[0].shrunk);
+    running.campaign.stop();
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! lucky, so what counts is most of several seeds.
 
 use crate::support::{
-    campaign::{median, start},
+    campaign::{SEEDS, start},
     sandbox::Sandbox,
 };
 use bellwether::{
@@ -31,10 +31,20 @@ fn finds(build: &Arc<Build>, without: &[&str], seed: u64) -> bool {
     found.unwrap()
 }
 
+/// The majority's result. Stops as soon as the remaining seeds cannot change it.
+fn most_seeds_find(build: &Arc<Build>, without: &[&str]) -> bool {
+    let (mut votes, half) = ([0, 0], SEEDS.count() / 2);
+    let decided = SEEDS.map(|seed| finds(build, without, seed)).find(|found| {
+        votes[usize::from(*found)] += 1;
+        votes[usize::from(*found)] > half
+    });
+    decided.expect("the number of seeds is odd")
+}
+
 fn check(without: &[&str], source: &str) {
     let build = Sandbox::single(source).build();
-    assert!(median(|seed| finds(&build, &[], seed)), "not found with everything");
-    assert!(!median(|seed| finds(&build, without, seed)), "found without {without:?}");
+    assert!(most_seeds_find(&build, &[]), "not found with everything");
+    assert!(!most_seeds_find(&build, without), "found without {without:?}");
 }
 
 #[test]

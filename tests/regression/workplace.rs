@@ -3,12 +3,13 @@
 
 use crate::support::{
     campaign::start,
+    compilers::compiler,
     fixture,
     forge::{forge_fmt, forge_test},
 };
 use bellwether::{
     code::Programs,
-    compile::{Build, Compiler, Severity, Timeouts, Toolchain, default_cache},
+    compile::{Build, Compiler, Severity},
     finding::{Discovery, Finding, TestFiles, Verified, describe, last_violations, regression_path, tell},
     fuzz::{Event, Options},
     harness::Harness,
@@ -18,11 +19,7 @@ use bellwether::{
     world::World,
 };
 use serde_json::{Value, json};
-use std::{
-    collections::BTreeMap,
-    path::Path,
-    sync::{Arc, LazyLock},
-};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
 use tempfile::TempDir;
 
 /// What fixtures are compiled with.
@@ -111,7 +108,7 @@ impl Workplace {
         let root = folder.path().canonicalize().unwrap();
         fill(&root);
         let project = Project::load(&root).unwrap();
-        let build = Arc::new(compiler(&root).build(&project));
+        let build = Arc::new(compiler(&root, true).build(&project));
         let errors: Vec<_> = build.diagnostics.iter().filter(|it| it.severity == Severity::Error).collect();
         assert!(errors.is_empty(), "{errors:?}");
         let programs = Arc::new(Programs::of(&build));
@@ -178,7 +175,7 @@ impl Workplace {
 
     /// A compiler for this project.
     pub fn compiler(&self) -> Compiler {
-        compiler(&self.project.root)
+        compiler(&self.project.root, true)
     }
 
     /// Verifies and writes the finding's test, and gives its full name and what it is to say.
@@ -228,12 +225,6 @@ impl Workplace {
         let passing = expected.into_keys().filter(|name| green.failed.iter().all(|(failed, _)| failed != name));
         assert_eq!(green.passed, passing.collect::<Vec<_>>(), "{}", green.output);
     }
-}
-
-/// All tests share the running compilers: starting one takes longer than compiling a fixture.
-fn compiler(root: &Path) -> Compiler {
-    static TOOLCHAIN: LazyLock<Toolchain> = LazyLock::new(|| Toolchain::waiting(Timeouts::default()));
-    Compiler::sharing(&TOOLCHAIN, &default_cache(), root, root, true)
 }
 
 pub fn copy(from: &Path, to: &Path) {

@@ -135,16 +135,9 @@ impl Tests {
     pub fn run(&self) -> BTreeMap<String, Option<String>> {
         let mut ended = BTreeMap::new();
         for id in self.contracts() {
-            let ready = self.ready(id);
             for test in self.tests(id) {
                 let name = format!("{}::{test}", self.build.contract(id).name);
-                ended.insert(
-                    name,
-                    match &ready {
-                        Ok(_) => self.ready(id).unwrap().fails(&test),
-                        Err(why) => Some(why.clone()),
-                    },
-                );
+                ended.insert(name, self.ready(id).map_or_else(Some, |mut ready| ready.fails(&test)));
             }
         }
         ended
