@@ -274,35 +274,55 @@ fn the_cheatcodes_of_forge_1_8_work() {
     assert!(failed[0].0.ends_with("plainCallIsNoDelegateCall") && failed[0].1.contains("called 0 times"), "{failed:?}");
 }
 
-/// The text of all tests.
-fn sources() -> String {
-    OURS.build.sources.iter().map(|source| source.text.to_string()).collect()
+/// The tests that need a node. They are only compiled here; the server's tests run them.
+fn fork_tests() -> Tests {
+    let source = include_str!("../../server/tests/cli/forks/Cheatcodes.t.sol");
+    let names: Vec<&str> = cheatcodes().map(|cheatcode| cheatcode.name()).collect();
+    let vm = format!("{}Vm constant vm = Vm({CHEATCODE_ADDRESS});", cheatcode_interface(&names));
+    Tests::of(&[
+        ("src/Forks.sol".into(), source.into()),
+        ("src/Vm.sol".into(), vm),
+        ("src/Interfaces.sol".into(), include_str!("../../server/tests/cli/forks/Interfaces.sol").into()),
+    ])
+}
+
+/// The signatures of the cheatcodes that the compiled tests call.
+///
+/// Without the optimizer, a call pushes its selector, and `abi.encodeWithSignature` pushes it left-aligned. A
+/// declaration, or an internal function that nothing calls, compiles to no code.
+fn called(tests: &Tests) -> Vec<&'static str> {
+    let mut pushed = BTreeSet::new();
+    for (_, program) in tests.programs.iter() {
+        for block in program.code_blocks() {
+            pushed
+                .extend(program.instructions_of(program.block(block)).iter().filter_map(|it| it.pushed(&program.code)));
+        }
+    }
+    let is_pushed = |selector: U256| pushed.contains(&selector) || pushed.contains(&(selector << 224_usize));
+    cheatcodes().filter(|it| is_pushed(U256::from_be_slice(&it.selector()))).map(|it| it.signature).collect()
 }
 
 #[test]
-fn each_cheatcode_that_is_there_has_a_test() {
-    let sources = sources();
-    let forks = Path::new(env!("CARGO_MANIFEST_DIR")).join("server/tests/cli/forks");
-    let with_node = ["Cheatcodes.t.sol", "mod.rs"].map(|name| std::fs::read_to_string(forks.join(name)).unwrap());
-    let declared: BTreeSet<[u8; 4]> = [&*OURS, &*SINCE_1_8]
-        .into_iter()
-        .flat_map(|tests| &tests.build.contracts)
-        .filter(|contract| contract.name == "Vm")
-        .flat_map(|contract| contract.abi.functions().map(|function| function.selector().0))
-        .collect();
-    for cheatcode in cheatcodes().filter(|cheatcode| cheatcode.support == Support::Supported) {
-        // Assertions are called by their signatures.
-        let named = format!("\"{}\"", cheatcode.signature);
-        let call = format!("vm.{}(", cheatcode.name());
-        let needs_node =
-            ["Fork", "Persistent", "transact", "rpc", "eth_", "getChain("].iter().any(|it| call.contains(it));
-        let is_tested_on_fork = needs_node && with_node.iter().any(|text| text.contains(&call));
-        assert!(
-            declared.contains(&cheatcode.selector()) || sources.contains(&named) || is_tested_on_fork,
-            "no test calls {}",
-            cheatcode.signature
-        );
-    }
+fn a_test_calls_each_overload_of_each_supported_cheatcode() {
+    let called = [&*OURS, &*SINCE_1_8, &isolated(), &fork_tests()].map(called).concat();
+    let supported = cheatcodes().filter(|it| it.support == Support::Supported).map(|it| it.signature);
+    let missing: Vec<&str> = supported.filter(|signature| !called.contains(signature)).collect();
+    assert!(missing.is_empty(), "no test calls {missing:#?}");
+}
+
+#[test]
+fn a_declared_cheatcode_does_not_count_as_called() {
+    let test = "contract A {
+        Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+        function unused() internal { vm.roll(1); }
+        function test() external {
+            vm.prank(address(7));
+            (bool ok,) = address(vm).call(abi.encodeWithSignature('warp(uint256)', 1));
+            require(ok, 'fee(uint256)');
+        }
+    }";
+    let tests = Tests::single(&(cheatcode_interface(&["prank", "roll", "fee"]) + test));
+    assert_eq!(called(&tests), ["prank(address)", "warp(uint256)"]);
 }
 
 #[test]

@@ -355,4 +355,108 @@ contract AssertTest {
             "assertion failed: -9.0 !~= 10.0 (max delta: 100.0000000000000000%, real delta: 190.0000000000000000%)"
         );
     }
+
+    function test_overloads_of_assertLt() public {
+        vm.assertLt(uint256(1), uint256(2));
+        check(abi.encodeWithSignature("assertLt(uint256,uint256,string)", 2, 2, "own"), "own: 2 >= 2");
+        vm.assertLt(int256(-1), int256(2));
+        check(abi.encodeWithSignature("assertLt(int256,int256,string)", 2, 2, "own"), "own: 2 >= 2");
+        vm.assertLtDecimal(uint256(1), uint256(2), 1);
+        check(abi.encodeWithSignature("assertLtDecimal(uint256,uint256,uint256,string)", 2, 2, 1, "own"), "own: 0.2 >= 0.2");
+        vm.assertLtDecimal(int256(-1), int256(2), 1);
+        check(abi.encodeWithSignature("assertLtDecimal(int256,int256,uint256,string)", 2, 2, 1, "own"), "own: 0.2 >= 0.2");
+    }
+
+    function test_overloads_of_assertGt() public {
+        vm.assertGt(uint256(2), uint256(1));
+        check(abi.encodeWithSignature("assertGt(uint256,uint256,string)", 2, 2, "own"), "own: 2 <= 2");
+        vm.assertGt(int256(2), int256(-1));
+        check(abi.encodeWithSignature("assertGt(int256,int256,string)", 2, 2, "own"), "own: 2 <= 2");
+        vm.assertGtDecimal(uint256(2), uint256(1), 1);
+        check(abi.encodeWithSignature("assertGtDecimal(uint256,uint256,uint256,string)", 2, 2, 1, "own"), "own: 0.2 <= 0.2");
+        vm.assertGtDecimal(int256(2), int256(-1), 1);
+        check(abi.encodeWithSignature("assertGtDecimal(int256,int256,uint256,string)", 2, 2, 1, "own"), "own: 0.2 <= 0.2");
+    }
+
+    function test_overloads_of_assertLe() public {
+        vm.assertLe(uint256(2), uint256(2));
+        check(abi.encodeWithSignature("assertLe(uint256,uint256,string)", 2, 1, "own"), "own: 2 > 1");
+        vm.assertLe(int256(2), int256(2));
+        check(abi.encodeWithSignature("assertLe(int256,int256,string)", 2, -1, "own"), "own: 2 > -1");
+        vm.assertLeDecimal(uint256(2), uint256(2), 1);
+        check(abi.encodeWithSignature("assertLeDecimal(uint256,uint256,uint256,string)", 2, 1, 1, "own"), "own: 0.2 > 0.1");
+        vm.assertLeDecimal(int256(2), int256(2), 1);
+        check(abi.encodeWithSignature("assertLeDecimal(int256,int256,uint256,string)", 2, -1, 1, "own"), "own: 0.2 > -0.1");
+    }
+
+    function test_overloads_of_assertGe() public {
+        vm.assertGe(uint256(2), uint256(2));
+        check(abi.encodeWithSignature("assertGe(uint256,uint256,string)", 1, 2, "own"), "own: 1 < 2");
+        vm.assertGe(int256(2), int256(2));
+        check(abi.encodeWithSignature("assertGe(int256,int256,string)", -1, 2, "own"), "own: -1 < 2");
+        vm.assertGeDecimal(uint256(2), uint256(2), 1);
+        check(abi.encodeWithSignature("assertGeDecimal(uint256,uint256,uint256,string)", 1, 2, 1, "own"), "own: 0.1 < 0.2");
+        vm.assertGeDecimal(int256(2), int256(2), 1);
+        check(abi.encodeWithSignature("assertGeDecimal(int256,int256,uint256,string)", -1, 2, 1, "own"), "own: -0.1 < 0.2");
+    }
+
+    function test_overloads_of_assertEq() public {
+        vm.assertEqDecimal(uint256(2), uint256(2), 1);
+        check(abi.encodeWithSignature("assertEqDecimal(uint256,uint256,uint256,string)", 1, 2, 1, "own"), "own: 0.1 != 0.2");
+        vm.assertEqDecimal(int256(2), int256(2), 1);
+        check(abi.encodeWithSignature("assertEqDecimal(int256,int256,uint256,string)", -1, 2, 1, "own"), "own: -0.1 != 0.2");
+    }
+
+    function test_overloads_of_assertNotEq() public {
+        vm.assertNotEqDecimal(uint256(1), uint256(2), 1);
+        check(abi.encodeWithSignature("assertNotEqDecimal(uint256,uint256,uint256,string)", 2, 2, 1, "own"), "own: 0.2 == 0.2");
+        vm.assertNotEqDecimal(int256(-1), int256(2), 1);
+        check(abi.encodeWithSignature("assertNotEqDecimal(int256,int256,uint256,string)", 2, 2, 1, "own"), "own: 0.2 == 0.2");
+    }
+
+    function test_overloads_of_assertApproxEqAbs() public {
+        vm.assertApproxEqAbs(uint256(1), uint256(2), 1);
+        check(
+            abi.encodeWithSignature("assertApproxEqAbs(uint256,uint256,uint256,string)", 2, 4, 1, "own"),
+            "own: 2 !~= 4 (max delta: 1, real delta: 2)"
+        );
+        vm.assertApproxEqAbs(int256(1), int256(2), 1);
+        check(
+            abi.encodeWithSignature("assertApproxEqAbs(int256,int256,uint256,string)", 2, 4, 1, "own"),
+            "own: 2 !~= 4 (max delta: 1, real delta: 2)"
+        );
+        vm.assertApproxEqAbsDecimal(uint256(1), uint256(2), 1, 1);
+        check(
+            abi.encodeWithSignature("assertApproxEqAbsDecimal(uint256,uint256,uint256,uint256,string)", 2, 4, 1, 1, "own"),
+            "own: 0.2 !~= 0.4 (max delta: 0.1, real delta: 0.2)"
+        );
+        vm.assertApproxEqAbsDecimal(int256(1), int256(2), 1, 1);
+        check(
+            abi.encodeWithSignature("assertApproxEqAbsDecimal(int256,int256,uint256,uint256,string)", 2, 4, 1, 1, "own"),
+            "own: 0.2 !~= 0.4 (max delta: 0.1, real delta: 0.2)"
+        );
+    }
+
+    function test_overloads_of_assertApproxEqRel() public {
+        vm.assertApproxEqRel(uint256(1), uint256(2), 0.5e18);
+        check(
+            abi.encodeWithSignature("assertApproxEqRel(uint256,uint256,uint256,string)", 1, 4, 0.5e18, "own"),
+            "own: 1 !~= 4 (max delta: 50.0000000000000000%, real delta: 75.0000000000000000%)"
+        );
+        vm.assertApproxEqRel(int256(1), int256(2), 0.5e18);
+        check(
+            abi.encodeWithSignature("assertApproxEqRel(int256,int256,uint256,string)", 1, 4, 0.5e18, "own"),
+            "own: 1 !~= 4 (max delta: 50.0000000000000000%, real delta: 75.0000000000000000%)"
+        );
+        vm.assertApproxEqRelDecimal(uint256(1), uint256(2), 0.5e18, 1);
+        check(
+            abi.encodeWithSignature("assertApproxEqRelDecimal(uint256,uint256,uint256,uint256,string)", 1, 4, 0.5e18, 1, "own"),
+            "own: 0.1 !~= 0.4 (max delta: 50.0000000000000000%, real delta: 75.0000000000000000%)"
+        );
+        vm.assertApproxEqRelDecimal(int256(1), int256(2), 0.5e18, 1);
+        check(
+            abi.encodeWithSignature("assertApproxEqRelDecimal(int256,int256,uint256,uint256,string)", 1, 4, 0.5e18, 1, "own"),
+            "own: 0.1 !~= 0.4 (max delta: 50.0000000000000000%, real delta: 75.0000000000000000%)"
+        );
+    }
 }

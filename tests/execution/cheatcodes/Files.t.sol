@@ -17,6 +17,7 @@ interface Vm {
     function deployCode(string calldata, bytes calldata, bytes32) external returns (address);
     function deployCode(string calldata, uint256, bytes32) external returns (address);
     function deployCode(string calldata, bytes calldata, uint256, bytes32) external returns (address);
+    function eip712HashStruct(string calldata, string calldata, bytes calldata) external returns (bytes32);
     function eip712HashType(string calldata) external returns (bytes32);
     function eip712HashType(string calldata, string calldata) external returns (bytes32);
     function envOr(string calldata, bool) external returns (bool);
@@ -84,6 +85,7 @@ contract FilesTest {
         same(vm.readLine(LINES), "one");
         require(vm.isFile(LINES) && vm.isDir("data") && !vm.exists("data/none"), "kinds");
         require(vm.readDir("data", 2).length == vm.readDir("data").length + 1, "depth");
+        require(vm.readDir("data/text", 1, true).length == 1, "following links");
     }
 
     function test_permissions() public {
@@ -119,5 +121,7 @@ contract FilesTest {
         require(address(0x777).balance == 9 && address(0x777).code.length == 1, "allocs");
         require(vm.eip712HashType("data/bindings.txt", "Mail") == keccak256("Mail(uint256 id)"), "bindings");
         require(vm.eip712HashType("Mail") == keccak256("Mail(uint256 id)"), "bindings of foundry.toml");
+        bytes32 message = keccak256(abi.encode(keccak256("Mail(uint256 id)"), 5));
+        require(vm.eip712HashStruct("data/bindings.txt", "Mail", abi.encode(5)) == message, "struct");
     }
 }

@@ -154,4 +154,29 @@ contract JsonTest {
         same(string(items[1]), "cat");
         require(keccak256(vm.toRlp(items)) == keccak256(hex"c50183636174"), "encoded");
     }
+
+    function test_whole_documents() public {
+        require(abi.decode(vm.parseJsonType('{"alpha":3,"zeta":4}', PAIR), (Pair)).alpha == 3, "JSON type");
+        require(abi.decode(vm.parseTomlType("alpha = 3\nzeta = 4", PAIR), (Pair)).alpha == 3, "TOML type");
+        require(abi.decode(vm.parseToml("alpha = 3\nzeta = 4"), (Pair)).zeta == 4, "TOML");
+    }
+
+    function test_serialize_overloads() public {
+        same(vm.serializeBool("q", "k", true), '{"k":true}');
+        same(vm.serializeUint("q", "k", new uint256[](2)), '{"k":[0,0]}');
+        same(vm.serializeInt("q", "k", vm.parseJsonIntArray(JSON, ".i")), '{"k":[-2]}');
+        same(vm.serializeBytes("q", "k", new bytes[](1)), '{"k":["0x"]}');
+        same(vm.serializeString("q", "k", vm.parseJsonKeys('{"a":1}', "$")), '{"k":["a"]}');
+        string memory json = vm.serializeAddress("q", "k", vm.parseJsonAddressArray(JSON, ".a"));
+        require(vm.parseJsonAddress(json, ".k[0]") == address(7), "addresses");
+        json = vm.serializeBytes32("q", "k", vm.parseJsonBytes32Array(JSON, ".w"));
+        require(vm.parseJsonBytes32(json, ".k[0]")[31] == 0x09, "words");
+        json = vm.serializeJsonType("q", "k", "One(uint256 only)", abi.encode(5));
+        same(json, '{"k":{"only":5}}');
+    }
+
+    function test_four_bytes_of_a_cheatcode_error() public {
+        vm._expectCheatcodeRevert(bytes4("JSON"));
+        vm.parseJson("{");
+    }
 }

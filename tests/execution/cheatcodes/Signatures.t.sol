@@ -70,4 +70,20 @@ contract SignaturesTest {
         require(vm.verifyEd25519(signature, "space", "message", publicKey), "valid");
         require(!vm.verifyEd25519(signature, "other", "message", publicKey), "invalid");
     }
+
+    function test_delegation_with_a_nonce() public {
+        address code = address(new Delegate());
+        require(vm.signDelegation(code, 7, uint64(5)).nonce == 5, "given");
+        require(vm.signAndAttachDelegation(code, 7).nonce == 0 && vm.addr(7).code.length == 23, "current");
+        vm.signAndAttachDelegation(code, 8, uint64(0));
+        require(vm.addr(8).code.length == 23, "attached");
+    }
+
+    function test_delegation_for_every_chain() public {
+        address code = address(new Delegate());
+        Vm.SignedDelegation memory signed = vm.signDelegation(code, 7, true);
+        require(signed.r != vm.signDelegation(code, 7).r, "another digest");
+        vm.attachDelegation(signed, true);
+        require(vm.addr(7).code.length == 23, "attached");
+    }
 }

@@ -187,4 +187,23 @@ contract StepsTest {
     function test_relative_difference_of_large_numbers() public {
         vm.assertApproxEqRel(type(uint256).max / 2, type(uint256).max, 0.5e18);
     }
+
+    function test_named_gas_sections() public {
+        vm.startSnapshotGas("named");
+        store.put(1, 2);
+        uint256 used = vm.stopSnapshotGas("named");
+        require(used > vm.lastCallGas().gasTotalUsed, "by name");
+        vm.startSnapshotGas("group", "grouped");
+        store.put(2, 3);
+        used = vm.stopSnapshotGas("group", "grouped");
+        uint256 ofCall = vm.snapshotGasLastCall("group", "call");
+        require(ofCall == vm.lastCallGas().gasTotalUsed && used > ofCall, "by group and name");
+    }
+
+    function test_arbitrary_storage_overwrites() public {
+        store.put(1, 2);
+        vm.setArbitraryStorage(address(store), true);
+        uint256 drawn = store.total();
+        require(drawn != 2 && drawn == store.total(), "drawn once");
+    }
 }
