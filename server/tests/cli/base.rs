@@ -49,7 +49,7 @@ impl Repository {
         serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"))
     }
 
-    /// The oracle of each error and warning, with why it is known.
+    /// The oracle of each error and warning, and its `known` reason or `new`.
     fn findings(&self, options: &str) -> Vec<String> {
         let report = self.run(format!("fuzz {options}").trim());
         assert_fuzzed(&report);
@@ -81,7 +81,7 @@ fn a_failure_that_a_callee_causes_is_new() {
 }
 
 #[test]
-fn submodules_and_remappings_are_as_they_were() {
+fn the_base_has_its_own_submodules_and_remappings() {
     let repository = Repository::of(&[("remappings.txt", "rate/=lib/rate/"), ("src/App.sol", APP)]);
     repository.write("lib/rate/Rate.sol", RATE);
     repository.git("-C lib/rate init --quiet");
@@ -219,7 +219,7 @@ fn an_initializer_beside_a_proxy_is_enough_for_a_warning() {
 }
 
 #[test]
-fn a_diff_says_what_it_could_not_see() {
+fn a_diff_reports_conditions_that_never_flipped() {
     let source = "contract Relay { uint public credit;
         function pay(uint8 n) external { require(gasleft() > 5000); credit += n; }
         function open(uint code) external {

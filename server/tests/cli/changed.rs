@@ -1,5 +1,4 @@
-//! `--target changed` in repositories of all kinds: it finds the lines that differ from the last commit, and runs nothing that the
-//! repository names.
+//! `--target changed` finds the lines that differ from the last commit, and runs no program from the git configuration.
 
 #![cfg(unix)]
 
@@ -80,7 +79,7 @@ impl Repository {
         targets.map(|target| format!("{}:{}", target["file"].as_str().unwrap(), target["line"])).collect()
     }
 
-    /// Has the configuration name a program that leaves a file behind, for each of these keys.
+    /// Sets each git configuration key to a script that leaves a marker file.
     fn set_traps(&self, keys: &[&str]) {
         for key in keys {
             let script = self.path(&format!("traps/{key}"));
@@ -112,7 +111,7 @@ fn set<const N: usize>(lines: [&str; N]) -> BTreeSet<String> {
 }
 
 #[test]
-fn nothing_that_a_repository_names_is_run() {
+fn programs_in_the_git_config_are_not_run() {
     let repository = Repository::new();
     repository.write("p/src/Gate.sol", &SOURCE.replace("opened = key", "opened = key + 1"));
     repository.write("p/src/New.sol", &SOURCE.replace("Gate", "New"));
@@ -141,7 +140,7 @@ fn nothing_that_a_repository_names_is_run() {
     }
     repository.git(&["config", "core.hooksPath", hooks.to_str().unwrap()]);
     repository.git(&["config", "filter.evil.required", "true"]);
-    // The traps are real: this springs some of them, as `git diff` would.
+    // Control: a plain `git diff` does run some of the scripts.
     std::fs::write(repository.path("p/src/Gate.sol"), SOURCE.replace("opened = key", "opened = key + 2")).unwrap();
     let _ = Command::new("git").args(["diff", "HEAD"]).current_dir(repository.folder.path()).output();
     let sprung = repository.sprung_traps();
@@ -156,7 +155,7 @@ fn nothing_that_a_repository_names_is_run() {
 }
 
 #[test]
-fn nothing_is_fetched_for_what_a_partial_clone_left_out() {
+fn missing_blobs_of_a_partial_clone_are_not_fetched() {
     let repository = Repository::new();
     let blob = repository.git(&["rev-parse", "HEAD:p/src/Gate.sol"]);
     let (folder, name) = blob.trim().split_at(2);
@@ -177,18 +176,18 @@ fn nothing_is_fetched_for_what_a_partial_clone_left_out() {
 }
 
 #[test]
-fn lines_that_differ_are_targets_whatever_became_of_the_files() {
+fn changed_lines_are_targets_in_every_file_state() {
     let repository = Repository::new();
     assert_eq!(repository.targets(), set([]));
-    // Converted when it was checked out, as git does on Windows.
+    // Line endings converted at checkout, as git does on Windows.
     repository.write("p/src/Gate.sol", &SOURCE.replace('\n', "\r\n"));
     assert_eq!(repository.targets(), set([]));
     repository.write("p/src/Gate.sol", &SOURCE.replace("opened = 0", "opened = 1").replace('\n', "\r\n"));
     assert_eq!(repository.targets(), set(["src/Gate.sol:10"]));
-    // Staged counts like what is not.
+    // Staged changes count too.
     repository.git(&["add", "."]);
     assert_eq!(repository.targets(), set(["src/Gate.sol:10"]));
-    // A file that is ignored is no change, one that is only staged is, one that is gone has no lines.
+    // A new staged file has targets; ignored and deleted files have none.
     repository.write(".gitignore", "Ignored.sol\n");
     repository.write("p/src/Ignored.sol", &SOURCE.replace("Gate", "Ignored"));
     let whole = |file: &str| [4, 5, 6, 9, 10].map(|line| format!("src/{file}.sol:{line}")).into();

@@ -47,7 +47,7 @@ fn a_change_in_a_renamed_file_is_reported_in_every_format_and_git_is_untouched()
 }
 
 #[test]
-fn what_cannot_run_exits_with_2_and_a_remedy() {
+fn a_failed_diff_exits_with_2_and_a_remedy() {
     let repository = Repository::new();
     let fails = |options: &[&str], words: &str| {
         let (code, text) = diff(&repository, options);

@@ -1,4 +1,4 @@
-//! `bellwether doctor` and `bellwether completions` as people meet them, in a home folder and with programs of the test's own.
+//! `bellwether doctor` and `bellwether completions`, with a temporary home folder and mock programs.
 
 #![cfg(unix)]
 
@@ -29,7 +29,7 @@ impl Machine {
         std::fs::write(path, text).unwrap();
     }
 
-    /// A program in a folder that says this and leaves a trace.
+    /// Writes a mock program that prints this text and leaves a marker file.
     fn program(&self, file: &str, says: &str) {
         self.write(
             file,
@@ -67,7 +67,7 @@ impl Machine {
 const SOURCE: &str = "pragma solidity 0.8.30;\ncontract A { function f() external {} }\n";
 
 #[test]
-fn a_machine_on_which_all_is_well() {
+fn a_healthy_machine_passes_every_check() {
     let machine = Machine::new(&[("foundry.toml", "[profile.default]\n"), ("src/A.sol", SOURCE)]);
     machine.program("bin/solc", "Version: 0.8.30+commit.73712a01.Linux.g++");
     for (name, says) in [
@@ -111,7 +111,7 @@ fn an_open_pragma_wants_the_newest_published_release_or_else_the_newest_built_in
 }
 
 #[test]
-fn each_thing_that_is_wrong_is_told_with_what_to_do() {
+fn each_problem_is_reported_with_a_remedy() {
     let machine = Machine::new(&[
         ("foundry.toml", "[profile.default]\n"),
         ("bellwether.toml", "solc = \"tools/solc\"\nworker = 3\n"),
@@ -156,7 +156,7 @@ fn each_thing_that_is_wrong_is_told_with_what_to_do() {
 }
 
 #[test]
-fn programs_read_the_same_as_json_and_a_project_that_cannot_be_read_is_a_problem() {
+fn json_reports_an_unreadable_project() {
     let machine = Machine::new(&[("foundry.toml", "[profile.default\n"), ("src/A.sol", SOURCE)]);
     let output = machine.doctor(&["--format", "json"]);
     assert_eq!(output.status.code(), Some(1));
@@ -170,7 +170,7 @@ fn programs_read_the_same_as_json_and_a_project_that_cannot_be_read_is_a_problem
 }
 
 #[test]
-fn completions_are_scripts_that_shells_read() {
+fn completions_are_generated_for_each_shell() {
     for shell in ["bash", "elvish", "fish", "powershell", "zsh"] {
         let output = Command::new(env!("CARGO_BIN_EXE_bellwether")).args(["completions", shell]).output().unwrap();
         assert!(output.status.success(), "{output:?}");

@@ -1,4 +1,4 @@
-//! The command line as programs and people meet it: exit codes, JSON, saved findings, and errors that say what to do.
+//! The command line: exit codes, text and JSON reports, saved findings, and error messages.
 
 use crate::support::assert_fuzzed;
 use crate::support::files::texts;
@@ -42,7 +42,7 @@ fn check_text(folder: &tempfile::TempDir, output: &Output, expected: &Expect) {
 }
 
 #[test]
-fn people_read_what_fails_the_calls_that_prove_it_and_what_was_fuzzed() {
+fn the_text_report_has_findings_calls_and_contracts() {
     let folder = counter();
     let output = bellwether(folder.path(), &with(&["fuzz", "."]));
     assert_eq!(output.status.code(), Some(1));
@@ -69,7 +69,7 @@ fn people_read_what_fails_the_calls_that_prove_it_and_what_was_fuzzed() {
 }
 
 #[test]
-fn json_has_the_fields_that_programs_read() {
+fn the_json_report_has_its_fields() {
     let folder = counter();
     let output = bellwether(folder.path(), &with(&["fuzz", ".", "--format", "json"]));
     assert_eq!(output.status.code(), Some(1));
@@ -178,7 +178,7 @@ fn a_saved_finding_becomes_a_regression_test() {
 }
 
 #[test]
-fn nothing_found_is_exit_code_0_and_a_finding_that_is_switched_off_is_nothing() {
+fn a_disabled_oracle_gives_exit_code_0() {
     let folder = counter();
     let output = bellwether(folder.path(), &with(&["fuzz", ".", "--oracle", "assertion=off", "--format", "json"]));
     assert_fuzzed(&json(&output));
@@ -186,7 +186,7 @@ fn nothing_found_is_exit_code_0_and_a_finding_that_is_switched_off_is_nothing() 
 }
 
 #[test]
-fn a_contract_that_cannot_be_deployed_and_a_file_that_does_not_compile_are_errors_of_the_result() {
+fn deployment_and_compile_errors_are_reported() {
     let folder = counter();
     let refuses = "pragma solidity ^0.8.20;\n\ncontract Refuses { constructor() { revert(\"never\"); } function f() external {} }";
     std::fs::write(folder.path().join("Refuses.sol"), refuses).unwrap();
@@ -235,7 +235,7 @@ const POOL: &str = "contract Pool { constructor(address token_) { require(token_
     require(keccak256(msg.data) == 0, \"never\"); } function f() external {} }";
 
 #[test]
-fn what_was_not_run_has_no_check_mark_and_if_nothing_was_run_the_exit_code_is_2() {
+fn unfuzzed_contracts_get_no_check_mark_and_alone_exit_with_2() {
     let empty = "contract Empty { uint256 x; }";
     let folder = files(&[("Pool.sol", POOL), ("Empty.sol", empty)]);
     let output = bellwether(folder.path(), &with(&["fuzz", "."]));
@@ -259,7 +259,7 @@ fn what_was_not_run_has_no_check_mark_and_if_nothing_was_run_the_exit_code_is_2(
 }
 
 #[test]
-fn contracts_that_wait_when_the_run_ends_say_so() {
+fn contracts_without_a_turn_are_reported_as_not_fuzzed() {
     let one = "contract One { uint256 x; function f(uint256 y) external { x = y; } }";
     let folder = files(&[("One.sol", one), ("Two.sol", &one.replace("One", "Two"))]);
     let output = bellwether(folder.path(), &["fuzz", ".", "--workers", "1", "--seed", "1", "--executions", "1"]);
@@ -273,7 +273,7 @@ fn contracts_that_wait_when_the_run_ends_say_so() {
 }
 
 #[test]
-fn where_there_is_nothing_to_call_there_is_nothing_to_fuzz() {
+fn a_project_without_functions_is_an_error() {
     let folder = files(&[("Empty.sol", "contract Empty { uint256 x; }")]);
     let output = bellwether(folder.path(), &with(&["fuzz", "."]));
     assert_eq!(output.status.code(), Some(2));
@@ -287,7 +287,7 @@ fn tree(folder: &Path) -> BTreeMap<PathBuf, String> {
 }
 
 #[test]
-fn a_corpus_is_where_the_next_run_starts() {
+fn a_run_resumes_from_its_corpus() {
     let folder = counter();
     let run = |corpus: &str, executions: &str| {
         let arguments = ["fuzz", ".", "--corpus", corpus, "--workers", "1", "--seed", "1", "--format", "json"];
@@ -302,13 +302,13 @@ fn a_corpus_is_where_the_next_run_starts() {
     let files = |kind: &str| kept.keys().filter(|path| path.parent().unwrap().ends_with(kind)).count();
     assert!(files("findings") == 1 && files("corpus") > 2, "{kept:#?}");
 
-    // The finding is there before anything is run, and nothing of it has to be found again.
+    // The stored finding is reported without a search.
     let second = run("corpus", "1");
     let id = &first["findings"][0]["id"];
     assert_eq!((&second["findings"][0]["id"], &second["findings"][0]["elapsed_ms"]), (id, &Value::Null));
     assert_eq!(second["findings"][0]["executions"], first["findings"][0]["executions"], "when it was found first");
     for path in kept.keys().filter(|path| path.parent().unwrap().ends_with("findings")) {
-        // As people meet it, it is a finding like any other.
+        // A finding in the corpus replays like any saved finding.
         let file = folder.path().join("other").join(path);
         assert_eq!(bellwether(folder.path(), &["replay", file.to_str().unwrap()]).status.code(), Some(0));
         std::fs::remove_file(file).unwrap();
@@ -344,7 +344,7 @@ fn each_project_has_its_own_corpus_and_without_the_option_there_is_none() {
     }
 }
 
-/// A contract with a check that nothing passes, and one beside it.
+/// A contract with an unreachable branch, and an unrelated contract.
 const GATE: &str = "// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 contract Gate {
@@ -363,7 +363,7 @@ contract Other { uint256 x; function set(uint256 y) external { x = y; } }
 ";
 
 #[test]
-fn lines_that_are_named_are_targets_and_other_contracts_are_left_out() {
+fn target_lines_select_their_contracts() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("Gate.sol"), GATE).unwrap();
     let fuzz = ["fuzz", ".", "--target", "Gate.sol:7", "--target", "Gate.sol:10"];
@@ -394,7 +394,7 @@ fn lines_that_are_named_are_targets_and_other_contracts_are_left_out() {
 }
 
 #[test]
-fn what_differs_from_the_last_commit_is_a_target() {
+fn uncommitted_lines_are_targets() {
     let folder = tempfile::tempdir().unwrap();
     let git = |arguments: &[&str]| {
         let identity =
@@ -476,7 +476,7 @@ fn bad_input_is_an_error_that_says_what_to_do() {
 }
 
 #[test]
-fn tests_and_mocks_come_last_unless_somebody_includes_them() {
+fn mocks_get_less_time_unless_included() {
     let set = |name: &str| format!("contract {name} {{ uint256 x; function set(uint256 y) external {{ x = y; }} }}");
     let folder = files(&[
         ("contracts/Set.sol", &set("Set")),
@@ -496,7 +496,7 @@ fn tests_and_mocks_come_last_unless_somebody_includes_them() {
              and `--exclude` change that"]
     );
     let uneven = shares(&[]);
-    // None of them shows anything new for long, so that mocks get some of what the product does not need.
+    // All three plateau soon, so the mocks get part of the production contract's share.
     assert!(uneven["Set"] > 12_000 && uneven["Token"] > 0 && uneven["TokenMock"] > 0, "{uneven:?}");
     let included = ["--include", "contracts/mocks", "--include", "TokenMock.sol"];
     assert!(shares(&included).values().all(|executions| *executions > 5_000), "{:?}", shares(&included));
@@ -505,7 +505,7 @@ fn tests_and_mocks_come_last_unless_somebody_includes_them() {
         text(&run(&["--exclude", "mocks", "--exclude", "contracts/*Mock.sol"])),
         "✓ ./contracts/Set.sol:Set · no branches · 20,000 transactions\n\n0 findings · 20,000 transactions · 1 worker · seed 1"
     );
-    // Where there is nothing else, that is what the project is about.
+    // Mocks count as production contracts if the project has nothing else.
     let mocks = text(&bellwether(&folder.path().join("contracts/mocks"), &with(&["fuzz", "."])));
     assert!(mocks.starts_with("✓ ./Token.sol:Token") && !mocks.contains("less of the time"), "{mocks}");
     let error = String::from_utf8(bellwether(folder.path(), &["fuzz", ".", "--include", "a["]).stderr).unwrap();
@@ -513,7 +513,7 @@ fn tests_and_mocks_come_last_unless_somebody_includes_them() {
 }
 
 #[test]
-fn help_lists_what_there_is_in_groups() {
+fn help_groups_options_and_lists_oracles_and_techniques() {
     let help = String::from_utf8(bellwether(Path::new("."), &["fuzz", "--help"]).stdout).unwrap();
     for heading in
         ["What to fuzz:", "How long:", "How to fuzz:", "Compiling:", "Results:", "What is shown:", "Examples:"]
@@ -534,7 +534,7 @@ fn help_lists_what_there_is_in_groups() {
 }
 
 #[test]
-fn a_run_ends_after_as_many_transactions_without_news_as_it_was_told() {
+fn until_quiet_sets_the_length_of_the_plateau() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("A.sol"), "contract A { uint256 n; function f(uint256 x) external { n = x; } }")
         .unwrap();

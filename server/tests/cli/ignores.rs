@@ -1,5 +1,5 @@
-//! Findings that a person says are meant: by comments, by entries of `bellwether.toml`, and by levels of a place. They are still
-//! found, told apart, and fail no build; and an ignore that ignores nothing is told.
+//! Suppressions by comment and by `bellwether.toml`, and levels by location. A suppressed finding is listed separately
+//! and does not fail the run. An unused suppression is reported.
 
 use crate::support::assert_fuzzed;
 use crate::support::redact::redact;
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use std::process::{Command, Output};
 use tempfile::TempDir;
 
-/// A contract whose check fails on line 5, with what stands above and behind it, and a `bellwether.toml`.
+/// A contract whose assertion fails on line 5, with text before and after the assertion, and a `bellwether.toml`.
 fn counter(above: &str, behind: &str, config: &str) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let source = format!(
@@ -50,7 +50,7 @@ fn by(file: &str, line: u32, reason: &str) -> String {
 const RULE: &str = "[[ignore]]\noracle = \"assertion\"\nfile = \"Counter.sol\"\nreason = \"five is meant\"\n";
 
 #[test]
-fn a_comment_or_an_entry_ignores_a_finding_which_is_still_told_apart() {
+fn suppressed_findings_are_listed_separately() {
     let comment = "// bellwether-ignore assertion: five is meant";
     for (folder, by) in [
         (counter(&format!("\n        {comment}"), "", ""), by("Counter.sol", 5, "five is meant")),
@@ -70,7 +70,7 @@ fn a_comment_or_an_entry_ignores_a_finding_which_is_still_told_apart() {
 }
 
 #[test]
-fn a_comment_before_a_declaration_is_about_all_of_it() {
+fn a_comment_before_a_declaration_covers_all_of_it() {
     for line in [2, 4] {
         let folder = counter("", "", "");
         let file = folder.path().join("Counter.sol");
@@ -82,7 +82,7 @@ fn a_comment_before_a_declaration_is_about_all_of_it() {
 }
 
 #[test]
-fn people_read_what_was_ignored_and_why() {
+fn the_text_report_lists_suppressions_with_reasons() {
     let folder = counter("", " // bellwether-ignore assertion: five is meant", "");
     let output = fuzz(&folder, &[]);
     let expected: Expect = expect![[r#"
@@ -96,7 +96,7 @@ fn people_read_what_was_ignored_and_why() {
 }
 
 #[test]
-fn an_ignore_without_a_reason_or_of_an_oracle_that_is_none_ignores_nothing_and_says_so() {
+fn invalid_suppressions_are_reported_and_have_no_effect() {
     for (comment, said) in [
         (
             "// bellwether-ignore assertion",
@@ -117,7 +117,7 @@ fn an_ignore_without_a_reason_or_of_an_oracle_that_is_none_ignores_nothing_and_s
 }
 
 #[test]
-fn an_ignore_that_matches_nothing_is_told_where_its_code_was_run() {
+fn an_unused_suppression_is_reported_if_its_code_ran() {
     let idle = |place: &str| {
         vec![
             "assertion on line 5".to_owned(),
@@ -130,7 +130,7 @@ fn an_ignore_that_matches_nothing_is_told_where_its_code_was_run() {
     assert_eq!(told(&comment), (Some(1), idle("Counter.sol:5")));
     let rule = counter("", "", &RULE.replace("assertion", "compiler-check"));
     assert_eq!(told(&rule), (Some(1), idle("bellwether.toml:1")));
-    // Nothing ran there, or nobody looked.
+    // Not reported if the code never ran or the oracle is off.
     let elsewhere = counter(
         "",
         "",
@@ -148,7 +148,7 @@ fn an_ignore_that_matches_nothing_is_told_where_its_code_was_run() {
 }
 
 #[test]
-fn a_place_has_its_own_level_and_the_last_entry_that_fits_counts() {
+fn the_last_matching_levels_entry_wins() {
     let level = |place: &str, level: &str| format!("[[levels]]\n{place}\noracles.assertion = \"{level}\"\n");
     let severity = |config: &str| {
         let output = fuzz(&counter("", "", config), &["--format", "json"]);

@@ -1,4 +1,4 @@
-//! What fails a build is what is new: `--baseline` and `--new-since`.
+//! With `--baseline` or `--new-since`, only new findings fail the run.
 
 use serde_json::Value;
 use std::{
@@ -52,7 +52,7 @@ fn fuzz(folder: &Path, more: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).args(more).current_dir(folder).output().unwrap()
 }
 
-/// The exit code, and the file of each finding, with why it is known.
+/// The exit code, and each finding's file with its `known` reason or `new`.
 fn found(folder: &TempDir, more: &[&str]) -> (Option<i32>, Vec<String>) {
     let output = fuzz(folder.path(), &[more, &["--format", "json"]].concat());
     let json: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
@@ -70,7 +70,7 @@ fn git(folder: &TempDir, arguments: &[&str]) {
 }
 
 #[test]
-fn what_the_baseline_has_fails_nothing() {
+fn baseline_findings_do_not_fail_the_run() {
     let folder = project();
     let both = ["Counter.sol", "Other.sol"];
     let with = |known: [&str; 2]| vec![format!("{} {}", both[0], known[0]), format!("{} {}", both[1], known[1])];
@@ -91,7 +91,7 @@ fn what_the_baseline_has_fails_nothing() {
     );
     assert!(text.contains("\n0 findings · 2 known · "), "{text}");
 
-    // Lines move, and something else becomes wrong.
+    // One finding moves down a line; the other is replaced by a new bug.
     edit(&folder, "Counter.sol", "import", "\nimport");
     edit(&folder, "Other.sol", "by != 7", "by != 8");
     assert_eq!(found(&folder, &["--baseline", "saved"]), (Some(1), with(["baseline", "new"])));
@@ -106,7 +106,7 @@ fn a_finding_is_old_only_if_it_fails_on_the_base_too() {
     git(&folder, &["tag", "before"]);
     let told = |counter: &str, other: &str| vec![format!("Counter.sol {counter}"), format!("Other.sol {other}")];
     assert_eq!(found(&folder, &["--new-since", "before"]), (Some(0), told("unchanged", "unchanged")));
-    // A comment is no code.
+    // Editing a comment changes nothing.
     edit(&folder, "Base.sol", "// What is added.", "// What is added, or so.");
     assert_eq!(found(&folder, &["--new-since", "before"]), (Some(0), told("unchanged", "unchanged")));
     edit(&folder, "Base.sol", "sum = by", "sum = by / 2");
@@ -119,7 +119,7 @@ fn a_finding_is_old_only_if_it_fails_on_the_base_too() {
 }
 
 #[test]
-fn what_cannot_be_compared_is_an_error_that_says_what_to_do() {
+fn a_bad_baseline_or_revision_is_an_error_with_a_remedy() {
     let folder = project();
     std::fs::write(folder.path().join("bad.json"), "{").unwrap();
     std::fs::write(folder.path().join("other.json"), "{}").unwrap();

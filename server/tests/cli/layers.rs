@@ -1,4 +1,4 @@
-//! The server's files stand in layers: no two of them import each other, directly or by way of others, and no two folders do.
+//! The server has no import cycle between files or between folders.
 
 #[path = "../imports/mod.rs"]
 mod imports;
@@ -7,21 +7,21 @@ use imports::Imports;
 use std::path::{Path, PathBuf};
 
 #[test]
-fn no_circle_of_imports_in_the_server() {
+fn the_server_has_no_import_cycle() {
     let imports = Imports::of_crate(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
     assert!(imports.iter().count() > 100, "only {} imports were read", imports.iter().count());
     let circles = imports.circles();
     assert!(circles.is_empty(), "imports in a circle:\n{}", circles.join("\n\n"));
 }
 
-/// The circles of a crate of these files.
+/// The import cycles of a crate with these files.
 fn circles(files: &[(&str, &str)]) -> Vec<String> {
     let files: Vec<(PathBuf, String)> = files.iter().map(|(path, text)| (path.into(), (*text).to_owned())).collect();
     Imports::of_files(&files).circles()
 }
 
 #[test]
-fn a_circle_is_told_with_each_of_its_imports() {
+fn a_cycle_is_reported_with_each_import() {
     let a = ("a.rs", "//! A.\n\nuse crate::{b::{B, C as D}, e::*};\n");
     for (b, circle) in [
         ("use std::fmt;", None),
@@ -40,7 +40,7 @@ fn a_circle_is_told_with_each_of_its_imports() {
 }
 
 #[test]
-fn a_circle_may_be_long_and_may_be_one_of_folders() {
+fn cycles_through_folders_and_parents_are_found() {
     let root = ("lib.rs", "mod a; mod b; mod c; use a::A;");
     let (a, c) = (("a.rs", "use super::b::x::X;"), ("c.rs", "use crate::a::A;"));
     let inside = [root, a, ("b/mod.rs", "mod x; mod y;"), ("b/x.rs", ""), ("b/y.rs", "use crate::c::C;"), c];

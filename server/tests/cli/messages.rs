@@ -21,7 +21,7 @@ fn fuzz(project: &Project) -> String {
 }
 
 #[test]
-fn no_name_earns_a_check_mark() {
+fn a_function_that_never_succeeds_is_reported_whatever_its_name() {
     let contract = |name: &str| {
         format!(
             "contract Of_{name} {{ bool open; uint count; function poke() external {{ count++; }}

@@ -1,5 +1,5 @@
-//! Corpora of other fuzzers: what forge, Echidna and Medusa keep is where a run starts, and they start from ours. forge is the real one;
-//! files of Echidna and Medusa are written here as those two write them.
+//! Corpus import and export for forge, Echidna and Medusa. forge really runs; the files of the other two are written
+//! here in their formats.
 
 use crate::support::assert_fuzzed;
 use crate::support::files::files;
@@ -13,7 +13,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// A defect behind a number that no search can find.
+/// A bug behind a hash preimage, which no search can find.
 const LOCKED: &str = "// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 contract Locked {
@@ -52,7 +52,7 @@ contract LockTest {
     function testFuzz_small(uint256 number) public pure { require(number != 0, \"zero\"); }
 }
 ";
-/// The contract with the number where a search finds it.
+/// Exposes the number as a constant, where the fuzzer finds it.
 const HINT: &str = "uint256 public constant KEY = 0x6b8b4567327b23c6643c986966334873;\n    uint256 public steps;";
 /// An invariant that holds, whatever is called.
 const PATIENT: &str = "require(lock.steps() < 99, \"stepped\");";
@@ -72,7 +72,7 @@ fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).current_dir(folder).output().unwrap()
 }
 
-/// What a command writes to standard output, and to standard error, if it ends well.
+/// Standard output and standard error of a command that must succeed.
 fn told(folder: &Path, arguments: &[&str]) -> (String, String) {
     let output = bellwether(folder, arguments);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
@@ -84,7 +84,7 @@ fn found(folder: &Path, options: &[&str]) -> Vec<(String, String)> {
     found_in(folder, ".", options)
 }
 
-/// The same of what is at a path.
+/// The same for a given path.
 fn found_in(folder: &Path, path: &str, options: &[&str]) -> Vec<(String, String)> {
     let briefly = ["fuzz", path, "--workers", "1", "--seed", "1", "--executions", "40", "--format", "json", "--quiet"];
     let output = bellwether(folder, &[&briefly[..], options].concat());
@@ -96,12 +96,12 @@ fn found_in(folder: &Path, path: &str, options: &[&str]) -> Vec<(String, String)
     found.filter(|(oracle, _)| ["assertion", "property"].contains(&oracle.as_str())).collect()
 }
 
-/// What forge says of the invariants of a project.
+/// forge's output for the project's invariant tests.
 fn forge_invariants(project: &Path) -> String {
     forge_test(project, &["0.8.30"], &["--mt", "invariant", "--fuzz-seed", "1"]).output
 }
 
-/// As Echidna writes it: who unlocks sends five wei, somebody waits for a day, and somebody looks.
+/// A sequence in Echidna's format: `unlock` with five wei, an unknown function, a day's delay, and `check`.
 fn of_echidna() -> String {
     let transaction = |call: Value, value: &str, seconds: &str| {
         json!({
@@ -124,7 +124,7 @@ fn of_echidna() -> String {
     json!(all).to_string()
 }
 
-/// As Medusa writes it.
+/// A sequence in Medusa's format.
 fn of_medusa(selector_of_unlock: &str) -> String {
     let element = |data: String, value: &str, seconds: u64| {
         json!({
@@ -142,7 +142,7 @@ fn of_medusa(selector_of_unlock: &str) -> String {
 }
 
 #[test]
-fn what_echidna_and_medusa_kept_is_where_a_run_starts() {
+fn an_imported_corpus_seeds_a_run() {
     let project = folder(&[
         ("Locked.sol", LOCKED),
         ("echidna/coverage/-1234458407747697055.txt", &of_echidna()),
@@ -164,7 +164,7 @@ warning: echidna: 1 call dropped from sequences: no contract of this project has
 }
 
 #[test]
-fn a_corpus_goes_to_echidna_and_medusa_and_comes_back() {
+fn a_corpus_round_trips_through_echidna_and_medusa() {
     let project = folder(&[("Locked.sol", LOCKED), ("echidna/coverage/1.txt", &of_echidna())]);
     told(project.path(), &["corpus", "import", "echidna", "kept"]);
     let sequences = |place: &str| -> Vec<String> {
@@ -178,7 +178,7 @@ fn a_corpus_goes_to_echidna_and_medusa_and_comes_back() {
         told(project.path(), &["corpus", "import", &there, &back]);
         assert_eq!(sequences(&back), sequences("kept"), "{format}");
     }
-    // What Echidna would read says the same as what it wrote, without the call that nobody takes.
+    // The exported calls equal the imported ones, without the unknown function and the pure delay.
     let written: Value = serde_json::from_str(&sequences("to-echidna")[0]).unwrap();
     let was: Value = serde_json::from_str(&of_echidna()).unwrap();
     let calls = |of: &Value| of.as_array().unwrap().iter().map(|it| it["call"].clone()).collect::<Vec<_>>();
@@ -186,7 +186,7 @@ fn a_corpus_goes_to_echidna_and_medusa_and_comes_back() {
     assert_eq!(written, [was[0].clone(), was[3].clone()]);
 }
 
-/// Where the folder has several projects, each of them has its part of the corpus, as in a run.
+/// Import and export use the same layout as `fuzz --corpus`.
 #[test]
 fn each_of_several_projects_has_its_own_part_of_a_corpus() {
     let config = "[profile.default]\n";
@@ -220,7 +220,7 @@ fn each_of_several_projects_has_its_own_part_of_a_corpus() {
 }
 
 #[test]
-fn what_cannot_be_said_is_left_out_with_the_reason() {
+fn skipped_sequences_and_bad_arguments_are_explained() {
     let project = folder(&[("Locked.sol", LOCKED), ("echidna/coverage/1.txt", &of_echidna())]);
     told(project.path(), &["corpus", "import", "echidna", "kept"]);
     let (out, error) = told(project.path(), &["corpus", "export", "forge", "kept", "out"]);
@@ -275,8 +275,8 @@ fn forge_starts_from_a_corpus_of_bellwether() {
 }
 
 #[test]
-fn what_forge_kept_is_where_a_run_starts() {
-    // With the number in the function, forge comes past it.
+fn forges_corpus_and_failures_seed_a_run() {
+    // With the key hard-coded, forge gets past the check.
     let open = SUITE.replace("key) external {", "key) external { key = 0x6b8b4567327b23c6643c986966334873;");
     // Only the invariant is to fail.
     let open = open.replace("number != 0", "number == number");
@@ -284,7 +284,7 @@ fn what_forge_kept_is_where_a_run_starts() {
     let project = folder(&[("test/Lock.t.sol", &open.replace(strict, PATIENT)), ("foundry.toml", FOUNDRY)]);
     let ran = forge_invariants(project.path());
     assert!(ran.contains("[PASS] invariant_stays()"), "{ran}");
-    // It compresses them in some releases.
+    // Some releases of forge compress their corpus.
     for file in files(&project.path().join("kept")) {
         let mut compressed = GzEncoder::new(Vec::new(), Compression::default());
         compressed.write_all(&std::fs::read(&file).unwrap()).unwrap();

@@ -1,4 +1,4 @@
-//! What a saved finding may do: it is replayed on the project that the command line names, and its test replaces nobody's file.
+//! `replay` and `test` treat a saved finding as untrusted: it cannot choose an outside project or overwrite a file.
 
 use expect_test::expect;
 use std::{
@@ -10,7 +10,7 @@ fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).current_dir(folder).output().unwrap()
 }
 
-/// A folder with `p/Counter.sol`, which has a defect, and the finding of it, saved as `name` says the project.
+/// A folder with a buggy project in `p`, and its saved finding.
 struct Saved {
     folder: tempfile::TempDir,
     finding: PathBuf,
@@ -24,7 +24,7 @@ impl Saved {
         Self::of(&[("Counter.sol", source), ("bellwether.toml", "")])
     }
 
-    /// A folder with these files in `p`, and the finding that has a defect.
+    /// Fuzzes these files in `p`, and saves the findings.
     fn of(files: &[(&str, &str)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         for (name, text) in files {
@@ -43,7 +43,7 @@ impl Saved {
         self.folder.path().join(name)
     }
 
-    /// Has the file name another project.
+    /// Sets the `project` of the saved finding.
     fn name(&self, project: &str) {
         let mut json: serde_json::Value = serde_json::from_slice(&std::fs::read(&self.finding).unwrap()).unwrap();
         json["project"] = project.into();
@@ -60,7 +60,7 @@ impl Saved {
 const STILL: &str = "still fails: Counter.sol:6: assertion can fail: add(5), check()\n";
 
 #[test]
-fn the_project_is_the_one_that_the_command_line_names_or_else_one_below_the_current_folder() {
+fn the_project_comes_from_the_flag_or_the_finding() {
     let saved = Saved::new();
     let still = (Some(0), STILL.to_owned());
     assert_eq!(saved.run("", "replay", &[]), still);
@@ -79,7 +79,7 @@ fn the_project_is_the_one_that_the_command_line_names_or_else_one_below_the_curr
 }
 
 #[test]
-fn a_finding_does_not_choose_a_folder_elsewhere() {
+fn a_finding_cannot_name_an_outside_project() {
     let saved = Saved::new();
     let whole = saved.path("p").to_str().unwrap().to_owned();
     let mut cases =
@@ -102,13 +102,13 @@ fn a_finding_does_not_choose_a_folder_elsewhere() {
             assert_eq!(saved.run(from, command, &[]), (Some(2), error.clone()), "{from} {project}");
         }
     }
-    // The same folder, when the current one is around it.
+    // The absolute path is accepted if it is below the current folder.
     saved.name(&whole);
     assert_eq!(saved.run("", "replay", &[]), (Some(0), STILL.to_owned()));
 }
 
 #[test]
-fn a_test_replaces_no_file_that_cannot_be_read() {
+fn an_unreadable_test_file_is_not_overwritten() {
     let saved = Saved::new();
     let bytes = b"// caf\xe9: somebody wrote this\ncontract A {}\n";
     for (file, more) in [("mine.t.sol", &["--out", "mine.t.sol"][..]), ("p/test/Counter.bellwether.t.sol", &[])] {
@@ -156,7 +156,7 @@ fn each_finding_of_a_folder_gets_a_test() {
     "#]]
     .assert_eq(&says);
 
-    // One is mended, and one cannot be read.
+    // One bug is fixed, and one file is not JSON.
     std::fs::write(saved.path("p/First.sol"), first.replace("n != 5", "n >= 0")).unwrap();
     std::fs::write(saved.path("found/zeta.json"), "{").unwrap();
     let (code, says) = test(&["--out", "tests"]);
@@ -216,7 +216,7 @@ fn a_property_that_does_not_hold_is_replayed() {
 
 #[test]
 fn a_finding_in_the_world_of_a_setup_is_replayed_there() {
-    // People deploy nothing that asks for code.
+    // The constructor rejects EOAs, so only the test can deploy it.
     let source = "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\ncontract Counter {\n    uint256 n;\n    \
                   constructor(uint256 first) { require(msg.sender.code.length > 0); n = first; }\n    \
                   function add(uint256 by) external { require(by < 9); n += by; }\n    \

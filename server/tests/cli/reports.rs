@@ -1,4 +1,4 @@
-//! The forms of a report as programs and people meet them: SARIF, JUnit, lcov and HTML of real runs, each read by what reads it elsewhere.
+//! SARIF, JUnit, lcov and HTML reports of real runs, also checked by third-party readers.
 
 use crate::support::debian;
 use crate::support::forge;
@@ -14,8 +14,8 @@ use std::{
 
 const BRIEFLY: [&str; 6] = ["--executions", "20000", "--workers", "1", "--seed", "1"];
 
-/// A contract with a defect, a branch that is gone one way only and a function that is never called with success, one that cannot be
-/// deployed, and a file that does not compile.
+/// A contract with a bug and an unreachable branch, a contract that cannot be deployed, and a file that does not
+/// compile.
 const FILES: [(&str, &str); 3] = [
     (
         "src/Counter.sol",
@@ -135,10 +135,9 @@ fn reports_name_the_library_and_not_its_wrapper() {
     }
 }
 
-/// Another reader counts the same.
 #[test]
 #[ignore = "slow"]
-fn junit_is_read_by_another_reader() {
+fn junitparser_reads_the_report() {
     let python = pypi::executables("junitparser==5.0.3").join("python");
     let folder = project(&FILES);
     written(folder.path(), &["--format", "junit", "--out", "junit.xml"], "junit.xml");
@@ -167,7 +166,7 @@ for suite in report:
 }
 
 #[test]
-fn lcov_says_what_was_reached_and_what_should_have_been() {
+fn lcov_lists_covered_and_uncovered_code() {
     let folder = project(&FILES);
     let text = written(folder.path(), &["--lcov", "lcov.info"], "lcov.info");
     expect![[r##"
@@ -453,7 +452,7 @@ fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications()
 }
 
 #[test]
-fn what_is_known_and_what_is_ignored_is_told_so_in_each_form() {
+fn each_format_marks_known_and_suppressed_findings() {
     let ignored = FILES[0]
         .1
         .replace("        assert(n != 5);", "        assert(n != 5); // bellwether-ignore assertion: a puzzle");
@@ -485,7 +484,7 @@ fn what_is_known_and_what_is_ignored_is_told_so_in_each_form() {
 }
 
 #[test]
-fn where_nothing_was_fuzzed_no_form_looks_as_if_something_was() {
+fn each_format_shows_that_nothing_was_fuzzed() {
     let folder = project(&FILES[1..]);
     let run = |options: &[&str]| {
         let output = fuzz(folder.path(), options);
@@ -509,8 +508,8 @@ fn where_nothing_was_fuzzed_no_form_looks_as_if_something_was() {
     assert!(page.contains("<h1 class=\"bad\">Nothing was fuzzed</h1>"), "{page}");
 }
 
-/// A source that tries to be a program on a page, by its text, its names and its messages. What turns the direction of its text ends on the
-/// line, or the compiler refuses it.
+/// A source with HTML injection in a comment and a revert string. solc requires that its bidirectional overrides end on
+/// their line.
 const HOSTILE: &str = "// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 // </code><script>window.hostile = 1</script><img src=x onerror=\"window.hostile = 1\">
@@ -526,7 +525,7 @@ contract Hostile {
 }
 ";
 
-/// A second project beside it, whose folder has a name that is no name.
+/// A project with that source, and with HTML in a constructor's revert string and in a file name.
 fn hostile() -> tempfile::TempDir {
     project(&[
         ("src/Hostile.sol", HOSTILE),
@@ -536,7 +535,7 @@ fn hostile() -> tempfile::TempDir {
 }
 
 #[test]
-fn a_hostile_source_is_text_on_the_page() {
+fn html_in_sources_is_escaped() {
     let folder = hostile();
     let page = written(folder.path(), &["--html", "page.html"], "page.html");
     for part in ["<script", "<img", "<b onclick", "onerror=\"", "\u{202e}", "\u{2067}"] {
@@ -548,7 +547,7 @@ fn a_hostile_source_is_text_on_the_page() {
 }
 
 #[test]
-fn files_that_cannot_be_written_are_told_before_anything_is_run() {
+fn bad_output_paths_are_rejected_before_the_run() {
     let folder = project(&FILES[..1]);
     for (options, said) in [
         (&["--lcov", "none/lcov.info"][..], "error: --lcov none/lcov.info: there is no folder none; make it first\n"),
@@ -575,7 +574,7 @@ fn lcov(program: &str) -> Command {
 
 #[test]
 #[ignore = "slow"]
-fn the_real_lcov_reads_it() {
+fn lcov_and_genhtml_read_the_report() {
     let folder = project(&FILES[..2]);
     written(folder.path(), &["--lcov", "lcov.info"], "lcov.info");
     let run = |program: &str, arguments: &[&str]| {
@@ -603,7 +602,7 @@ fn the_real_lcov_reads_it() {
 
 #[test]
 #[ignore = "slow"]
-fn the_committee_s_schema_accepts_the_log() {
+fn sarif_multitool_accepts_the_report() {
     let folder = project(&FILES);
     written(folder.path(), &["--format", "sarif", "--out", "run.sarif"], "run.sarif");
     let package = npm::package("@microsoft/sarif-multitool@5.7.0");
@@ -635,7 +634,7 @@ fn the_committee_s_schema_accepts_the_log() {
     let log = std::fs::read_to_string(folder.path().join("validated.sarif")).unwrap_or_else(|_| panic!("{said}"));
     let log: Value = serde_json::from_str(log.trim_start_matches('\u{feff}')).unwrap();
     let results = log["runs"][0]["results"].as_array().cloned().unwrap_or_default();
-    // The repository has no address yet that a log could name.
+    // The repository has no public URL for `informationUri`.
     let is_address = |result: &Value| result["message"]["id"] == "Warning_ProvideToolnformationUri";
     let told: Vec<String> = results
         .iter()
@@ -648,7 +647,7 @@ fn the_committee_s_schema_accepts_the_log() {
 
 #[test]
 #[ignore = "slow"]
-fn the_page_in_a_real_browser() {
+fn the_html_report_works_in_a_browser() {
     let folder = hostile();
     written(folder.path(), &["--html", "page.html"], "page.html");
     let pictures = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("html");

@@ -39,7 +39,7 @@ fn suggested(folder: &Path, source: &str) -> Vec<(u64, String)> {
 }
 
 #[test]
-fn what_holds_is_suggested_once_and_catches_a_slip() {
+fn valid_annotations_are_suggested_once_and_catch_a_bug() {
     let folder = tempfile::tempdir().unwrap();
     let found = suggested(folder.path(), BANK);
     assert_eq!(
@@ -72,7 +72,7 @@ fn what_holds_is_suggested_once_and_catches_a_slip() {
 }
 
 #[test]
-fn what_a_function_breaks_is_not_suggested() {
+fn broken_properties_are_not_suggested() {
     let folder = tempfile::tempdir().unwrap();
     let broken =
         BANK.replace("booked -= amount;", "").replace("msg.sender == boss && next <= MOST", "next <= MOST + 1");

@@ -1,5 +1,5 @@
-//! A [`Client`] is an editor for tests: it runs the real server over real pipes, and is strict. It panics at anything that it did not
-//! offer to understand, and when it is dropped without a shutdown or with a message left unread.
+//! A [`Client`] is a strict editor for tests, which runs the real server over pipes. It panics on any message beyond
+//! its capabilities, and when it is dropped without a shutdown or with an unread message.
 
 #![allow(dead_code, reason = "each test uses a part")]
 
@@ -25,8 +25,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Nothing takes so long but a defect: until a project is quiet a million transactions are run, at the lowest priority, on a machine that
-/// may be busy with other tests and compilers.
+/// The timeout of each wait. A project may need a million transactions to go idle, at the lowest priority on a busy
+/// machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(240);
 
 pub(crate) struct Client {
@@ -41,11 +41,11 @@ pub(crate) struct Client {
     pub(crate) encoding: Encoding,
     requests: i64,
     versions: BTreeMap<String, i32>,
-    /// What came and was not read yet.
+    /// Received messages that the test has not read.
     unread: VecDeque<Value>,
-    /// What came of `bellwether/coverage`, the last one last.
+    /// The `bellwether/coverage` notifications, oldest first.
     pub(crate) coverages: Vec<Value>,
-    /// What came of `bellwether/status`, the last one last.
+    /// The `bellwether/status` notifications, oldest first.
     pub(crate) statuses: Vec<Value>,
     /// Requests that the server made, by method.
     pub(crate) asked: BTreeMap<String, usize>,
@@ -53,38 +53,38 @@ pub(crate) struct Client {
     pub(crate) complaints: Vec<String>,
     /// Information that the server logged.
     pub(crate) told: Vec<String>,
-    /// What the server had the client change. The client said that it did.
+    /// The edits of `workspace/applyEdit`, each answered as applied.
     pub(crate) edits: VecDeque<Value>,
-    /// What the server had the client open.
+    /// The `window/showDocument` requests.
     pub(crate) shown: VecDeque<Value>,
     /// Questions that the user was asked.
     pub(crate) questions: Vec<String>,
     /// The action that the user takes when asked; none dismisses the question.
     pub(crate) choice: Option<&'static str>,
-    /// What `workspace/configuration` is answered with.
+    /// The response to `workspace/configuration`.
     pub(crate) settings: Value,
     /// Notifications are dropped as they come.
     is_leaving: bool,
 }
 
-/// Waits until a server ends, and tells how.
+/// Waits for a server to exit.
 pub(crate) fn end_of(server: &mut Child) -> ExitStatus {
-    // The standard library knows no wait with a limit.
+    // The standard library has no wait with a timeout.
     poll::poll("the end of the server", || server.try_wait().unwrap())
 }
 
-/// What VS Code can do.
+/// VS Code's capabilities.
 pub(crate) fn vscode() -> Value {
     profile("vscode")["capabilities"].take()
 }
 
 impl Client {
-    /// Starts the server, and says nothing yet.
+    /// Starts the server without initializing it.
     pub(crate) fn start() -> Self {
         Self::start_with(|_| {})
     }
 
-    /// Starts the server in other surroundings.
+    /// Starts the server with an adjusted command.
     pub(crate) fn start_with(surround: impl FnOnce(&mut Command)) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
         surround(&mut command);
@@ -153,13 +153,13 @@ impl Client {
         self.process.id()
     }
 
-    /// `initialize`, and what it is answered with.
+    /// Sends `initialize`, and returns its result.
     pub(crate) fn initialize(&mut self, capabilities: Value, folder: Option<&Path>, options: Value) -> Value {
         let client = json!({ "clientInfo": { "name": "test" }, "capabilities": capabilities });
         self.initialize_as(client, folder, options)
     }
 
-    /// `initialize` as a certain client says it (see [`profile`]), and what it is answered with.
+    /// Sends the `initialize` of a client's [`profile`], and returns its result.
     pub(crate) fn initialize_as(&mut self, client: Value, folder: Option<&Path>, options: Value) -> Value {
         let has_finding_commands = options["findingCommands"] == json!(true);
         self.offer = Offer::new(client["capabilities"].clone(), has_finding_commands);
@@ -215,7 +215,7 @@ impl Client {
         }
     }
 
-    /// Waits for the next diagnostics of a file whose findings are shrunk. Before that they may have come as they were found.
+    /// Waits for the next diagnostics of a file in which all findings are shrunk.
     pub(crate) fn diagnostics(&mut self, path: &Path) -> Vec<Value> {
         loop {
             let diagnostics = self.next_diagnostics(path);
@@ -225,7 +225,7 @@ impl Client {
         }
     }
 
-    /// Waits for shrunk diagnostics of a file that meet a condition, whatever was shown of the file before. `what` is what they should say.
+    /// Waits for shrunk diagnostics of a file that meet a condition. `what` describes it in the timeout message.
     pub(crate) fn diagnostics_with(
         &mut self,
         path: &Path,
@@ -286,12 +286,12 @@ impl Client {
         self.wait(method, |message| message["method"] == method)["params"].take()
     }
 
-    /// Waits for the status to be this one.
+    /// Waits for a status with this state.
     pub(crate) fn status(&mut self, state: &str) -> Value {
         self.status_with(|status| status["state"] == state, &format!("status {state}"))
     }
 
-    /// Waits for the status to be like this.
+    /// Waits until the latest status meets a condition.
     pub(crate) fn status_with(&mut self, is_meant: impl Fn(&Value) -> bool, what: &str) -> Value {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -302,7 +302,7 @@ impl Client {
         }
     }
 
-    /// Waits until the server has the client change something.
+    /// Waits for `workspace/applyEdit`.
     pub(crate) fn edit(&mut self) -> Value {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -322,7 +322,7 @@ impl Client {
         self.questions.remove(0)
     }
 
-    /// Waits until the server has the client open something.
+    /// Waits for `window/showDocument`.
     pub(crate) fn document(&mut self) -> Value {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -350,14 +350,14 @@ impl Client {
         self.notify("textDocument/didChange", json!({ "textDocument": document, "contentChanges": changes }));
     }
 
-    /// Writes the file as careful editors do, so that nobody sees half of it, then `textDocument/didSave`.
+    /// Writes the file atomically, then sends `textDocument/didSave`.
     pub(crate) fn save(&mut self, path: &Path, text: &str) {
         let whole = path.with_extension("tmp");
         std::fs::write(&whole, text).and_then(|()| std::fs::rename(whole, path)).unwrap();
         self.notify("textDocument/didSave", json!({ "textDocument": { "uri": uri(path) } }));
     }
 
-    /// Writes a file as another program does, which the client has watched.
+    /// Writes a file, then sends `workspace/didChangeWatchedFiles`.
     pub(crate) fn send_changed(&mut self, path: &Path, text: &str) {
         std::fs::write(path, text).unwrap();
         let changes = json!([{ "uri": uri(path), "type": 2 }]);
@@ -370,12 +370,12 @@ impl Client {
         input.write_all(bytes).and_then(|()| input.flush()).unwrap();
     }
 
-    /// The number of the server's process.
+    /// The server's process id.
     pub(crate) fn id(&self) -> u32 {
         self.process.id()
     }
 
-    /// Drops what came and was not read: for who measures, and does not test what is said.
+    /// Drops unread messages, for benchmarks.
     pub(crate) fn discard_unread(&mut self) {
         while let Ok(message) = self.messages.try_recv() {
             self.sort(message);
@@ -402,7 +402,7 @@ impl Client {
         self.finish()
     }
 
-    /// The same while findings may still be told: diagnostics that were not read, and those that still come, are dropped.
+    /// The same, but drops unread and later diagnostics.
     pub(crate) fn shut_down_while_fuzzing(mut self) -> String {
         self.is_leaving = true;
         self.unread.clear();
@@ -417,7 +417,7 @@ impl Client {
         self.log.take().unwrap().join().unwrap()
     }
 
-    /// Waits until so many complaints have come.
+    /// Waits until the server has logged this many errors and warnings.
     pub(crate) fn wait_for_complaints(&mut self, count: usize) {
         let deadline = Instant::now() + PATIENCE;
         while self.complaints.len() < count {
@@ -425,7 +425,7 @@ impl Client {
         }
     }
 
-    /// Waits until the server complained of this, which it does in its own time.
+    /// Waits until the server has logged an error or warning with these words.
     pub(crate) fn wait_for_complaint(&mut self, words: &str) {
         let deadline = Instant::now() + PATIENCE;
         while !self.complaints.iter().any(|said| said.contains(words)) {
@@ -441,7 +441,7 @@ impl Client {
         self.finish()
     }
 
-    /// Everything is over: nothing may be left. Gives what the server wrote to its log.
+    /// Asserts that no message is left unread, and returns the server's log.
     fn finish(mut self) -> String {
         while let Ok(message) = self.messages.recv_timeout(PATIENCE) {
             self.sort(message);
@@ -460,7 +460,7 @@ impl Client {
         end_of(&mut self.process)
     }
 
-    /// The first message that is meant, sooner or later.
+    /// Waits for the first matching message.
     fn wait(&mut self, what: &str, is_meant: impl Fn(&Value) -> bool) -> Value {
         self.wait_until(Instant::now() + PATIENCE, what, is_meant)
     }
@@ -487,7 +487,7 @@ impl Client {
         }
     }
 
-    /// Answers what the server asks, notes what it tells again and again, and keeps everything else to be read.
+    /// Answers a request of the server, records a recurring notification, or queues the message as unread.
     fn sort(&mut self, message: Value) {
         assert_eq!(message["jsonrpc"], "2.0", "{message}");
         let Some(method) = message["method"].as_str() else {
@@ -566,12 +566,12 @@ impl Drop for Client {
     }
 }
 
-/// A file's address.
+/// A file's URI.
 pub(crate) fn uri(path: &Path) -> String {
     format!("file://{}", path.display())
 }
 
-/// Whether no finding among them is still to be told with fewer calls.
+/// Whether all findings among them are shrunk.
 pub(crate) fn is_shrunk(diagnostics: &[Value]) -> bool {
     diagnostics
         .iter()
@@ -585,7 +585,7 @@ fn read_messages(mut output: BufReader<impl Read>, sender: &Sender<Value>) {
         if output.read_line(&mut header).unwrap() == 0 {
             return;
         }
-        // Anything else on standard output is a defect.
+        // Anything else on standard output is a bug.
         let length = header.strip_prefix("Content-Length: ").and_then(|length| length.trim_end().parse().ok());
         let mut body = vec![0; length.unwrap_or_else(|| panic!("no header: {header:?}"))];
         let mut empty = String::new();

@@ -1,5 +1,5 @@
-//! An [`Offer`] is what a client said in `initialize` that it can do. It panics at whatever a server sends beyond that, be it a
-//! request, a field of a diagnostic, or an edit in a form that the client could not apply.
+//! An [`Offer`] holds the capabilities that a client sent in `initialize`. It panics on any request, diagnostic field
+//! or edit that they do not allow.
 
 use super::position::Encoding;
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ pub(crate) fn profile(name: &str) -> Value {
 
 pub(crate) struct Offer {
     capabilities: Value,
-    /// The commands that the server said that it knows.
+    /// The commands that the server advertised.
     commands: Value,
     /// Whether the client has commands of its own for findings.
     has_finding_commands: bool,
@@ -45,7 +45,7 @@ impl Offer {
         assert!(self.has(path), "the client did not offer {path}, but the server sends {what}");
     }
 
-    /// What the server answers to `initialize`: how columns are counted from then on.
+    /// Reads the result of `initialize`, and returns the agreed position encoding.
     pub(crate) fn accept(&mut self, answer: &Value) -> Encoding {
         let chosen = &answer["capabilities"]["positionEncoding"];
         let mandatory = chosen.is_null() || chosen == "utf-16";
@@ -54,7 +54,7 @@ impl Offer {
         Encoding::named(chosen.as_str().unwrap_or("utf-16"))
     }
 
-    /// Something that the server asks for.
+    /// Checks a request from the server.
     pub(crate) fn check_request(&mut self, method: &str, params: &Value) {
         match method {
             "client/registerCapability" => {
@@ -87,7 +87,7 @@ impl Offer {
         }
     }
 
-    /// Something that the server tells.
+    /// Checks a notification from the server.
     pub(crate) fn check_notification(&mut self, method: &str, params: &Value) {
         match method {
             "$/progress" => {
@@ -111,7 +111,7 @@ impl Offer {
         }
     }
 
-    /// The result of a request of the client's.
+    /// Checks the result of a request to the server.
     pub(crate) fn check_result(&self, method: &str, result: &Value) {
         match method {
             "textDocument/hover" if !result.is_null() => {
@@ -150,7 +150,7 @@ impl Offer {
         }
     }
 
-    /// Whether somebody carries out a command: the server, or the client itself.
+    /// Whether the server or the client implements a command.
     fn knows(&self, command: &Value) -> bool {
         const OWN: [&str; 2] = ["bellwether.openTrace", "bellwether.copyFinding"];
         let is_own = self.has_finding_commands && OWN.iter().any(|own| command == own);
@@ -197,7 +197,7 @@ impl Offer {
             let operations = format!("{able}/resourceOperations");
             match change.get("kind") {
                 Some(kind) => assert!(self.lists(&operations, kind), "the client does no {kind}: {edit}"),
-                // A client that knows operations takes the list, since they stand in it.
+                // Support for resource operations implies `documentChanges`, which holds them.
                 None => assert!(versions || self.at(&operations).is_array(), "{edit}"),
             }
             let version = &change["textDocument"]["version"];

@@ -1,5 +1,5 @@
-//! An [`Encoding`] is how a client counts columns; here for tests, apart from the server's own, so that both can be wrong but not in
-//! the same way.
+//! An [`Encoding`] is how a client counts columns. It is implemented apart from the server's, so that they share no
+//! bug.
 
 use serde_json::{Value, json};
 

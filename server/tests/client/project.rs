@@ -9,7 +9,7 @@ use super::{position::Encoding, uri};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// What mends the fixture `vault`: this is to be replaced by that.
+/// The replacement that fixes the fixture `vault`.
 pub(crate) const FIX: (&str, &str) =
     ("address(this).balance - totalShares;", "address(this).balance - totalShares - totalQueued;");
 
@@ -62,7 +62,7 @@ impl Project {
         self.folder.path().join("cache")
     }
 
-    /// A value as text, folders and what is measured aside, with each range on one line; of text, the text itself.
+    /// A value as text, with paths and measurements redacted and each range on one line. A string is not quoted.
     pub(crate) fn text_of(&self, value: &Value) -> String {
         let text = match value {
             Value::String(text) => text.clone(),
@@ -84,7 +84,7 @@ impl Project {
 
     /// Makes the changes of a `WorkspaceEdit`, as a client does.
     pub(crate) fn apply_in(&self, encoding: Encoding, edit: &Value) {
-        // A file that is not there is made by its first edit, as a buffer without a file is by saving it.
+        // The first edit of a missing file creates it.
         for change in edit["documentChanges"].as_array().into_iter().flatten() {
             if change["kind"] == "create" {
                 self.edit(&change["uri"], |text| text);
@@ -198,6 +198,6 @@ pub(crate) fn newest_compiler() -> (String, PathBuf) {
     (version.to_string(), package.join("node_modules/solc"))
 }
 
-/// Links need rights there; each test fetches its compiler.
+/// Symbolic links need privileges on Windows, so each test fetches its compiler.
 #[cfg(not(unix))]
 fn share_compilers(_: &Path) {}

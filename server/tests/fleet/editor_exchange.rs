@@ -1,4 +1,4 @@
-//! What an editor has from the machines that fuzz the same contracts, and what they have from it.
+//! Corpus sync between an editor and a fleet.
 
 use crate::client;
 use crate::client::{Client, poll::poll_until, project::Project, uri};
@@ -11,7 +11,7 @@ use std::{
     process::Command,
 };
 
-/// A contract that opens for a number of which the source has the hash alone: no search finds it.
+/// A bug behind a hash preimage, which no search can find.
 const LOCKED: &str = "// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 contract Locked {
@@ -22,21 +22,21 @@ contract Locked {
     function check() external view { assert(!open); }
 }
 ";
-/// A function that has the number.
+/// A function that reveals the preimage.
 const KEY: &str = "function key() external pure returns (uint256) { return 0x6b8b4567327b23c6643c986966334873; }\n}\n";
 const FILE: &str = "src/Locked.sol";
 
-/// Fuzzes the contract where its source has the number, and shares what is found. Returns how many findings there are.
+/// Fuzzes the contract with the preimage revealed, and shares the results. Returns the number of findings.
 fn find_elsewhere(place: &str) -> usize {
     find_in(LOCKED, place)
 }
 
-/// The same for a contract like that one.
+/// The same for a variant of the contract.
 fn find_in(locked: &str, place: &str) -> usize {
     find_there(locked, place, &[])
 }
 
-/// The same, where the environment leads to the place.
+/// The same, with environment variables for the store.
 fn find_there(locked: &str, place: &str, environment: &[(&str, &str)]) -> usize {
     let source = locked.strip_suffix("}\n").unwrap().to_owned() + KEY;
     let elsewhere = Project::files(&[(FILE, &source)]);
@@ -52,7 +52,7 @@ fn find_there(locked: &str, place: &str, environment: &[(&str, &str)]) -> usize 
     report["findings"].as_array().unwrap().len()
 }
 
-/// The findings that were shared at a place.
+/// The number of findings in a shared folder.
 fn shared_findings(place: &Path) -> Value {
     let status = Command::new(env!("CARGO_BIN_EXE_bellwether"))
         .args(["fleet", "status", "--format", "json"])
@@ -72,7 +72,7 @@ fn open(project: &Project, settings: Value) -> (Client, PathBuf) {
     (client, file)
 }
 
-/// Opens an editor, waits until it rests, and has another machine find something.
+/// Opens an editor, waits until it is idle, and has another machine find the bug.
 fn find_for_an_editor(place: &str) {
     let project = Project::files(&[(FILE, LOCKED)]);
     let (mut client, file) = open(&project, json!({ "exchange": place }));
@@ -85,15 +85,15 @@ fn find_for_an_editor(place: &str) {
 }
 
 #[test]
-fn what_another_machine_found_appears_also_while_the_editor_rests() {
+fn an_idle_editor_shows_fleet_findings() {
     let place = tempfile::tempdir().unwrap();
     find_for_an_editor(place.path().to_str().unwrap());
 }
 
-/// The same on a server where the editor may only read, at a campaign that begins later: until then nothing is made there.
+/// The campaign begins after the editor has connected. The editor creates no stream.
 #[test]
 #[ignore = "slow"]
-fn what_another_machine_found_comes_through_a_server() {
+fn fleet_findings_arrive_through_read_only_nats() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_with_roles(store.path());
     let place = |who: &str| format!("nats://{who}@127.0.0.1:{}/night", server.port());
@@ -113,10 +113,9 @@ fn what_another_machine_found_comes_through_a_server() {
     client.shut_down_while_fuzzing();
 }
 
-/// The same from a bucket that the editor's keys may only read.
 #[test]
 #[ignore = "slow"]
-fn what_another_machine_found_comes_from_a_bucket_that_is_only_read() {
+fn fleet_findings_arrive_from_a_read_only_bucket() {
     let (server, keys) = servers::s3_with_roles("corpora", [servers::READS, servers::FUZZES]);
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     let [reader, fuzzer] = keys.each_ref().map(|[id, secret]| {
@@ -141,9 +140,9 @@ fn what_another_machine_found_comes_from_a_bucket_that_is_only_read() {
     client.shut_down_while_fuzzing();
 }
 
-/// Sequences come as well: a line that no search here reaches is reached.
+/// A shared sequence reaches a line that the editor's own search cannot.
 #[test]
-fn what_another_machine_reached_is_reached_in_the_editor() {
+fn fleet_sequences_add_to_the_editors_coverage() {
     let reached = |source: &str| {
         source.replace("open = keccak256", "if (keccak256").replace("095;", "095)\n            open = true;")
     };
@@ -159,9 +158,8 @@ fn what_another_machine_reached_is_reached_in_the_editor() {
     client.shut_down_while_fuzzing();
 }
 
-/// An editor that only reads does not make the folder either; who shares does.
 #[test]
-fn who_shares_nothing_makes_no_folder() {
+fn only_a_sharing_editor_creates_the_folder() {
     let around = tempfile::tempdir().unwrap();
     let place = around.path().canonicalize().unwrap().join("shared");
     let failing = LOCKED.replace("assert(!open)", "assert(open)");
@@ -183,7 +181,7 @@ fn who_shares_nothing_makes_no_folder() {
 }
 
 #[test]
-fn nothing_is_sent_unasked() {
+fn an_editor_shares_nothing_by_default() {
     let failing = LOCKED.replace("assert(!open)", "assert(open)");
     let (project, place) = (Project::files(&[(FILE, &failing)]), tempfile::tempdir().unwrap());
     let (mut client, file) = open(&project, json!({ "exchange": place.path() }));
@@ -193,7 +191,7 @@ fn nothing_is_sent_unasked() {
 }
 
 #[test]
-fn an_editor_shares_what_it_finds_if_its_user_says_so() {
+fn share_findings_uploads_the_editors_findings() {
     let failing = LOCKED.replace("assert(!open)", "assert(open)");
     let (project, place) = (Project::files(&[(FILE, &failing)]), tempfile::tempdir().unwrap());
     let (mut client, file) = open(&project, json!({ "exchange": place.path(), "shareFindings": true }));
@@ -203,7 +201,7 @@ fn an_editor_shares_what_it_finds_if_its_user_says_so() {
 }
 
 #[test]
-fn a_place_that_cannot_be_reached_is_told_and_fuzzing_goes_on() {
+fn an_unreachable_store_is_reported_and_fuzzing_continues() {
     let failing = LOCKED.replace("assert(!open)", "assert(open)");
     let project = Project::files(&[(FILE, &failing)]);
     for (exchange, told) in [

@@ -1,5 +1,4 @@
-//! Several processes that share what they find by a folder, and what they make of a place that lies, or that is none. For servers see
-//! `fleet_servers.rs`.
+//! Corpus sync through a folder, including malformed records and bad addresses. For servers see `services.rs`.
 
 use crate::machines::{
     FEW, OTHER, Place, Running, STAGES, bellwether, end_together, folder, fuzz, ids, number, numbers, read, share,
@@ -15,7 +14,7 @@ use std::{
 };
 
 #[test]
-fn what_one_process_found_another_has_at_once() {
+fn processes_share_findings_but_no_source_through_a_folder() {
     let place = tempfile::tempdir().unwrap();
     share(place.path().to_str().unwrap(), &[]);
     for file in files(place.path()) {
@@ -65,7 +64,7 @@ fn fields(value: &Value) -> BTreeSet<String> {
 }
 
 #[test]
-fn the_page_lists_all_that_a_record_says() {
+fn the_docs_list_every_field_of_a_record() {
     let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/fleet.md")).unwrap();
     let (_, rest) = page.split_once("## What is sent").unwrap();
     let (tables, _) = rest.split_once("The receiving machine makes the rest").unwrap();
@@ -88,7 +87,7 @@ fn the_page_lists_all_that_a_record_says() {
 }
 
 #[test]
-fn one_joins_while_others_run_and_a_status_tells_who_fuzzes() {
+fn a_machine_joins_a_running_fleet_and_status_lists_it() {
     let (project, place) = (stages(), tempfile::tempdir().unwrap());
     let place = place.path().to_str().unwrap();
     let arguments = ["fuzz", ".", "--join", place, "--seed", "1", "--workers", "1", "--seconds", "0"];
@@ -109,7 +108,7 @@ fn one_joins_while_others_run_and_a_status_tells_who_fuzzes() {
 }
 
 #[test]
-fn machines_that_lie_of_themselves_disturb_neither_a_run_nor_a_status() {
+fn malformed_machine_files_break_neither_run_nor_status() {
     let (project, place) = (stages(), tempfile::tempdir().unwrap());
     let machines = place.path().join("machines");
     std::fs::create_dir(&machines).unwrap();
@@ -149,20 +148,20 @@ fn machines_that_lie_of_themselves_disturb_neither_a_run_nor_a_status() {
 }
 
 #[test]
-fn machines_that_share_end_when_they_have_cost_what_they_may() {
+fn a_fleet_stops_at_its_max_cost() {
     let place = tempfile::tempdir().unwrap();
     end_together(place.path().to_str().unwrap());
 }
 
 #[test]
-fn records_that_lie_are_refused_and_the_run_goes_on() {
+fn malformed_records_are_skipped() {
     let (project, place) = (stages(), tempfile::tempdir().unwrap());
     let join = ["--join", place.path().to_str().unwrap()];
     let first = fuzz(project.path(), &[&join[..], &["--seed", "1", "--executions", "20000"]].concat());
     let corpus = files(place.path()).into_iter().find(|file| file.parent().unwrap().ends_with("corpus")).unwrap();
     let corpus = corpus.parent().unwrap();
     let write = |name: &str, content: &[u8]| std::fs::write(corpus.join(name), content).unwrap();
-    // A name that is not the hash of the content; no text; too much; and what is no record at all.
+    // A wrong hash, invalid UTF-8, an oversized record, and a file that is not a record.
     write("00000000000000000000000000000001.json", b"{\"sequence\": []}");
     write("00000000000000000000000000000002.json", &[0xff; 64]);
     write("00000000000000000000000000000003.json", &vec![b' '; 1 << 20]);
@@ -177,15 +176,14 @@ fn records_that_lie_are_refused_and_the_run_goes_on() {
     assert_eq!(told.matches("skipping this record and others like it").count(), 1, "{told}");
 }
 
-/// Records of another contract, and of another version of the form, are told and left out.
 #[test]
-fn records_of_others_are_left_out() {
+fn records_of_other_contracts_and_formats_are_skipped() {
     let (project, other, place) = (stages(), folder(&[("Other.sol", OTHER)]), tempfile::tempdir().unwrap());
     let join = place.path().to_str().unwrap();
     let first = fuzz(project.path(), &["--join", join, "--seed", "1", "--executions", "20000"]);
     let own = files(&place.path().join("1")).into_iter().find(|file| file.parent().unwrap().ends_with("corpus"));
     let own = own.unwrap().parent().unwrap().to_owned();
-    // As if it was about this contract.
+    // Files another contract's record under this contract.
     fuzz(other.path(), &["--seed", "1", "--executions", "2000", "--corpus", "kept"]);
     let foreign = files(&other.path().join("kept")).into_iter().find(|file| file.parent().unwrap().ends_with("corpus"));
     let foreign = foreign.unwrap();
@@ -226,10 +224,10 @@ fn records_of_others_are_left_out() {
     assert_eq!(String::from_utf8(status.stderr).unwrap(), format!("error: {join}: {of_other_version}\n"));
 }
 
-/// A folder that is taken away is not made anew, where those who lost it would not see it.
+/// A removed folder is not recreated, since other machines would not see the new one.
 #[cfg(unix)]
 #[test]
-fn a_folder_may_go_away_and_come_back() {
+fn a_machine_rejoins_a_restored_folder() {
     let (project, around) = (stages(), tempfile::tempdir().unwrap());
     let [folder, moved] = ["shared", "moved"].map(|name| around.path().join(name));
     let place = Place { address: folder.to_str().unwrap(), environment: &[] };
@@ -247,7 +245,6 @@ fn a_folder_may_go_away_and_come_back() {
     assert_eq!(numbers(&place.status(project.path())), BTreeSet::new());
 }
 
-/// A status on a terminal is written over the last one, again and again, until Ctrl-C.
 #[cfg(target_os = "linux")]
 #[test]
 fn a_live_status_is_rewritten_on_a_terminal() {
@@ -255,7 +252,7 @@ fn a_live_status_is_rewritten_on_a_terminal() {
     let place = Place { address: place.path().to_str().unwrap(), environment: &[] };
     place.fuzz(project.path(), &["--seed", "1", "--executions", "20000"]);
     let live = format!("stty rows 24 columns 60; exec {} fleet status . --live", env!("CARGO_BIN_EXE_bellwether"));
-    // It gives the program a terminal, and writes what is written there.
+    // `script` gives the program a pseudo-terminal, and copies its output.
     let mut script = Command::new("script");
     script.args(["--quiet", "--flush", "--return", "--command", &live, "/dev/null"]).stdin(Stdio::null());
     let mut terminal = Running::of(script.current_dir(place.address));
@@ -277,7 +274,7 @@ fn a_live_status_is_rewritten_on_a_terminal() {
 }
 
 #[test]
-fn a_place_that_cannot_be_used_is_an_error_with_a_remedy() {
+fn an_unusable_address_is_an_error_with_a_remedy() {
     let project = folder(&[("Stages.sol", STAGES), ("file", "")]);
     for (place, words) in [
         ("nats://127.0.0.1:1", "start it with `nats-server -js`, or check the address"),
@@ -329,7 +326,7 @@ fn a_corpus_is_merged_synchronised_and_minimised() {
     let (before, told) = (entries(&all), run(&["corpus", "minimise", &all]));
     let after = entries(&all);
     assert!(after < before && told.contains(&format!("{after} of {before} sequences kept")), "{told}");
-    // What is left reaches as much.
+    // The minimised corpus has the same coverage.
     let budget = ["--seed", "1", "--executions", "200", "--corpus"];
     let covered = |place: &str| {
         let report = fuzz(project.path(), &[&budget[..], &[place]].concat());
@@ -350,9 +347,9 @@ fn a_corpus_is_merged_synchronised_and_minimised() {
     }
 }
 
-/// A status of a place that nobody has used is an error, and makes nothing there.
+/// The status of an unused folder is an error.
 #[test]
-fn who_only_looks_makes_nothing() {
+fn status_writes_nothing() {
     let (project, place) = (stages(), tempfile::tempdir().unwrap());
     let folder = place.path().to_str().unwrap();
     let unused = "no fleet data at this location; check the address, or begin one with `bellwether fuzz --join`";
@@ -360,7 +357,7 @@ fn who_only_looks_makes_nothing() {
     assert_eq!(output.status.code(), Some(2));
     assert_eq!(String::from_utf8(output.stderr).unwrap(), format!("error: {folder}: {unused}\n"));
     assert_eq!(files(place.path()), [] as [PathBuf; 0]);
-    // Nor does it where somebody has.
+    // A used folder is not changed either.
     fuzz(project.path(), &["--join", folder, "--seed", "1", "--executions", FEW]);
     let before = files(place.path());
     assert!(!before.is_empty() && bellwether(project.path(), &["fleet", "status", folder]).status.success());

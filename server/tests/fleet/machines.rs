@@ -1,4 +1,4 @@
-//! Machines of a fleet, for tests: processes that fuzz the same contracts and meet at a place.
+//! The machines of a test fleet: processes that fuzz the same contracts and share a store.
 
 #![allow(dead_code, reason = "each test uses a part")]
 
@@ -13,7 +13,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// A defect that takes three calls in a row.
+/// A bug that takes three calls in a row.
 pub(crate) const STAGES: &str = "// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 contract Stages {
@@ -24,7 +24,7 @@ contract Stages {
     function check() external view { assert(stage != 3); }
 }
 ";
-/// Transactions in which a process alone finds nothing, and one that has been told finds it.
+/// A transaction budget that finds the bug only with a shared corpus.
 pub(crate) const FEW: &str = "60";
 
 /// A contract with none of these functions, nor one with the same parameters, which would count as renamed.
@@ -67,7 +67,7 @@ pub(crate) fn read(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"))
 }
 
-/// The status of a fleet; nothing as long as none has begun.
+/// The status of a fleet; null before it has begun.
 pub(crate) fn status(folder: &Path, place: &str) -> Value {
     let output = bellwether(folder, &["fleet", "status", place, "--format", "json"]);
     serde_json::from_slice(&output.stdout).unwrap_or_default()
@@ -87,7 +87,7 @@ pub(crate) fn number(value: &Value) -> u64 {
     value.as_u64().unwrap_or_else(|| panic!("{value} is no number"))
 }
 
-/// Where machines meet, and what their environment says of it.
+/// A shared store: its address, and the environment variables to access it.
 #[derive(Clone, Copy)]
 pub(crate) struct Place<'a> {
     pub(crate) address: &'a str,
@@ -101,39 +101,39 @@ impl Place<'_> {
         command
     }
 
-    /// Runs a command that has to succeed, and returns what it says.
+    /// Runs a command that must succeed, and returns its standard output.
     pub(crate) fn told(self, folder: &Path, arguments: &[&str]) -> String {
         let output = self.command(folder, arguments).output().unwrap();
         assert_eq!(output.status.code(), Some(0), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Fuzzes as one of the machines that meet here, and returns the report.
+    /// Joins the fleet, fuzzes, and returns the report.
     pub(crate) fn fuzz(self, folder: &Path, arguments: &[&str]) -> Value {
         let briefly = ["fuzz", ".", "--workers", "1", "--format", "json", "--quiet", "--join", self.address];
         read(&self.command(folder, &[&briefly[..], arguments].concat()).output().unwrap())
     }
 
-    /// Starts a machine that tells what it does.
+    /// Starts a machine with plain progress output.
     pub(crate) fn start(self, folder: &Path, arguments: &[&str]) -> Running {
         let plainly =
             ["fuzz", ".", "--workers", "1", "--format", "json", "--progress", "plain", "--join", self.address];
         Running::of(&mut self.command(folder, &[&plainly[..], arguments].concat()))
     }
 
-    /// The status of the fleet; nothing as long as none has begun.
+    /// The status of the fleet; null before it has begun.
     pub(crate) fn status(self, folder: &Path) -> Value {
         let output = self.command(folder, &["fleet", "status", self.address, "--format", "json"]).output().unwrap();
         serde_json::from_slice(&output.stdout).unwrap_or_default()
     }
 }
 
-/// The numbers of the machines that live.
+/// The ids of the live machines.
 pub(crate) fn numbers(status: &Value) -> BTreeSet<u64> {
     status["machines"].as_array().into_iter().flatten().map(|machine| number(&machine["number"])).collect()
 }
 
-/// Records that are kept at a place.
+/// The number of records in the store.
 pub(crate) fn stored(status: &Value) -> u64 {
     number(&status["shared"]["sequences"]) + number(&status["shared"]["findings"])
 }
@@ -143,7 +143,7 @@ pub(crate) fn shared(report: &Value) -> u64 {
     number(&report["exchange"]["sent"]) - number(&report["exchange"]["sent_twice"])
 }
 
-/// One finds it, the next one has it at once, and a third sends nothing that is known.
+/// Checks that a second machine receives the first one's finding, and that a third sends no duplicates.
 #[track_caller]
 pub(crate) fn share(place: &str, environment: &[(&str, &str)]) {
     let place = Place { address: place, environment };
@@ -165,7 +165,7 @@ pub(crate) fn share(place: &str, environment: &[(&str, &str)]) {
     assert_eq!(third["exchange"]["sent_twice"], 0, "what is known is not sent: {third:#}");
 }
 
-/// Contracts each of which has a defect that takes several calls.
+/// Contracts that each have a bug that takes several calls.
 pub(crate) fn several(count: usize) -> TempDir {
     let sources: Vec<(String, String)> = (0..count)
         .map(|nth| {
@@ -177,7 +177,7 @@ pub(crate) fn several(count: usize) -> TempDir {
     folder(&sources.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect::<Vec<_>>())
 }
 
-/// What machines cost together ends the run of one that itself has cost next to nothing, whether it runs already or joins later.
+/// Checks that the fleet's total cost stops a cheap machine, whether it is running or joins later.
 #[track_caller]
 pub(crate) fn end_together(place: &str) {
     let project = stages();
@@ -197,14 +197,14 @@ pub(crate) fn end_together(place: &str) {
     );
     let status = read(&bellwether(project.path(), &["fleet", "status", place, "--format", "json"]));
     assert!(status["cost"].as_f64().unwrap() > 1000.0, "{status:#}");
-    // Who comes when nobody is left begins anew.
+    // The cost resets when the last machine leaves.
     dear.signal("-INT");
     dear.report();
     let status = read(&bellwether(project.path(), &["fleet", "status", place, "--format", "json"]));
     assert_eq!(status["cost"], Value::Null);
 }
 
-/// A process that runs, and what it tells on standard error.
+/// A running process, and the lines of its standard error.
 pub(crate) struct Running {
     child: Child,
     told: mpsc::Receiver<String>,
@@ -243,7 +243,7 @@ impl Running {
         self.child.wait().unwrap();
     }
 
-    /// What it writes at its end.
+    /// Waits for its exit, and returns its JSON report.
     pub(crate) fn report(mut self) -> Value {
         let mut text = String::new();
         self.child.stdout.take().unwrap().read_to_string(&mut text).unwrap();

@@ -1,5 +1,5 @@
-//! Several processes that share what they find by an S3 server, ones like Google's and Azure's, and a NATS server, all of them real ones.
-//! Processes are killed and stopped, servers go away and come back, and some ask for passwords.
+//! Corpus sync through a NATS server and emulators of S3, Google Cloud Storage and Azure, with outages, killed machines
+//! and authentication.
 
 use crate::machines::{
     FEW, OTHER, Place, Running, bellwether, command, end_together, folder, fuzz, ids, number, numbers, read, several,
@@ -21,10 +21,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A status of a campaign that nobody has used is an error, and makes nothing there.
+/// The status of an unused campaign is an error.
 #[test]
 #[ignore = "slow"]
-fn who_only_looks_makes_no_stream() {
+fn status_and_merge_create_no_stream() {
     let (project, store) = (stages(), tempfile::tempdir().unwrap());
     let unused = "no fleet data at this location; check the address, or begin one with `bellwether fuzz --join`";
     let server = servers::nats(store.path());
@@ -40,7 +40,7 @@ fn who_only_looks_makes_no_stream() {
     assert_eq!(made, [] as [PathBuf; 0], "no stream");
 }
 
-/// Publishes a message to a NATS server in its own protocol, and waits until it has heard it.
+/// Publishes a message in the raw NATS protocol, and waits until the server has received it.
 fn publish_to_nats(port: u16, subject: &str, content: &[u8]) {
     let mut server = BufReader::new(TcpStream::connect(("127.0.0.1", port)).unwrap());
     let begin = format!("CONNECT {{\"verbose\":false}}\r\nPUB {subject} {}\r\n", content.len());
@@ -49,7 +49,7 @@ fn publish_to_nats(port: u16, subject: &str, content: &[u8]) {
     assert!(lines.any(|line| line == "PONG"));
 }
 
-/// What the server has for long, and has forgotten that it was sent, is not copied there again.
+/// Also holds for records older than the server's deduplication window.
 #[test]
 #[ignore = "slow"]
 fn a_corpus_is_copied_to_a_nats_server_once() {
@@ -66,7 +66,7 @@ fn a_corpus_is_copied_to_a_nats_server_once() {
         String::from_utf8(output.stdout).unwrap()
     };
     assert!(merge(empty).contains(": 0 records, 0 of them new in"));
-    // Without the header by which the server itself would know a record again for an hour.
+    // Without the header by which the server deduplicates for an hour.
     for file in &records {
         let text = std::fs::read_to_string(file).unwrap();
         let parts: Vec<&str> = file.strip_prefix(one).unwrap().iter().map(|part| part.to_str().unwrap()).collect();
@@ -81,7 +81,7 @@ fn a_corpus_is_copied_to_a_nats_server_once() {
     assert_eq!(stored(), records.len() as u64);
 }
 
-/// A bucket that is not there is an error with this remedy.
+/// Checks that a missing bucket is an error with this remedy.
 #[track_caller]
 fn nothing_is_there(place: &str, environment: &[(&str, &str)], remedy: &str) {
     let project = stages();
@@ -92,7 +92,7 @@ fn nothing_is_there(place: &str, environment: &[(&str, &str)], remedy: &str) {
     assert!(told.contains(remedy), "{told}");
 }
 
-/// Machines that meet in a bucket of this kind, which is there, and in one that is not.
+/// Checks sharing and minimising in a bucket of this scheme, and the error for a missing one.
 #[track_caller]
 fn share_by_a_bucket(scheme: &str, environment: &[(&str, &str)], remedy: &str) {
     let [there, missing] = ["corpora/night", "nothere/a"].map(|path| format!("{scheme}://{path}"));
@@ -103,13 +103,13 @@ fn share_by_a_bucket(scheme: &str, environment: &[(&str, &str)], remedy: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn processes_share_by_an_s3_server() {
+fn processes_share_through_s3() {
     let server = servers::s3("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     share_by_a_bucket("s3", &aws(&endpoint), "check the bucket, AWS_ACCESS_KEY_ID");
 }
 
-/// What leads to a server that speaks like S3.
+/// The environment for an S3 endpoint.
 fn aws(endpoint: &str) -> [(&str, &str); 4] {
     [
         ("AWS_ENDPOINT_URL", endpoint),
@@ -119,11 +119,11 @@ fn aws(endpoint: &str) -> [(&str, &str); 4] {
     ]
 }
 
-/// Removes what adds nothing from the corpus that machines left at a place. What is left leads as far.
+/// Checks that minimising a shared corpus shrinks it and keeps its coverage.
 #[track_caller]
 fn minimise(place: Place<'_>) {
     let project = stages();
-    // What another seed finds is much the same.
+    // Another seed adds mostly redundant sequences.
     let covered = |report: &Value| report["contracts"][0]["branches"]["covered"].clone();
     let alone = fuzz(project.path(), &["--seed", "2", "--executions", "20000", "--corpus", "other"]);
     let other = project.path().join("other");
@@ -137,7 +137,7 @@ fn minimise(place: Place<'_>) {
     assert_eq!((covered(&again), ids(&again)), (covered(&alone), ids(&alone)));
 }
 
-/// Machines that run at the same time: what one finds all have, nothing that was found is lost, and nobody's number stays taken.
+/// Checks that concurrent machines lose no record and release their ids.
 #[track_caller]
 fn run_together(machines: usize, place: Place<'_>) {
     let project = several(4);
@@ -159,7 +159,7 @@ fn run_together(machines: usize, place: Place<'_>) {
     for report in &reports {
         assert_eq!((&report["exchange"]["dropped"], &report["exchange"]["refused"]), (&json!(0), &json!(0)));
     }
-    // Each record is there that a machine was the first to share, and who comes later has all of them.
+    // The store has every shared record, and a late machine receives them all.
     let status = place.status(project.path());
     assert_eq!(numbers(&status), BTreeSet::new());
     assert_eq!(stored(&status), reports.iter().map(shared).sum::<u64>(), "{status:#}");
@@ -189,10 +189,10 @@ fn two_and_eight_machines_lose_nothing_on_an_s3_server() {
     }
 }
 
-/// A bucket that cannot be reached for a while: it is told, and what was found meanwhile is shared afterwards.
+/// The outage is reported, and its results are shared afterwards.
 #[test]
 #[ignore = "slow"]
-fn an_s3_server_may_go_away_and_come_back() {
+fn a_machine_rejoins_after_an_s3_outage() {
     let (project, server) = (several(6), servers::s3("corpora"));
     let proxy = Proxy::before(server.port());
     let [near, far] = [server.port(), proxy.port()].map(|port| format!("http://127.0.0.1:{port}"));
@@ -215,7 +215,7 @@ fn an_s3_server_may_go_away_and_come_back() {
 
 #[test]
 #[ignore = "slow"]
-fn processes_share_by_a_server_like_azures() {
+fn processes_share_through_azure() {
     let server = servers::azure("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     let environment = [("AZURE_STORAGE_USE_EMULATOR", "true"), ("AZURITE_BLOB_STORAGE_URL", endpoint.as_str())];
@@ -224,7 +224,7 @@ fn processes_share_by_a_server_like_azures() {
 
 #[test]
 #[ignore = "slow"]
-fn processes_share_by_a_server_like_googles() {
+fn processes_share_through_google_cloud_storage() {
     let server = servers::google("corpora");
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     // A key that the server does not ask for.
@@ -235,20 +235,20 @@ fn processes_share_by_a_server_like_googles() {
 
 #[test]
 #[ignore = "slow"]
-fn processes_share_by_a_nats_server() {
+fn processes_share_through_nats() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
     share(&format!("nats://127.0.0.1:{}/night", server.port()), &[]);
-    // Two campaigns on one server know nothing of each other.
+    // Campaigns on one server are isolated.
     share(&format!("nats://127.0.0.1:{}/day", server.port()), &[]);
     end_together(&format!("nats://127.0.0.1:{}/paid", server.port()));
     minimise(Place { address: &format!("nats://127.0.0.1:{}/night", server.port()), environment: &[] });
 }
 
-/// Whoever may publish can publish anything: it is refused, told once, and the run goes on.
+/// They are reported once, and the run continues.
 #[test]
 #[ignore = "slow"]
-fn messages_that_lie_are_refused_and_the_run_goes_on() {
+fn malformed_messages_are_skipped() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats(store.path());
     let at = |campaign: &str| format!("nats://127.0.0.1:{}/{campaign}", server.port());
@@ -272,15 +272,15 @@ fn messages_that_lie_are_refused_and_the_run_goes_on() {
         let record = Record::new(Topic::named(&topic).unwrap(), Kind::Entry, text.to_owned()).unwrap();
         publish(&format!("{form}.{topic}.corpus.{}", record.id), text.as_bytes());
     };
-    // Refused as they arrive: the hash of something else; no text; too much.
+    // Rejected on arrival: a wrong hash, invalid UTF-8, an oversized record.
     publish(&format!("1.{topic}.corpus.00000000000000000000000000000001"), b"{\"sequence\": []}");
     publish(&format!("1.{topic}.corpus.00000000000000000000000000000002"), &[0xff; 64]);
     publish(&format!("1.{topic}.findings.00000000000000000000000000000003"), &vec![b' '; MAX_RECORD + 1]);
-    // Refused when they are to be run: no JSON; no calls; calls of another contract.
+    // Rejected on replay: invalid JSON, no calls, calls of another contract.
     publish_record("1", "not JSON");
     publish_record("1", "{\"sequence\": []}");
     publish_record("1", &std::fs::read_to_string(foreign).unwrap());
-    // What no version wrote, what another version wrote, and what the server does not take.
+    // Unknown subjects, another format version, and a message over the server's limit.
     publish("1.x", b"x");
     publish(&format!("1.{topic}.other.00000000000000000000000000000004"), b"x");
     publish_record("2", "{\"sequence\": []}");
@@ -309,7 +309,7 @@ fn messages_that_lie_are_refused_and_the_run_goes_on() {
         warning: nats://127.0.0.1:PORT/night: has records in format 2, which another version of Bellwether wrote; they are skipped; run the same version on all machines"#]].assert_eq(&told(&output));
 }
 
-/// Files with a certificate of this machine, which signs itself, and with its key.
+/// Writes a self-signed certificate for 127.0.0.1, and its key.
 fn certificate_and_key(folder: &Path) -> [PathBuf; 2] {
     let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     [("certificate.pem", made.cert.pem()), ("key.pem", made.signing_key.serialize_pem())].map(|(name, text)| {
@@ -321,7 +321,7 @@ fn certificate_and_key(folder: &Path) -> [PathBuf; 2] {
 
 #[test]
 #[ignore = "slow"]
-fn a_nats_server_may_ask_for_certificates_and_passwords() {
+fn nats_works_with_tls_and_passwords() {
     let store = tempfile::tempdir().unwrap();
     let [certificate, key] = certificate_and_key(store.path());
     let server = servers::nats_configured(
@@ -358,7 +358,7 @@ fn a_nats_server_may_ask_for_certificates_and_passwords() {
 
 #[test]
 #[ignore = "slow"]
-fn a_nats_server_may_ask_for_a_token_or_for_a_certificate_of_each_machine() {
+fn nats_works_with_tokens_and_client_certificates() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_configured(store.path(), "authorization { token: \"s3cret\" }");
     share(&format!("nats://s3cret@127.0.0.1:{}/night", server.port()), &[]);
@@ -397,7 +397,7 @@ fn a_nats_server_may_ask_for_a_token_or_for_a_certificate_of_each_machine() {
 
 #[test]
 #[ignore = "slow"]
-fn a_nats_server_may_ask_for_credentials_of_an_operator() {
+fn nats_works_with_a_credentials_file() {
     let (store, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (server, text) = servers::operator::nats_of_operator(store.path());
     let place = format!("nats://127.0.0.1:{}/night", server.port());
@@ -429,10 +429,10 @@ fn a_nats_server_may_ask_for_credentials_of_an_operator() {
     "#]].assert_eq(&refused(&credentials(&forged)));
 }
 
-/// A run whose server has no room left goes on, says so once, and keeps what it finds.
+/// The run warns once, and keeps its findings.
 #[test]
 #[ignore = "slow"]
-fn a_full_disk_behind_the_server_stops_nobody() {
+fn fuzzing_survives_a_full_disk_on_the_server() {
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
     let server = servers::nats_on_small_disk(store.path(), 96 << 10);
     let alone = fuzz(project.path(), &["--seed", "1", "--executions", "60000"]);
@@ -448,10 +448,9 @@ fn a_full_disk_behind_the_server_stops_nobody() {
         warning: --join nats://127.0.0.1:PORT/night: no answer; the latest results were not shared"#]].assert_eq(&told.join("\n").replace(&server.port().to_string(), "PORT"));
 }
 
-/// The same for a folder on a disk that is full.
 #[test]
 #[ignore = "slow"]
-fn a_folder_on_a_full_disk_stops_nobody() {
+fn fuzzing_survives_a_folder_on_a_full_disk() {
     let (project, place) = (several(6), tempfile::tempdir().unwrap());
     let mut run = servers::on_small_disk(place.path(), 96 << 10);
     let budget = ["--seed", "1", "--executions", "100000"];
@@ -475,10 +474,10 @@ fn a_folder_on_a_full_disk_stops_nobody() {
     assert_eq!(told, ["fuzzing continues alone, and joins again when it can", "the latest results were not shared"]);
 }
 
-/// Who may read alone sees what was found and takes it along; whoever fuzzes writes.
+/// A reader can get the status and copy the corpus, but cannot join.
 #[test]
 #[ignore = "slow"]
-fn a_nats_server_may_give_each_role_what_it_needs() {
+fn the_documented_nats_permissions_suffice() {
     let store = tempfile::tempdir().unwrap();
     let server = servers::nats_with_roles(store.path());
     let place = |who: &str| format!("nats://{who}@127.0.0.1:{}/night", server.port());
@@ -505,7 +504,7 @@ fn a_nats_server_may_give_each_role_what_it_needs() {
 /// The same for a bucket.
 #[test]
 #[ignore = "slow"]
-fn a_bucket_may_give_each_role_what_it_needs() {
+fn the_documented_bucket_permissions_suffice() {
     let (server, keys) = servers::s3_with_roles("corpora", [servers::READS, servers::FUZZES]);
     let endpoint = format!("http://127.0.0.1:{}", server.port());
     let [reader, fuzzer] = keys.each_ref().map(|[id, secret]| {
@@ -526,11 +525,11 @@ fn a_bucket_may_give_each_role_what_it_needs() {
     assert!(refused.status.code() == Some(2) && told.contains("lacked the necessary privileges"), "{told}");
 }
 
-/// Three workers on one campaign: one is killed, one is stopped and continued, and the server is killed and started again. Nothing that
-/// was found is lost, nobody's number stays taken, and the findings are those of one machine.
+/// Of three workers, one is killed and one is suspended and resumed, and the server restarts. No record is lost, all
+/// ids are released, and the findings equal those of one machine.
 #[test]
 #[ignore = "slow"]
-fn nothing_is_lost_with_a_machine_or_with_the_server() {
+fn records_survive_worker_and_server_crashes() {
     let (project, store) = (several(6), tempfile::tempdir().unwrap());
     let mut server = servers::nats(store.path());
     let place = format!("nats://127.0.0.1:{}/night", server.port());
@@ -542,7 +541,7 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
         Running::start(project.path(), &[&arguments[..], &["--join", &place, "--seconds", seconds]].concat())
     };
     let status = || status(project.path(), &place);
-    // The names of all records at the place.
+    // The names of all records in the store.
     let records = |folder: &str| -> BTreeSet<PathBuf> {
         let merged = bellwether(project.path(), &["corpus", "merge", &place, folder]);
         assert!(merged.status.success(), "{merged:?}");
@@ -560,7 +559,7 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
     server.restart();
     lasting.hears("joined again");
     stopped.signal("-CONT");
-    // The number of the one that was killed comes back.
+    // The killed worker's lease expires.
     poll_until("its number to be free", || numbers(&status()).len() == 2);
     let late = start("5");
     poll_until("a third machine", || numbers(&status()).len() == 3);
@@ -572,12 +571,12 @@ fn nothing_is_lost_with_a_machine_or_with_the_server() {
         assert_eq!(ids(report), ids(&alone), "{report:#}");
         assert_eq!((&report["exchange"]["refused"], &report["exchange"]["dropped"]), (&json!(0), &json!(0)));
     }
-    // All that was shared is there: what was before, also by the one that was killed, and what the others were the first to share.
+    // The store has all earlier records, including the killed worker's, and all that the others shared.
     let after = records("after");
     assert!(after.is_superset(&before), "{:?}", before.difference(&after));
     let first = [&late, &stopped, &lasting].into_iter().map(shared).sum::<u64>();
     assert!(after.len() as u64 >= first && after.len() as u64 == stored(&status()), "{first} of {}", after.len());
-    // Who comes now has all of it, and leads as far as those that were there.
+    // A new worker receives everything, and has the same coverage.
     let last = fuzz(project.path(), &["--join", &place, "--seed", "100", "--executions", "3000"]);
     let covered = |report: &Value| -> Vec<Value> {
         let contracts = report["contracts"].as_array().unwrap().iter();

@@ -1,6 +1,6 @@
-//! The same story in every editor: found, told, written as a test, moved by an unsaved edit, fixed, gone. Each client offers what
-//! the real one does, from `clients/NAME.json` (`_source` tells where each is from), and panics at anything else; the source has an
-//! emoji before what is found, and CRLF line ends, so that each counts columns in its own way.
+//! One scenario for every editor: a finding is shown, becomes a test, moves with an unsaved edit, and is fixed. Each
+//! client has the real editor's capabilities, from `clients/NAME.json` (`_source` gives their origin). The source has
+//! CRLF line ends and an emoji before the finding, so that position encodings differ.
 
 use crate::client::{
     Client,
@@ -12,18 +12,18 @@ use crate::client::{
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// How a client comes by the regression test.
+/// How a client gets the regression test.
 #[derive(PartialEq)]
 enum Way {
     /// A code action carries the edit.
     Action,
-    /// A code action is a command, upon which the server has the edit applied.
+    /// The code action is a command, after which the server sends `workspace/applyEdit`.
     Command,
     /// There is none.
     None,
 }
 
-/// Waits for the one finding, and gives its line. It is what fails, to the column.
+/// Waits for the only finding, checks its range, and returns it.
 fn the_finding(client: &mut Client, vault: &Path, text: &str) -> Value {
     let mut found = client.diagnostics(vault);
     assert_eq!(found.len(), 1, "{found:#?}");
@@ -62,7 +62,7 @@ fn edit_of_action(client: &mut Client, vault: &Path, finding: &Value, way: &Way)
         }
         Way::Command | Way::None => (action, None),
     };
-    // A client carries the command out when it has made the edit, or instead of one.
+    // A client runs the command after the edit, if there is one.
     if !command.is_null() {
         let params = json!({ "command": command["command"], "arguments": command["arguments"] });
         client.request("workspace/executeCommand", params);
@@ -87,7 +87,7 @@ fn story(name: &str, encoding: Encoding, way: &Way) {
     let marked = plain.replacen("assert(address(this)", "/* \u{1F514} \u{e9} */ assert(address(this)", 1);
     project.write("src/Vault.sol", &marked.replace('\n', "\r\n"));
 
-    // What a client leaves out of `initialize` it gives when it is asked.
+    // Settings that `initialize` lacks come through `workspace/configuration`.
     let profile = profile(name);
     let mut client = Client::start();
     let options = match profile.get("initializationOptions") {
@@ -102,14 +102,14 @@ fn story(name: &str, encoding: Encoding, way: &Way) {
     client.notify("initialized", json!({}));
     let text = client.open(&vault);
 
-    // Found, and told.
+    // The finding and its hover.
     let finding = the_finding(&mut client, &vault, &text);
     let hover = client.request("textDocument/hover", place(&vault, &finding["range"]["start"]));
     assert_eq!(hover["range"], finding["range"]);
     let told = hover["contents"]["value"].as_str().unwrap();
     assert!(told.contains("skim()") && told.contains("panic 0x01"), "{told}");
 
-    // Written as a test, once.
+    // The regression test is written only once.
     if let Some(edit) = edit_of_action(&mut client, &vault, &finding, way) {
         let creates = edit.pointer("/documentChanges/0/kind") == Some(&json!("create"));
         assert_eq!(creates, client.creates_files(), "{edit}");
@@ -119,7 +119,7 @@ fn story(name: &str, encoding: Encoding, way: &Way) {
         check_opened(&mut client, &test, &written);
         assert_eq!(edit_of_action(&mut client, &vault, &finding, way), None, "it is there already");
 
-        // And beside another one, behind characters that count differently, in a file that is open.
+        // It is appended to an open file, after multi-byte characters.
         let other = written.replacen("function test_regression_assertion_skim", "function other", 1);
         let (body, end) = other.trim_end().rsplit_once('}').unwrap();
         let other = format!("{body}/* \u{1F514} \u{e9} */ }}{end}\n");
@@ -136,13 +136,13 @@ fn story(name: &str, encoding: Encoding, way: &Way) {
         assert_eq!(document, versions.then_some(&json!(1)), "{edit}");
     }
 
-    // Moved by what is not saved.
+    // An unsaved edit moves the finding.
     let (change, moved) = encoding.replacement(&text, "0.8.20;\r\n", "0.8.20; // \u{1F514}\r\n// more\r\n");
     client.change(&vault, change);
     let found = the_finding(&mut client, &vault, &moved);
     assert_eq!(found["message"], finding["message"]);
 
-    // Fixed, and gone.
+    // The fix clears it.
     let (change, fixed) =
         encoding.replacement(&moved, "balance - totalShares;", "balance - totalShares - totalQueued;");
     client.change(&vault, change);
@@ -192,6 +192,6 @@ fn a_client_that_knows_only_commands() {
 }
 
 #[test]
-fn a_client_that_says_nothing() {
+fn a_client_without_capabilities() {
     story("minimal", Encoding::Utf16, &Way::None);
 }

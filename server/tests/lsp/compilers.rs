@@ -1,4 +1,4 @@
-//! Compilers that die or have to be fetched, as somebody at an editor meets them.
+//! Compilers that crash, hang or have to be fetched.
 
 #![cfg(unix)]
 
@@ -34,7 +34,7 @@ fn write_script(path: &Path, text: &str) {
 }
 
 #[test]
-fn a_compiler_that_dies_takes_no_finding_away_and_the_next_save_is_compiled() {
+fn a_solc_crash_keeps_findings_and_the_next_save_compiles() {
     let project = Project::files(&[("bellwether.toml", "solc = \"tools/solc\"\n"), ("src/Counter.sol", COUNTER)]);
     let (version, package) = newest_compiler();
     let script = format!(
@@ -70,7 +70,7 @@ fn a_compiler_that_dies_takes_no_finding_away_and_the_next_save_is_compiled() {
     client.shut_down();
 }
 
-/// A folder with an `npm` that does this, where `$version` is what it is to install.
+/// A folder with a mock `npm` that runs this script. `$version` is the requested solc.
 fn npm(does: &str) -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     let script =
@@ -79,7 +79,7 @@ fn npm(does: &str) -> tempfile::TempDir {
     folder
 }
 
-/// The environment of a process that finds this npm first, and nothing in the network.
+/// Puts the mock npm first on PATH, and cuts off the network.
 fn surround(command: &mut Command, npm: &tempfile::TempDir) {
     let own = std::env::var_os("PATH").unwrap();
     let path = [npm.path().join("bin")].into_iter().chain(std::env::split_paths(&own));
@@ -99,10 +99,10 @@ fn with_newest_only(files: &[(&str, &str)]) -> (Project, PathBuf) {
 }
 
 #[test]
-fn a_compiler_that_is_being_fetched_holds_up_nobody_and_is_used_when_it_is_there() {
+fn a_fetch_blocks_no_other_file_and_its_failure_is_reported_once() {
     let old = "pragma solidity =0.8.20;\ncontract Old { function check() external pure { assert(false); } }\n";
     let (project, _) = with_newest_only(&[("src/Counter.sol", COUNTER), ("src/Old.sol", old)]);
-    // Each call leaves a line, and waits until it is let go.
+    // Each call logs a line, and blocks until the file `go` exists.
     let npm = npm("echo called >> calls\nuntil [ -e go ]; do sleep 0.1; done\necho 'no network' >&2\nexit 1");
     let (counter, old) = (project.path("src/Counter.sol"), project.path("src/Old.sol"));
     let mut client = Client::start_with(|command| surround(command, &npm));
@@ -117,13 +117,13 @@ fn a_compiler_that_is_being_fetched_holds_up_nobody_and_is_used_when_it_is_there
     let told = told[0]["message"].as_str().unwrap();
     assert!(told.contains("npm package solc@0.8.20: no network"), "{told}");
     client.wait_for_complaints(1);
-    // Saved again, it is not fetched again: that would be another call, and another complaint.
+    // Another save does not fetch again.
     client.save(&counter, &format!("// one line more\n{COUNTER}"));
     client.diagnostics_with(&counter, "the assertion on its new line", |shown| is_assertion(shown, 5));
     assert_eq!(std::fs::read_to_string(npm.path().join("calls")).unwrap(), "called\n");
     assert!(client.complaints[0].contains("solc 0.8.20 cannot be fetched"), "{:#?}", client.complaints);
     client.complaints.remove(0);
-    // Fails if something else was complained of.
+    // Fails if the server logged any other warning.
     client.shut_down_while_fuzzing();
 }
 
@@ -144,7 +144,7 @@ fn a_fetched_compiler_is_used_at_once() {
 }
 
 #[test]
-fn on_the_command_line_all_compilers_are_fetched_at_the_same_time_and_one_that_is_not_stops_no_other_file() {
+fn the_cli_fetches_compilers_in_parallel_and_survives_failures() {
     let versions = ["0.4.24", "0.5.10", "0.6.6", "0.7.3", "0.8.20"];
     let sources: Vec<(String, String)> = versions
         .iter()

@@ -1,4 +1,4 @@
-//! Coverage: which lines of a file are told to be reached, and when.
+//! Line coverage: the `bellwether/coverage` request and notification.
 
 use crate::client;
 use crate::client::{Client, project::Project, uri};
@@ -100,7 +100,7 @@ fn each_line_with_code_is_reached_or_not_or_unreachable_or_on_a_failing_path() {
 }
 
 #[test]
-fn open_files_are_told_of_where_the_setting_is_on() {
+fn coverage_is_pushed_only_if_enabled() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
     for is_on in [true, false] {
@@ -139,7 +139,7 @@ fn lines_move_with_edits_and_edited_lines_are_in_no_list() {
 }
 
 #[test]
-fn a_file_that_nothing_is_known_of_has_no_coverage() {
+fn an_unknown_file_has_no_coverage() {
     let project = gate();
     let mut client = Client::open_folder(&project.root(), project.options());
     assert_eq!(asked(&mut client, json!({ "uri": "file:///nowhere/A.sol" })), Vec::<Value>::new());

@@ -1,5 +1,5 @@
-//! What editing and saving does to what is shown: a finding moves with its line, is stale once somebody edits it, and outlives what does
-//! not compile; however often somebody saves, few builds are made.
+//! Diagnostics under edits and saves: a finding moves with its line, goes stale when the line is edited, and survives
+//! compile errors. Rapid saves are coalesced.
 
 use crate::client::{
     Client,
@@ -10,7 +10,7 @@ use expect_test::expect;
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// What is shown of a file once it is this: severities and messages.
+/// Waits until a file's diagnostics have these severities and message prefixes.
 fn wait_until_shown(client: &mut Client, path: &Path, shown: &[(u64, &str)]) {
     client.diagnostics_with(path, &format!("{shown:?}"), |diagnostics| {
         let is = |(said, (severity, beginning)): (&Value, &(u64, &str))| {
@@ -64,7 +64,7 @@ fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
     "#]]
     .assert_eq(&project.text_of(&hover["contents"]["value"]));
 
-    // Taken back, it is true again.
+    // Undoing the edit restores the finding.
     client.change(&vault, json!([{ "range": here(2), "text": "" }]));
     assert_eq!(client.diagnostics(&vault)[0]["severity"], 1);
     client.shut_down();
@@ -85,13 +85,13 @@ fn a_comment_moves_a_finding_and_never_hides_it() {
     let commented = format!("// new\n{text}");
     client.save(&vault, &commented);
 
-    // What is sent next is what the next save changed: nothing was in between.
+    // The next diagnostics are those of the fix: saving the comment published none.
     let (change, fixed) = replacement(&commented, FIX.0, FIX.1);
     client.change(&vault, change);
     client.save(&vault, &fixed);
     assert_eq!(client.diagnostics(&vault), [] as [Value; 0]);
 
-    // And back: found anew.
+    // Reverting the fix brings the finding back.
     let (change, broken) = replacement(&fixed, FIX.1, FIX.0);
     client.change(&vault, change);
     client.save(&vault, &broken);
@@ -220,7 +220,7 @@ fn failing(name: &str) -> String {
 }
 
 #[test]
-fn what_was_found_in_a_folder_goes_with_it() {
+fn deleting_a_folder_clears_its_findings() {
     let project = Project::files(&[("src/one/A.sol", &failing("A")), ("src/two/B.sol", &failing("B"))]);
     let (one, other) = (project.path("src/one/A.sol"), project.path("src/two/B.sol"));
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -228,7 +228,7 @@ fn what_was_found_in_a_folder_goes_with_it() {
     let text = client.open(&other);
     wait_until_shown(&mut client, &one, &[(1, "assertion can fail: ")]);
 
-    // Watchers tell of the folder alone.
+    // File watchers report only the folder.
     std::fs::remove_dir_all(project.path("src/one")).unwrap();
     let changes = json!([{ "uri": uri(&project.path("src/one")), "type": 3 }]);
     client.notify("workspace/didChangeWatchedFiles", json!({ "changes": changes }));
@@ -245,7 +245,7 @@ fn what_was_found_in_a_folder_goes_with_it() {
 }
 
 #[test]
-fn a_file_of_five_megabytes_is_one_like_any_other() {
+fn a_five_megabyte_file_works() {
     let comment = "// A line of a comment that says nothing at all.\n".repeat(110_000);
     let project = Project::files(&[("src/A.sol", &format!("{comment}{}", failing("A")))]);
     let file = project.path("src/A.sol");

@@ -1,4 +1,4 @@
-//! Values at the end of lines, as an editor asks for them.
+//! Inlay hints with the values of a counterexample.
 
 use crate::client::{Client, project::Project, uri};
 use expect_test::{Expect, expect};
@@ -46,7 +46,7 @@ fn check(inlay_values: bool, expected: Expect) {
     assert_eq!(client.diagnostics(&file).len(), 1);
     expected.assert_eq(&told(&mut client, &file, SOURCE));
 
-    // What moved has them where it is now, and what was edited has none.
+    // Hints move with their lines, and a stale finding has none.
     let moved = SOURCE.replace("pragma", "\n\npragma");
     client.change(&file, json!([{ "text": moved }]));
     client.diagnostics_with(&file, "the finding where it is now", |shown| shown[0]["range"]["start"]["line"] == 12);
@@ -69,7 +69,7 @@ fn the_line_of_a_finding_has_the_values_that_were_compared() {
 }
 
 #[test]
-fn the_lines_on_the_way_have_theirs_where_that_is_asked_for() {
+fn inlay_values_adds_hints_along_the_failing_path() {
     check(
         true,
         expect![[r#"

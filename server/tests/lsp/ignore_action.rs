@@ -1,4 +1,4 @@
-//! Ignores in an editor: the code action that writes one, what is shown until it has a reason, and when it matches nothing any more.
+//! The code action that suppresses a finding, and the diagnostics for incomplete and unused suppressions.
 
 use crate::client::{Client, project::Project, uri};
 use serde_json::{Value, json};
@@ -16,7 +16,7 @@ fn told(diagnostics: &[Value]) -> Vec<String> {
 }
 
 #[test]
-fn a_finding_is_ignored_by_an_action_and_a_reason_until_nothing_is_left_to_ignore() {
+fn a_suppression_needs_a_reason_and_is_reported_once_unused() {
     let project = Project::files(&[("Counter.sol", SOURCE), ("bellwether.toml", "")]);
     let file = project.path("Counter.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -50,13 +50,13 @@ fn a_finding_is_ignored_by_an_action_and_a_reason_until_nothing_is_left_to_ignor
         ]
     );
 
-    // With its reason it does, before the file is saved.
+    // With a reason, it applies before the file is saved.
     let reasoned = commented.replace("<why this is intended>", "five is meant");
     client.change(&file, whole(&reasoned));
     client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
     client.save(&file, &reasoned);
 
-    // Once there is nothing to ignore, and nothing new is found, that is told.
+    // After the fix, the idle fuzzer reports the suppression as unused.
     let fixed = reasoned.replace("by != 5", "by == by");
     client.change(&file, whole(&fixed));
     client.save(&file, &fixed);

@@ -1,7 +1,11 @@
-//! The server is killed in the middle of whatever it does, again and again, and started again on the same cache folder: each time it
-//! works as if nothing had been, and nothing that it started stays behind.
+//! Kills the server at random points and restarts it on the same cache. It must work as before, and leave no process
+//! behind.
 //!
-//! Twenty rounds: `BELLWETHER_SLOW=1 BELLWETHER_ROUNDS=20 cargo test -p bellwether-server --test lsp kills -- --nocapture`
+//! For twenty rounds:
+//!
+//! ```sh
+//! BELLWETHER_ROUNDS=20 cargo test -p bellwether-server --test lsp kills -- --include-ignored --nocapture
+//! ```
 
 #![cfg(target_os = "linux")]
 
@@ -14,7 +18,7 @@ use crate::raw::{Raw, children, initialize, server, wait_until_gone};
 use serde_json::{Value, json};
 use std::io::Write;
 
-/// Numbers that are always the same.
+/// A deterministic random number generator.
 struct Chance(u64);
 
 impl Chance {
@@ -26,14 +30,14 @@ impl Chance {
 
 #[test]
 #[ignore = "slow"]
-fn killed_at_any_moment_it_starts_again_as_if_nothing_had_been() {
+fn the_server_recovers_from_a_kill_at_any_point() {
     let rounds = std::env::var("BELLWETHER_ROUNDS").map_or(5, |rounds| rounds.parse().unwrap());
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let original = std::fs::read_to_string(&vault).unwrap();
     let mut chance = Chance(42);
     for round in 0..rounds {
-        // What is killed: a server that has heard so many messages and told so many.
+        // The server is killed after it has received and sent this many messages.
         let (heard, told) = (1 + chance.below(13), chance.below(8) as usize);
         let mut raw = Raw::start(server());
         let mut text = original.clone();
@@ -42,7 +46,7 @@ fn killed_at_any_moment_it_starts_again_as_if_nothing_had_been() {
                 0 => {
                     let own = raw.id();
                     let id = raw.ask("initialize", initialize(&project.root(), project.options(), vscode(), own));
-                    // Before the answer nothing else may be said.
+                    // The protocol allows no other message before the response.
                     if heard > 1 {
                         raw.answer(&id);
                     }
@@ -62,7 +66,7 @@ fn killed_at_any_moment_it_starts_again_as_if_nothing_had_been() {
                 }
             }
         }
-        // The answer, the registration and the first status come for certain.
+        // Only the response, the registration and the first status are sure to arrive.
         let told = told.min(match heard {
             0 => 0,
             1 => 1,
@@ -78,7 +82,7 @@ fn killed_at_any_moment_it_starts_again_as_if_nothing_had_been() {
         let mut client = Client::open_folder(&project.root(), project.options());
         let found = client.diagnostics(&vault);
         assert_eq!(found[0]["range"]["start"]["line"], noted_line(&text), "round {round}: {found:#?}");
-        // And it still hears of what is saved.
+        // Saves still work.
         client.save(&vault, &original.replace("contract Vault {", &format!("contract Vault {{ // {round}\n")));
         let moved = client.diagnostics(&vault);
         assert_eq!(
@@ -87,14 +91,14 @@ fn killed_at_any_moment_it_starts_again_as_if_nothing_had_been() {
             "round {round}"
         );
         let workers = children(client.process_id());
-        // Nothing was complained of: what is in the cache is whole.
+        // A damaged cache would log a warning, which fails the shutdown.
         client.shut_down();
         wait_until_gone(&workers);
         std::fs::write(&vault, &original).unwrap();
         writeln!(std::io::stdout(), "round {round}: killed after {heard} messages heard and {told} told; found again")
             .unwrap();
     }
-    // What the killed ones were writing is at most a file each, which goes when it is an hour old.
+    // Each killed server leaves at most one partial file, which is removed after an hour.
     let builds =
         std::fs::read_dir(project.cache().join("projects")).unwrap().next().unwrap().unwrap().path().join("build");
     let names = std::fs::read_dir(builds).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());

@@ -1,4 +1,4 @@
-//! Lenses: what they say of contracts and functions, where they stand while the text is edited, and what a click does.
+//! Code lenses: their titles, their positions during edits, and their commands.
 
 use crate::client::{Client, profile, project::Project, uri, vscode};
 use expect_test::expect;
@@ -43,7 +43,7 @@ contract Steady {
 }
 "#;
 
-/// The lenses of a file, as `line: title`, with lines from 1 and whatever number of transactions.
+/// The lenses of a file as `line: title`, with lines from 1 and transaction counts redacted.
 pub(crate) fn lenses(client: &mut Client, path: &Path) -> Vec<String> {
     let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(path) } }));
     let told = |lens: &Value| {
@@ -64,7 +64,7 @@ fn gate() -> Project {
 }
 
 #[test]
-fn lenses_say_what_was_found_reached_and_not_fuzzed() {
+fn lenses_show_findings_coverage_and_unfuzzed_contracts() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -85,7 +85,7 @@ fn lenses_say_what_was_found_reached_and_not_fuzzed() {
 }
 
 #[test]
-fn lenses_stay_above_what_they_are_about_while_it_is_edited_and_does_not_compile() {
+fn lenses_follow_edits_and_go_stale_on_compile_errors() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -137,7 +137,7 @@ fn a_click_on_the_lens_of_a_finding_shows_it_and_others_explain_their_verdict() 
 }
 
 #[test]
-fn a_client_is_told_to_ask_again_where_it_knows_how_and_lenses_can_be_switched_off() {
+fn lenses_are_refreshed_only_if_supported_and_enabled() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
     let mut able = vscode();

@@ -1,5 +1,5 @@
-//! A day with Bellwether in a real Neovim: `tests/nvim/story.lua` with the plugin in `editors/nvim`. On Linux only, where Neovim can
-//! be fetched, and where the processes that are left can be seen.
+//! Runs `tests/nvim/story.lua` in a real Neovim with the plugin in `editors/nvim`. Linux only, where Neovim can be
+//! fetched and leftover processes can be listed.
 
 #![cfg(target_os = "linux")]
 
@@ -24,7 +24,7 @@ fn heirs(variable: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "slow"]
-fn a_day_in_neovim() {
+fn the_plugin_works_in_neovim() {
     let project = Project::fixture("vault");
     let root = project.root();
     let home = root.with_file_name("home");
@@ -47,6 +47,6 @@ fn a_day_in_neovim() {
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && told.contains("- left"), "{told}\n--- lsp.log\n{log}");
 
-    // Nobody is left behind: the server ends with its editor.
+    // The server and its children exit with the editor.
     client::poll::poll_until(format_args!("the end of {:#?}", heirs(&mark)), || heirs(&mark).is_empty());
 }

@@ -1,4 +1,4 @@
-//! Properties in the editor: what people wrote for Foundry is underlined where it stands as long as it does not hold.
+//! A Foundry invariant is underlined in the editor while it is broken.
 
 use crate::client::{Client, project::Project};
 use serde_json::Value;
@@ -30,7 +30,7 @@ contract Jar {
 }
 ";
 
-/// Takes twice what is given.
+/// Credits twice the amount.
 const DEFECT: (&str, &str) = ("shareOf[to] += amount;", "shareOf[to] += 2 * amount;");
 
 const TEST: &str = "// SPDX-License-Identifier: MIT
@@ -83,7 +83,7 @@ contract JarTest {
 }
 ";
 
-/// What is shown of a file, as severity, code, line and message; which words break the invariant is luck.
+/// Diagnostics as severity, code, line and message. Arguments are left out, since they are random.
 fn told(shown: &[Value]) -> String {
     shown.iter().fold(String::new(), |mut text, diagnostic| {
         let line = diagnostic["range"]["start"]["line"].as_u64().unwrap() + 1;
@@ -107,7 +107,7 @@ fn without_arguments(message: &str) -> String {
 }
 
 #[test]
-fn an_invariant_is_underlined_until_the_contract_is_mended() {
+fn an_invariant_is_underlined_until_the_contract_is_fixed() {
     let broken = JAR.replace(DEFECT.0, DEFECT.1);
     let files = [("foundry.toml", "[profile.default]\n"), ("src/Jar.sol", &broken), ("test/Jar.t.sol", TEST)];
     let project = Project::files(&files);

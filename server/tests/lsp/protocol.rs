@@ -1,5 +1,5 @@
-//! The language server as an editor sees it: the real executable, real pipes, real compilers. What is awaited is an event, never a
-//! span of time.
+//! The language server end to end, with the real executable and compilers. Tests wait for events, never for a fixed
+//! time.
 
 use crate::client::{
     Client,
@@ -18,18 +18,18 @@ fn check_forge(project: &Project, passed: usize, failed: usize) {
     assert_eq!((outcome.passed.len(), outcome.failed.len()), (passed, failed), "{}", outcome.output);
 }
 
-/// Forge is not run there.
+/// forge runs only on Unix.
 #[cfg(not(unix))]
 fn check_forge(_: &Project, _: usize, _: usize) {}
 
 #[test]
-fn a_day_in_the_vault() {
+fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     let text = client.open(&vault);
 
-    // Found, on the noted line, with the calls that prove it.
+    // The finding is on the annotated line, with its call sequence.
     let found = client.diagnostics(&vault);
     let finding = &found[0];
     expect![[r#"
@@ -80,7 +80,7 @@ fn a_day_in_the_vault() {
     .assert_eq(&project.text_of(&json!(found)));
     assert_eq!(finding["range"]["start"], position(&text, "assert(address(this)"));
 
-    // Told on hover, and nowhere else.
+    // Only the finding has a hover.
     let hover = client.request("textDocument/hover", place(&vault, &position(&text, "assert(address(this)")));
     assert_eq!(hover["contents"]["kind"], "markdown");
     expect![[r#"
@@ -104,7 +104,7 @@ fn a_day_in_the_vault() {
     .assert_eq(&project.text_of(&hover["contents"]["value"]));
     assert_eq!(client.request("textDocument/hover", place(&vault, &position(&text, "contract Vault"))), Value::Null);
 
-    // Written as a test by the client.
+    // The client writes the regression test.
     let params = json!({ "textDocument": { "uri": uri(&vault) }, "range": finding["range"], "context": { "diagnostics": [finding] } });
     let actions = client.request("textDocument/codeAction", params.clone());
     assert!(actions[0]["edit"].is_null(), "the test is verified first");
@@ -148,7 +148,7 @@ fn a_day_in_the_vault() {
     let again = client.request("textDocument/codeAction", params);
     assert!(again[0]["disabled"]["reason"].is_string() && again[0]["edit"].is_null(), "{again}");
 
-    // Unsaved, it stays; saved, it is gone.
+    // Saving the fix clears the finding.
     let (change, fixed) = replacement(&text, FIX.0, FIX.1);
     client.change(&vault, change);
     client.save(&vault, &fixed);
@@ -176,7 +176,7 @@ fn a_test_file_that_cannot_be_read_is_never_written_over() {
 }
 
 #[test]
-fn targets_are_shown_when_somebody_asks_until_they_ask_again_or_save() {
+fn show_targets_toggles_hints_and_a_save_clears_them() {
     let source = "pragma solidity ^0.8.20;
 contract Gate {
     function enter(uint256 key) external pure returns (uint256 room) {
@@ -190,7 +190,7 @@ contract Gate {
     let gate = project.path("src/Gate.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     client.open(&gate);
-    // Who asks for targets while there are none is told so.
+    // Without targets, the command would only show a message.
     client.status_with(|status| status["targets"]["open"].as_u64() > Some(0), "targets of the first build");
     let (change, saved) = replacement(source, "room = 2;", "room = 3;");
     client.change(&gate, change);
@@ -223,8 +223,8 @@ contract Gate {
 }
 
 #[test]
-fn what_is_looked_at_is_guessed_until_it_is_told() {
-    // Equal ones would be copies, and what becomes of one would be told of the other.
+fn the_focus_is_guessed_until_the_client_reports_it() {
+    // Identical contracts would be treated as copies, and share their findings.
     let source = |name: &str, function: &str| {
         format!(
             "pragma solidity ^0.8.20; contract {name} {{ function {function}() external pure {{ assert(false); }} }}"
@@ -243,7 +243,7 @@ fn what_is_looked_at_is_guessed_until_it_is_told() {
     client.request("textDocument/hover", place(&b, &json!({ "line": 0, "character": 0 })));
     client.save(&b, &sources[1].replace("assert(false)", "assert(true)"));
     assert_eq!(client.diagnostics(&b), [] as [Value; 0]);
-    // Nonsense and nothing change nothing else.
+    // A null URI clears the focus.
     client.notify("bellwether/activeEditor", json!({ "uri": null }));
     client.save(&a, &sources[0].replace("assert(false)", "assert(true)"));
     assert_eq!(client.diagnostics(&a), [] as [Value; 0]);
@@ -258,7 +258,7 @@ fn what_is_looked_at_is_guessed_until_it_is_told() {
 }
 
 #[test]
-fn beside_its_diagnostic_a_hover_tells_only_what_that_does_not() {
+fn a_hover_does_not_repeat_its_diagnostic() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut options = project.options();
@@ -291,7 +291,7 @@ fn beside_its_diagnostic_a_hover_tells_only_what_that_does_not() {
     client.shut_down();
 }
 
-/// How many threads of a process fuzz, where the system tells.
+/// The number of fuzzing threads of a process, if `/proc` exists.
 fn fuzzing_threads(process: u32) -> Option<usize> {
     let threads = std::fs::read_dir(format!("/proc/{process}/task")).ok()?.flatten();
     let names = threads.filter_map(|thread| std::fs::read_to_string(thread.path().join("comm")).ok());
@@ -328,7 +328,7 @@ fn each_project_of_a_workspace_is_fuzzed_until_its_folder_is_closed() {
 }
 
 #[test]
-fn columns_are_the_clients_own() {
+fn columns_use_the_clients_encoding() {
     let line = "/* \u{1F514} \u{e9} */ assert(times <= 12);";
     let source = format!(
         "pragma solidity ^0.8.20;\r\ncontract Bell {{\r\nfunction ring(uint256 times) external pure {{\r\n{line}\r\n}} }}\r\n"
@@ -348,7 +348,7 @@ fn columns_are_the_clients_own() {
         let found = client.diagnostics(&bell);
         let start = json!({ "line": 3, "character": column });
         assert_eq!(found[0]["range"]["start"], start, "{encoding}");
-        // The same when it is open, and asked about.
+        // The same for a hover in the open file.
         client.open(&bell);
         let hover = client.request("textDocument/hover", place(&bell, &start));
         assert_eq!(hover["range"]["start"], start, "{encoding}");
@@ -357,8 +357,8 @@ fn columns_are_the_clients_own() {
 }
 
 #[test]
-fn a_client_that_can_do_nothing_still_sees_findings() {
-    // The first call that fails is the shortest, so that it is told once.
+fn a_client_without_capabilities_gets_findings() {
+    // The first failing call needs no shrinking, so the finding is published once.
     let source = "pragma solidity ^0.8.20; contract A { function f() external pure { assert(false); } }";
     let project = Project::files(&[("A.sol", source)]);
     let file = project.path("A.sol");
@@ -394,7 +394,7 @@ fn a_file_without_a_workspace_is_fuzzed_when_it_is_opened() {
 }
 
 #[test]
-fn malformed_frames_end_nothing() {
+fn the_server_survives_malformed_frames() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut client = Client::start();
@@ -420,12 +420,12 @@ fn malformed_frames_end_nothing() {
     assert_eq!(client.try_request("no/such/method", json!({})).unwrap_err()["code"], -32601);
     assert!(client.try_request("textDocument/hover", json!({ "position": 5 })).is_err());
 
-    // What went before and what goes on is as it was.
+    // The server's state is intact.
     let (change, fixed) = replacement(&text, FIX.0, FIX.1);
     client.change(&vault, change);
     client.save(&vault, &fixed);
     assert_eq!(client.diagnostics(&vault), [] as [Value; 0]);
-    // All were logged: two headers more than were answered, and the one before the start, when nobody could be told.
+    // Three bad bodies and two bad headers were logged. The header before `initialize` could not be.
     assert!(client.complaints.len() >= 5, "{:#?}", client.complaints);
     client.complaints.clear();
     client.shut_down();
@@ -444,7 +444,7 @@ fn settings_change_live_and_mistakes_name_the_key() {
     let found = client.diagnostics(&vault);
     assert_eq!(found[0]["severity"], 1);
 
-    // As VS Code pushes after `initialized`: nothing new, no work.
+    // VS Code pushes unchanged settings after `initialized`, which must cause no build.
     options.as_object_mut().unwrap().remove("trusted");
     client.notify("workspace/didChangeConfiguration", json!({ "settings": { "bellwether": options } }));
     options.as_object_mut().unwrap().remove("oracels");
@@ -452,7 +452,7 @@ fn settings_change_live_and_mistakes_name_the_key() {
     client.notify("workspace/didChangeConfiguration", json!({ "settings": { "bellwether": options } }));
     assert_eq!(client.diagnostics(&vault)[0]["severity"], 2);
 
-    // A push that says nothing is a reason to ask.
+    // An empty push makes the server pull the settings.
     options["oracles"] = json!({ "assertion": "off" });
     client.settings = options;
     client.notify("workspace/didChangeConfiguration", json!({ "settings": null }));
@@ -475,7 +475,7 @@ fn a_broken_configuration_is_shown_in_its_file() {
     assert_eq!((&shown[0]["source"], &shown[0]["severity"]), (&json!("bellwether"), &json!(1)), "{shown:#?}");
     client.complaints.clear();
 
-    // The project as it was goes on; by the watcher's word it is read again.
+    // The last good project stays loaded until a file event reloads it.
     client.send_changed(&toml, &good);
     assert_eq!(client.diagnostics(&toml), [] as [Value; 0]);
     let hover = client.request("textDocument/hover", place(&vault, &found[0]["range"]["start"]));
@@ -485,7 +485,7 @@ fn a_broken_configuration_is_shown_in_its_file() {
 }
 
 #[test]
-fn pausing_is_told_and_undone() {
+fn pause_and_resume_update_the_status() {
     let project = Project::fixture("vault");
     let mut client = Client::open_folder(&project.root(), project.options());
     let vault = project.path("src/Vault.sol");
@@ -500,7 +500,7 @@ fn pausing_is_told_and_undone() {
 }
 
 #[test]
-fn a_contract_that_cannot_be_deployed_is_told_and_the_others_are_fuzzed() {
+fn an_undeployable_contract_is_reported_and_others_are_fuzzed() {
     let project = Project::files(&[
         ("foundry.toml", "[profile.default]\n"),
         (
@@ -524,7 +524,7 @@ fn a_contract_that_cannot_be_deployed_is_told_and_the_others_are_fuzzed() {
 }
 
 #[test]
-fn a_contract_that_is_not_fuzzed_says_so_on_its_name_until_it_is() {
+fn an_unfuzzed_contract_has_a_note_until_it_deploys() {
     let source = "pragma solidity ^0.8.20;
 // Pool takes a token.
 contract Pool {
@@ -555,7 +555,7 @@ contract Pool {
     );
     let status = client.status("quiet");
     assert_eq!((&status["contracts"], &status["notFuzzed"], &status["findings"]), (&json!(0), &json!(1), &json!(0)));
-    // What is fixed says nothing more.
+    // The fix clears the note.
     let mended =
         source.replace("token_.code.length > 0", "token_.code.length == 0").replace("== 0, \"never", "!= 0, \"never");
     client.save(&pool, &mended);
@@ -564,7 +564,7 @@ contract Pool {
 }
 
 #[test]
-fn the_name_of_a_contract_tells_its_world() {
+fn a_contracts_hover_shows_its_world() {
     let source = "pragma solidity ^0.8.20;
 interface IFeed { function price() external view returns (uint256); }
 contract Token { Pool pool; function connect(Pool pool_) external { pool = pool_; } }
@@ -597,7 +597,7 @@ contract Pool {
 }
 
 #[test]
-fn the_name_of_a_contract_tells_the_world_that_a_test_sets_up_as_well() {
+fn a_contracts_hover_shows_the_world_of_a_test_too() {
     let source = "pragma solidity ^0.8.20;
 contract Token { address owner = msg.sender; }
 contract Pool { constructor(Token token_) {} function f() external {} }
@@ -641,9 +641,9 @@ contract PoolTest {
 }
 
 #[test]
-fn what_fails_in_a_base_is_shown_once_for_the_base_whatever_its_children_find() {
+fn an_inherited_finding_is_shown_once_for_the_base() {
     let base = "pragma solidity ^0.8.20; contract Base { function f(uint256 x) external pure { assert(x != 5); } }";
-    // Their file comes first, and so would they.
+    // The derived contracts' file sorts first.
     let children = "pragma solidity ^0.8.20; import \"./Base.sol\"; contract A is Base {} contract B is Base { uint256 public b; }";
     let project = Project::files(&[("foundry.toml", ""), ("src/Base.sol", base), ("src/A.sol", children)]);
     let file = project.path("src/Base.sol");
@@ -666,6 +666,6 @@ fn an_editor_that_is_killed_leaves_no_server_behind() {
     let log = client.hang_up();
     assert!(log.contains("the client ended without asking the server to shut down"), "{log}");
 
-    // And one that never says anything.
+    // The same before `initialize`.
     Client::start().hang_up();
 }

@@ -1,5 +1,5 @@
-//! A [`Raw`] is a client without manners: it says what it is told to, in any bytes, and reads only when it is told to. Beside it is what
-//! the system knows of processes.
+//! A [`Raw`] is a client that sends arbitrary bytes, answers nothing and reads only on demand. Also helpers that read
+//! `/proc`.
 
 #![allow(dead_code, reason = "each test uses a part")]
 
@@ -29,7 +29,7 @@ pub(crate) fn server() -> Command {
 }
 
 impl Raw {
-    /// Starts the server in this way, and says nothing yet.
+    /// Starts the server without initializing it.
     pub(crate) fn start(command: Command) -> Self {
         Self::start_with_log(command, Stdio::null())
     }
@@ -87,7 +87,7 @@ impl Raw {
         Some(serde_json::from_slice(&body[2..]).unwrap())
     }
 
-    /// Reads on to the first message that is meant.
+    /// Reads up to the first matching message.
     pub(crate) fn until(&mut self, is_meant: impl Fn(&Value) -> bool) -> Value {
         loop {
             let message = self.next().expect("the server ended");
@@ -152,14 +152,14 @@ pub(crate) fn wait_until_gone(processes: &[u32]) {
     poll_until(format_args!("the end of {processes:?}"), || !processes.iter().any(runs));
 }
 
-/// The memory that a process holds, in kB.
+/// The resident memory of a process, in kB.
 pub(crate) fn resident(process: u32) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
     line.trim().trim_end_matches(" kB").parse().unwrap()
 }
 
-/// What VS Code says first, of this folder.
+/// The `initialize` parameters for this folder.
 pub(crate) fn initialize(folder: &Path, options: Value, capabilities: Value, process: u32) -> Value {
     json!({
         "processId": process,

@@ -1,4 +1,4 @@
-//! What outlives the server: after its end, or after it was killed, the next one shows what was found without fuzzing for it.
+//! Persistence: after a shutdown or a kill, the next server shows the findings without fuzzing.
 
 use crate::client;
 use crate::client::{
@@ -15,7 +15,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// What is kept in a cache, of one kind.
+/// The cache's files of one kind: `corpus` or `findings`.
 fn kept_in(cache: &Path, kind: &str) -> BTreeSet<PathBuf> {
     let mut folders = vec![cache.join("projects")];
     let mut files = BTreeSet::new();
@@ -44,13 +44,13 @@ fn at_rest(project: &Project) -> Value {
     options
 }
 
-/// What the file's finding says, its id among it.
+/// A finding's message, range, id and related locations.
 fn said(finding: &Value) -> [&Value; 4] {
     [&finding["message"], &finding["range"], &finding["data"], &finding["relatedInformation"]]
 }
 
 #[test]
-fn what_was_found_is_shown_by_the_next_server_without_fuzzing() {
+fn findings_survive_a_restart() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -69,7 +69,7 @@ fn what_was_found_is_shown_by_the_next_server_without_fuzzing() {
     assert!(hover["contents"]["value"].as_str().unwrap().contains("transactions, with seed 1."), "{hover}");
     client.shut_down();
 
-    // Mended while no server runs, it is not shown, and not kept any more.
+    // A finding that was fixed between sessions is not shown, and is deleted.
     let text = std::fs::read_to_string(&vault).unwrap();
     std::fs::write(&vault, text.replace(FIX.0, FIX.1)).unwrap();
     let mut client = Client::open_folder(&project.root(), at_rest(&project));
@@ -80,7 +80,7 @@ fn what_was_found_is_shown_by_the_next_server_without_fuzzing() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_server_that_is_killed_leaves_what_it_found() {
+fn findings_survive_a_kill() {
     use raw::{Raw, children, initialize, server, wait_until_gone};
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
@@ -107,13 +107,13 @@ fn a_server_that_is_killed_leaves_what_it_found() {
 }
 
 #[test]
-fn what_is_damaged_in_the_cache_is_said_and_does_no_harm() {
+fn damaged_corpus_files_are_reported_and_skipped() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     client.diagnostics(&vault);
     client.shut_down();
-    // How far the second of the two contracts had come by then is a matter of time.
+    // Whether the second contract has a corpus yet depends on timing.
     let mut damaged = BTreeSet::new();
     for (number, file) in kept(&project, "corpus").iter().enumerate() {
         let text = std::fs::read(file).unwrap();
@@ -131,9 +131,9 @@ fn what_is_damaged_in_the_cache_is_said_and_does_no_harm() {
     client.shut_down();
 }
 
-/// Where a folder should be is a file, so that nobody can write below it, not even root.
+/// A file in place of the folder makes it unwritable even for root.
 #[test]
-fn where_the_cache_cannot_be_written_memory_serves_and_that_is_said_once() {
+fn an_unwritable_cache_falls_back_to_memory_with_a_warning() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     std::fs::write(project.cache().join("projects"), "").unwrap();
@@ -159,7 +159,7 @@ fn where_the_cache_cannot_be_written_memory_serves_and_that_is_said_once() {
 }
 
 #[test]
-fn what_is_cleared_is_gone_on_disk_and_found_anew() {
+fn clear_deletes_the_corpus_and_findings() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), at_rest(&project));
@@ -180,7 +180,7 @@ fn what_is_cleared_is_gone_on_disk_and_found_anew() {
 }
 
 #[test]
-fn another_cache_folder_gets_what_is_known() {
+fn a_new_cache_folder_gets_the_corpus_and_findings() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());

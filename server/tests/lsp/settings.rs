@@ -1,5 +1,4 @@
-//! Settings as an editor's user changes them: each takes effect in the running server, whichever way it comes, and costs
-//! neither findings nor corpus.
+//! Changed settings take effect in the running server, and keep its findings and corpus.
 
 use crate::client;
 use crate::client::{Client, project::Project};
@@ -36,7 +35,7 @@ fn assertion(severity: u64) -> Vec<(String, u64)> {
 }
 
 #[test]
-fn a_level_changes_what_is_shown_at_once_and_off_is_undone() {
+fn oracle_levels_apply_at_once() {
     let project = counter();
     let file = project.path("src/Counter.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -53,7 +52,7 @@ fn a_level_changes_what_is_shown_at_once_and_off_is_undone() {
         push(&mut client, &settings);
         assert_eq!(shown(&mut client, &file), severities, "{level}");
     }
-    // An oracle that was off judges from now on, also after everything had become quiet.
+    // A newly enabled oracle runs even if the fuzzer was idle.
     client.status("quiet");
     settings["oracles"] = json!({ "checked-arithmetic": "warning" });
     push(&mut client, &settings);
@@ -73,7 +72,7 @@ fn workers_seed_and_memory_change_without_a_loss() {
         settings[key] = json!(value);
         push(&mut client, &settings);
     }
-    // Something that shows that all of it was taken in, and that the finding was there all the time.
+    // A visible change shows that the earlier ones were processed and kept the finding.
     settings["oracles"] = json!({ "assertion": "warning" });
     push(&mut client, &settings);
     let mut warned = client.diagnostics(&file);
@@ -81,14 +80,14 @@ fn workers_seed_and_memory_change_without_a_loss() {
     warned[0]["severity"] = json!(1);
     assert_eq!(warned, found);
     let log = client.shut_down();
-    // Told once by the loop, and once more when the other seed began: never "no longer fails".
+    // The finding survived the change of seed.
     assert!(!log.contains("no longer fails"), "{log}");
     assert_eq!(log.matches("changed=true").count(), 2, "opened, and another seed\n{log}");
 }
 
 #[test]
-fn run_off_hides_and_rests_and_manual_waits() {
-    // Where a branch is open there is something to look for longer than it takes to say so.
+fn run_off_hides_findings_and_manual_waits_for_resume() {
+    // An unreached branch keeps the fuzzer busy long enough for a `fuzzing` status.
     let never = "    function never(uint256 x) external { if (uint256(keccak256(abi.encode(x))) == 1) count = 1; }\n";
     let source = COUNTER.replace("    function sum", &format!("{never}    function sum"));
     let project = Project::files(&[("foundry.toml", "[profile.default]\n"), ("src/Counter.sol", &source)]);
@@ -107,13 +106,13 @@ fn run_off_hides_and_rests_and_manual_waits() {
     client.status("fuzzing");
     settings["budget"] = json!({ "seconds": 1 });
     push(&mut client, &settings);
-    // What was asked for goes on, and the new budget ends it.
+    // The manual run continues until the new budget ends it.
     client.status("quiet");
     client.shut_down();
 }
 
 #[test]
-fn in_manual_mode_a_save_is_compiled_and_fuzzed_when_somebody_asks() {
+fn manual_mode_compiles_on_save_and_fuzzes_on_resume() {
     let project = counter();
     let file = project.path("src/Counter.sol");
     let mut settings = project.options();
@@ -140,7 +139,7 @@ fn fuzzing_threads(process: u32) -> usize {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn there_are_as_many_threads_as_are_wanted() {
+fn the_thread_count_follows_workers() {
     let project = counter();
     let file = project.path("src/Counter.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -150,13 +149,13 @@ fn there_are_as_many_threads_as_are_wanted() {
     for workers in [3, 2, 5, 1] {
         settings["workers"] = json!(workers);
         push(&mut client, &settings);
-        // Threads tell nobody that they end.
+        // No event marks the end of a thread.
         client::poll::poll_until(format_args!("{workers} threads"), || fuzzing_threads(client.process_id()) == workers);
     }
     client.shut_down();
 }
 
-/// A folder of the kernel's in which the machine has a battery.
+/// A mock sysfs with a battery.
 #[cfg(target_os = "linux")]
 struct Battery(tempfile::TempDir);
 
@@ -181,7 +180,7 @@ impl Battery {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn on_battery_it_rests_if_that_is_wanted() {
+fn pause_on_battery_follows_the_power_supply() {
     let battery = Battery::discharging();
     let project = counter();
     let file = project.path("src/Counter.sol");
@@ -199,14 +198,14 @@ fn on_battery_it_rests_if_that_is_wanted() {
         |status: &Value| (status["state"] == "fuzzing" || status["state"] == "quiet") && status["message"].is_null();
     let mut client = start(&settings);
     assert_eq!(client.status("paused")["message"], "on battery");
-    // Plugged in: the next save looks again.
+    // The next save checks the power supply again.
     battery.set("Charging");
     client.save(&file, &format!("{COUNTER}// saved\n"));
     client.status_with(is_fuzzed, "fuzzing, and no word of a battery");
     assert_eq!(shown(&mut client, &file), assertion(1));
     client.shut_down();
 
-    // Not wanted any more, it goes on at once; and it never rests where nobody wants it to.
+    // Turning the setting off resumes at once.
     battery.set("Discharging");
     let mut client = start(&settings);
     client.status("paused");
@@ -233,7 +232,7 @@ fn excluded_files_are_not_fuzzed_and_come_back() {
 }
 
 #[test]
-fn the_file_of_settings_counts_when_it_is_saved_and_its_mistakes_have_lines() {
+fn bellwether_toml_applies_on_save_and_its_errors_have_lines() {
     let project = counter();
     let file = project.path("src/Counter.sol");
     let toml = project.path("bellwether.toml");
@@ -249,7 +248,7 @@ fn the_file_of_settings_counts_when_it_is_saved_and_its_mistakes_have_lines() {
     assert_eq!((&mistakes[0].0, &mistakes[1].0), (&json!(2), &json!(5)), "{mistakes:?}");
     assert!(mistakes[0].1.contains("`asertion`") && mistakes[1].1.contains("`budget.seconds`"), "{mistakes:?}");
 
-    // The editor's word goes over the file's.
+    // The editor's settings override the file's.
     let mut settings = project.options();
     settings["oracles"] = json!({ "assertion": "warning" });
     push(&mut client, &settings);
@@ -278,7 +277,7 @@ fn pulled_settings_count_and_wrong_ones_name_their_keys() {
     client.shut_down();
 }
 
-/// A compiler that leaves a trace when it is run.
+/// Writes a mock compiler, and returns the marker file that it creates when run.
 #[cfg(unix)]
 fn trap(project: &Project, name: &str) -> std::path::PathBuf {
     use std::os::unix::fs::PermissionsExt as _;
@@ -290,7 +289,7 @@ fn trap(project: &Project, name: &str) -> std::path::PathBuf {
 
 #[cfg(unix)]
 #[test]
-fn an_untrusted_workspace_names_no_program_that_is_run() {
+fn an_untrusted_workspaces_solc_setting_is_not_run() {
     for toml in
         [("foundry.toml", "[profile.default]\nsolc = \"tools/solc\"\n"), ("bellwether.toml", "solc = \"tools/solc\"\n")]
     {
@@ -307,7 +306,7 @@ fn an_untrusted_workspace_names_no_program_that_is_run() {
         assert!(!sprung.exists(), "{} was run", toml.0);
         client.shut_down();
 
-        // The trap is one: a trusted workspace runs it.
+        // Control: a trusted workspace does run it.
         options["trusted"] = json!(true);
         let mut client = Client::open_folder(&project.root(), options);
         client.status("error");
@@ -321,9 +320,9 @@ fn an_untrusted_workspace_names_no_program_that_is_run() {
 
 #[cfg(unix)]
 #[test]
-fn an_untrusted_workspace_brings_no_compiler_of_its_own() {
+fn an_untrusted_workspaces_bundled_solc_is_not_run() {
     let project = counter();
-    // In a cache that the workspace names, a package that claims to be a compiler; and a `solc` in its folders.
+    // A fake solc package in the workspace's own cache, and a `solc` in its `node_modules`.
     project.write("bellwether.toml", "cache = \"cache\"\n");
     project.write("cache/solc/0.8.37/node_modules/solc/package.json", "{\"version\":\"0.8.37\"}");
     let sprung = trap(&project, "node_modules/.bin/solc");
@@ -348,9 +347,9 @@ fn an_untrusted_workspace_brings_no_compiler_of_its_own() {
     client.shut_down();
 }
 
-/// A folder's `.vscode/settings.json` is written by whoever wrote the project.
+/// The project's author controls its `.vscode/settings.json`.
 #[test]
-fn a_folder_cannot_set_what_only_the_user_decides() {
+fn user_settings_have_machine_scope_in_vscode() {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../vscode-extension/package.json");
     let manifest: Value = serde_json::from_str(&std::fs::read_to_string(manifest).unwrap()).unwrap();
     let declared = &manifest["contributes"]["configuration"]["properties"];

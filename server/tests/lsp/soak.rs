@@ -1,7 +1,11 @@
-//! A long day in the editor: hundreds of edits, one in five of which breaks the file in some way, each saved, some of them many times in
-//! quick succession. At the end what is shown is what a fresh server shows for the same text, and memory has not grown.
+//! A soak test: many saved edits, some in bursts, one in five of which breaks the file. The final diagnostics must
+//! equal a fresh server's.
 //!
-//! The whole day, which prints its memory: `BELLWETHER_SLOW=1 BELLWETHER_EDITS=500 cargo test -p bellwether-server --test lsp soak -- --nocapture`
+//! With 500 edits it also checks that memory does not grow:
+//!
+//! ```sh
+//! BELLWETHER_EDITS=500 cargo test -p bellwether-server --test lsp soak -- --include-ignored --nocapture
+//! ```
 
 #![cfg(target_os = "linux")]
 
@@ -10,7 +14,7 @@ use crate::raw;
 use serde_json::{Value, json};
 use std::{io::Write, path::Path};
 
-/// Numbers that are always the same.
+/// A deterministic random number generator.
 struct Chance(u64);
 
 impl Chance {
@@ -20,16 +24,16 @@ impl Chance {
     }
 }
 
-/// What the file is after an edit.
+/// The file's content after an edit.
 #[derive(Debug, Clone, PartialEq)]
 enum Text {
     Good(String),
-    /// With errors that the compiler, or the search for one, tells.
+    /// Does not compile, or matches no solc release.
     Broken(Vec<u8>),
 }
 
-/// The contract: defective or not, with one function more or less, below so many empty lines. A warning stands beside the defect, so that
-/// each edit can be told from the one before.
+/// The contract below `lines` empty lines, with an optional fix and function. The line of its compiler warning
+/// identifies the edit.
 fn contract(lines: usize, fix: &str, more: &str) -> String {
     format!(
         "// SPDX-License-Identifier: MIT\n{lines}pragma solidity ^0.8.20;\ncontract Day {{\n    uint256 shares;\n    uint256 queued;\n\
@@ -64,7 +68,7 @@ fn edit(number: usize, chance: &mut Chance) -> Text {
     })
 }
 
-/// Waits until what is shown is of this text: its warning, or an error.
+/// Waits for the diagnostics of this text: its warning, or an error.
 fn wait_for(client: &mut Client, path: &Path, text: &Text) -> Vec<Value> {
     loop {
         let shown = client.diagnostics(path);
@@ -81,7 +85,7 @@ fn wait_for(client: &mut Client, path: &Path, text: &Text) -> Vec<Value> {
     }
 }
 
-/// What the findings say, without the calls that prove them: these may differ.
+/// The range and oracle of each finding. Call sequences may differ.
 fn findings(shown: &[Value]) -> Vec<(String, String)> {
     let own = shown.iter().filter(|diagnostic| diagnostic["source"] == "bellwether");
     own.map(|diagnostic| (diagnostic["range"].to_string(), diagnostic["code"].to_string())).collect()
@@ -110,7 +114,7 @@ fn median(values: &[u64]) -> u64 {
 
 #[test]
 #[ignore = "slow"]
-fn after_a_long_day_what_is_shown_is_what_a_fresh_server_shows() {
+fn diagnostics_after_many_edits_match_a_fresh_server() {
     let edits: usize = std::env::var("BELLWETHER_EDITS").map_or(40, |edits| edits.parse().unwrap());
     let mut chance = Chance(1);
     let first = Text::Good(contract(0, "", ""));
@@ -150,7 +154,7 @@ fn after_a_long_day_what_is_shown_is_what_a_fresh_server_shows() {
     while findings(&shown) != expected {
         shown = client.diagnostics(&day);
     }
-    // Broken files were complained of.
+    // Broken files logged warnings.
     client.complaints.clear();
     client.shut_down();
 

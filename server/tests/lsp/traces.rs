@@ -1,4 +1,4 @@
-//! What an editor asks of the server about one finding: the trace of its calls, and its JSON form.
+//! The requests for a finding's trace and its JSON.
 
 use crate::client::{Client, project::Project, uri};
 use expect_test::expect;

@@ -1,4 +1,4 @@
-//! Workspaces that bring programs of their own: nothing of them is run before somebody says yes, in the editor as on the command line.
+//! A workspace's own executables run only once the user trusts it, in the editor and on the command line.
 
 #![cfg(unix)]
 
@@ -21,7 +21,7 @@ contract Counter {
 }
 ";
 
-/// A project, and a folder for what its user keeps.
+/// A project, and a folder for its user's cache.
 struct Workspace {
     project: Project,
     user: tempfile::TempDir,
@@ -38,14 +38,14 @@ impl Workspace {
         Self { project, user }
     }
 
-    /// One whose configuration names a compiler, which leaves a trace and works.
+    /// A workspace that configures a working compiler, which leaves a marker file.
     fn with_compiler() -> Self {
         let workspace = Self::new(&[("bellwether.toml", "solc = \"tools/solc\"\nworkers = 1\nseed = 1\n")]);
         workspace.script("tools/solc", &workspace.compiler("touch sprung"));
         workspace
     }
 
-    /// A compiler that does something before it is the newest one.
+    /// A script that runs a command and then the newest solc.
     fn compiler(&self, does: &str) -> String {
         let (version, package) = newest_compiler();
         let worker = package.ancestors().nth(3).unwrap().join("solc_worker.js");
@@ -67,7 +67,7 @@ impl Workspace {
         self.project.path("sprung").exists()
     }
 
-    /// A client that says this much of trust, and whose user answers in this way.
+    /// Opens the workspace with these options. `choice` answers the trust prompt.
     fn open(&self, client_named: &str, options: Value, choice: Option<&'static str>) -> Client {
         let mut client = Client::start_with(|command| {
             command.env("XDG_CACHE_HOME", self.user.path().join("cache"));
@@ -96,7 +96,7 @@ impl Workspace {
             .unwrap()
     }
 
-    /// Has the user's cache hold no compiler.
+    /// Removes the compilers from the user's cache.
     fn forget_compilers(&self) {
         std::fs::remove_file(self.user.path().join("cache/bellwether/solc")).unwrap();
     }
@@ -111,7 +111,7 @@ fn stderr(output: &Output) -> String {
 }
 
 #[test]
-fn who_said_nothing_is_asked_once_and_a_yes_is_remembered() {
+fn the_user_is_asked_once_and_trust_is_remembered() {
     let workspace = Workspace::with_compiler();
     let mut client = workspace.open("neovim", Value::Null, Some("Trust"));
     let asked = client.question();
@@ -133,7 +133,7 @@ fn who_said_nothing_is_asked_once_and_a_yes_is_remembered() {
 }
 
 #[test]
-fn a_no_is_remembered_and_what_the_client_says_goes_before_it() {
+fn distrust_is_remembered_and_the_client_overrides_it() {
     let workspace = Workspace::with_compiler();
     let toml = workspace.project.path("bellwether.toml");
     for is_asked in [true, false] {
@@ -154,7 +154,7 @@ fn a_no_is_remembered_and_what_the_client_says_goes_before_it() {
 }
 
 #[test]
-fn who_is_not_answered_or_cannot_ask_runs_nothing_and_says_so() {
+fn without_an_answer_nothing_runs_and_the_user_is_warned() {
     let workspace = Workspace::with_compiler();
     // Dismissed, which is not remembered, twice; and Eglot, which offers no questions.
     for (client_named, asks) in [("neovim", true), ("neovim", true), ("emacs-eglot", false)] {
@@ -173,7 +173,7 @@ fn who_is_not_answered_or_cannot_ask_runs_nothing_and_says_so() {
 }
 
 #[test]
-fn what_a_workspace_puts_on_path_is_asked_about_too() {
+fn workspace_executables_on_path_need_trust() {
     let workspace = Workspace::new(&[("bellwether.toml", "workers = 1\nseed = 1\n")]);
     workspace.script("bin/solc", &workspace.compiler("touch sprung"));
     let own = std::env::var_os("PATH").unwrap();
@@ -193,11 +193,11 @@ fn what_a_workspace_puts_on_path_is_asked_about_too() {
 }
 
 #[test]
-fn an_untrusted_workspace_has_no_script_run_by_a_node_of_its_own() {
+fn an_untrusted_workspaces_node_is_not_run() {
     let workspace = Workspace::new(&[]);
     workspace.forget_compilers();
     workspace.script("bin/node", "#!/bin/sh\ntouch \"$(dirname \"$0\")/../sprung\"\n");
-    // An npm that is found outside, and is a script for node as the real one is.
+    // A mock npm outside the workspace. Like the real one, it is a node script.
     let outside = workspace.user.path().join("bin");
     std::fs::create_dir(&outside).unwrap();
     let npm = format!(
@@ -216,12 +216,12 @@ fn an_untrusted_workspace_has_no_script_run_by_a_node_of_its_own() {
 }
 
 #[test]
-fn the_command_line_runs_a_projects_own_compiler_with_trust_or_by_its_users_word() {
+fn the_cli_runs_a_projects_solc_only_with_trust_or_the_flag() {
     let workspace = Workspace::with_compiler();
     let fuzz = ["fuzz", "--seed", "1", "--workers", "1", "--executions", "2000"];
     let remedy = "is not run because the workspace is not trusted; each file's pragma chooses the compiler. Give --trust to allow it.";
     for (arguments, runs) in [(&[][..], false), (&["--trust"][..], true), (&["--solc", "tools/solc"][..], true)] {
-        // Another text each time: what was compiled before needs no compiler.
+        // A new text each time, so that the build is not cached.
         std::fs::write(workspace.counter(), format!("{COUNTER}\n// {arguments:?}\n")).unwrap();
         let output = workspace.bellwether(&[], &[&fuzz[..], arguments].concat());
         assert_eq!(workspace.sprung(), runs, "{arguments:?}: {}", stderr(&output));

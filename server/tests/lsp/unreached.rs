@@ -1,4 +1,4 @@
-//! Hovers on lines that were not reached: what they say, and where there is none.
+//! Hovers on unreached lines.
 
 use crate::client::{Client, project::Project, uri, vscode};
 use expect_test::expect;
@@ -37,7 +37,7 @@ fn hover(client: &mut Client, path: &Path, line: usize) -> Value {
     client.request("textDocument/hover", json!({ "textDocument": { "uri": uri(path) }, "position": position }))
 }
 
-/// The hovers on all lines of a text but those that tell a contract's world, with whatever number of transactions.
+/// The hovers on all lines except those about a contract's world, with transaction counts redacted.
 fn hovers(client: &mut Client, path: &Path, text: &str) -> String {
     let mut told = String::new();
     for (number, line) in text.lines().enumerate() {
@@ -61,7 +61,7 @@ fn gate() -> Project {
 }
 
 #[test]
-fn a_line_that_was_not_reached_says_what_stands_in_the_way_and_others_say_nothing() {
+fn only_unreached_lines_show_their_blocking_branch() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -77,7 +77,7 @@ fn a_line_that_was_not_reached_says_what_stands_in_the_way_and_others_say_nothin
 }
 
 #[test]
-fn it_moves_with_edits_and_is_gone_where_the_line_was_edited() {
+fn the_hover_follows_edits_and_leaves_an_edited_line() {
     let project = gate();
     let gate = project.path("src/Gate.sol");
     let mut client = Client::open_folder(&project.root(), project.options());

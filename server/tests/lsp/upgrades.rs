@@ -1,5 +1,5 @@
-//! Storage layouts that no longer fit what is stored, as people see it: in an editor, compared with the last commit or with what there was
-//! at first, and on the command line.
+//! Incompatible storage layout changes, against the last commit or the first build, in the editor and on the command
+//! line.
 
 #![cfg(unix)]
 
@@ -51,7 +51,7 @@ fn told(diagnostics: &[Value]) -> Vec<String> {
 const FOUND: &str = "1 5 `fee` now reads what `owner` wrote: fee()";
 
 #[test]
-fn a_save_is_compared_with_what_there_was_at_first() {
+fn without_git_a_save_is_compared_with_the_first_build() {
     let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
@@ -72,7 +72,7 @@ fn a_save_is_compared_with_what_there_was_at_first() {
 }
 
 #[test]
-fn what_was_changed_before_the_session_is_compared_with_the_last_commit() {
+fn earlier_edits_are_compared_with_the_last_commit() {
     let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
     commit(&project.root());
     let vault = project.path("src/Vault.sol");
@@ -81,7 +81,7 @@ fn what_was_changed_before_the_session_is_compared_with_the_last_commit() {
     client.open(&vault);
     let found = client.diagnostics_with(&vault, "the changed layout", |shown| !shown.is_empty());
     assert_eq!(told(&found), [FOUND]);
-    // What is committed counts as deployed from then on.
+    // A commit becomes the new baseline.
     git(&project.root(), &["commit", "--quiet", "--all", "--message", "another vault"]);
     client.save(&vault, &format!("{}// the same\n", after()));
     client.diagnostics_with(&vault, "nothing once it is committed", <[Value]>::is_empty);

@@ -1,5 +1,4 @@
-//! Requests that only read are answered beside the thread that owns the state. Still each sees what was sent before it, with nothing
-//! awaited in between.
+//! Read-only requests run off the main loop, but must see every change that was sent before them.
 
 use crate::client::{
     Client,
@@ -9,7 +8,7 @@ use crate::client::{
 use serde_json::json;
 
 #[test]
-fn who_asks_sees_what_was_typed_just_before() {
+fn a_request_sees_the_preceding_edit() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let mut client = Client::open_folder(&project.root(), project.options());

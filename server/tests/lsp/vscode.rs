@@ -1,5 +1,5 @@
-//! The VS Code client in a real workbench: VS Code's own server, a headless Chromium, our `.vsix` with this build's server inside. What is
-//! done and seen there is written in `tests/vscode/`.
+//! Runs the scenario of `tests/vscode/` in VS Code's server and a headless Chromium, with a `.vsix` that bundles this
+//! build.
 
 #![cfg(target_os = "linux")]
 
@@ -9,7 +9,7 @@ use std::{path::Path, process::Command};
 
 #[test]
 #[ignore = "slow"]
-fn a_day_in_a_real_workbench() {
+fn the_extension_works_in_vscode() {
     let compilers = default_cache().join("solc");
     std::fs::create_dir_all(&compilers).unwrap();
     let output = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("vscode");

@@ -1,5 +1,5 @@
-//! The server against clients that send anything, read nothing, answer nothing or die: it lives on for as long as somebody is there, and
-//! ends with everything that it started when nobody is.
+//! Clients that send garbage, stop reading, never answer or die. The server keeps running while its client lives, and
+//! then exits with all its children.
 
 use crate::client::{
     Client,
@@ -27,7 +27,7 @@ fn asked_and_answered(client: &mut Client) {
 }
 
 #[test]
-fn what_is_no_message_is_answered_or_skipped_and_the_next_request_is_served() {
+fn malformed_messages_do_not_block_the_next_request() {
     let (_project, mut client) = without_project();
     let framed = |body: &[u8]| [format!("Content-Length: {}\r\n\r\n", body.len()).as_bytes(), body].concat();
     // With the id and the code of the answer, where there is one.
@@ -67,11 +67,11 @@ fn what_is_no_message_is_answered_or_skipped_and_the_next_request_is_served() {
         (framed(br#"{"jsonrpc":"2.0","id":{},"method":"m"}"#), Some((Value::Null, -32600))),
         (framed(br#"{"jsonrpc":"2.0","id":true,"method":"m"}"#), Some((Value::Null, -32600))),
         (framed(br#"{"jsonrpc":"2.0","id":0.5,"method":"m"}"#), Some((Value::Null, -32600))),
-        // Answers that nobody asked for, or that are none, are not answered.
+        // Unsolicited and malformed responses get no reply.
         (framed(br#"{"jsonrpc":"2.0","id":4711,"result":null}"#), None),
         (framed(br#"{"jsonrpc":"2.0","id":"4711","error":{"code":1,"message":"m"}}"#), None),
         (framed(br#"{"jsonrpc":"2.0","id":4711,"error":"m"}"#), None),
-        // Messages, by ids of all kinds.
+        // Valid requests with all kinds of ids.
         (framed(br#"{"jsonrpc":"2.0","id":"","method":"m"}"#), Some((json!(""), -32601))),
         (framed(br#"{"jsonrpc":"2.0","id":9223372036854775807,"method":"m"}"#), Some((json!(i64::MAX), -32601))),
         (framed(br#"{"jsonrpc":"2.0","id":-1,"method":"m","params":[]}"#), Some((json!(-1), -32601))),
@@ -118,14 +118,14 @@ fn a_server_that_was_not_initialized_or_was_shut_down_serves_nothing() {
 }
 
 #[test]
-fn an_exit_without_a_shutdown_is_told_by_its_code() {
+fn exit_without_shutdown_gives_code_1() {
     let (_project, mut client) = without_project();
     client.notify("exit", Value::Null);
     assert_eq!(client.wait_for_end().code(), Some(1));
 }
 
 #[test]
-fn unknown_methods_wrong_parameters_and_cancellations_harm_nobody() {
+fn the_server_survives_bad_methods_parameters_and_cancellations() {
     let (project, mut client) = without_project();
     let file = json!({ "uri": uri(&project.path("A.sol")) });
     for (method, params, code) in [
@@ -160,7 +160,7 @@ fn unknown_methods_wrong_parameters_and_cancellations_harm_nobody() {
     }
     asked_and_answered(&mut client);
 
-    // Asked and taken back at once: answered in one way or the other, each once.
+    // A request that is cancelled at once gets exactly one response.
     let hover = json!({ "textDocument": file, "position": { "line": 0, "character": 0 } });
     for id in 5_000..5_200 {
         let request =
@@ -187,7 +187,7 @@ fn twenty_thousand_edits_arrive_in_order() {
     let mut client = Client::open_folder(&project.root(), project.options());
     client.open(&vault);
     let line = client.diagnostics(&vault)[0]["range"]["start"]["line"].as_u64().unwrap();
-    // So many lines stand above the text. What an edit means depends on all that were made before it.
+    // `above` counts the inserted lines. Each edit's range depends on all earlier edits.
     let (mut above, mut chance) = (0, 7_u64);
     let at = |line: u64| json!({ "line": line, "character": 0 });
     for _ in 0..20_000 {
@@ -208,7 +208,7 @@ fn twenty_thousand_edits_arrive_in_order() {
         client.change(&vault, json!([{ "range": { "start": at(start), "end": at(end) }, "text": text }]));
         above = above - (end - start) + lines;
     }
-    // The last one moves the finding to where it never was: only what differs from what is shown is sent.
+    // Only changed diagnostics are published, so the last edit moves the finding to a new line.
     let far = json!([{ "range": { "start": at(0), "end": at(0) }, "text": "// far\n".repeat(1_000) }]);
     client.change(&vault, far);
     above += 1_000;
@@ -220,7 +220,7 @@ fn twenty_thousand_edits_arrive_in_order() {
     };
     assert_eq!(last["diagnostics"][0]["range"]["start"]["line"], line + above);
 
-    // And what stands above is exactly what was written: without it all is as at first.
+    // Deleting exactly the inserted lines restores the original text.
     client.change(&vault, json!([{ "range": { "start": at(0), "end": at(above) }, "text": "" }]));
     let back = client.diagnostics(&vault);
     assert_eq!(back[0]["range"]["start"]["line"], line);
@@ -243,7 +243,7 @@ mod linux {
         project
     }
 
-    /// A server with a finding, told to somebody who answers nothing.
+    /// Starts a server with a raw client, and waits for its finding.
     fn found(project: &Project, command: Command) -> (Raw, Vec<Value>) {
         let mut raw = Raw::start(command);
         let id = raw.ask("initialize", initialize(&project.root(), project.options(), vscode(), raw.id()));
@@ -258,7 +258,7 @@ mod linux {
         let project = Project::fixture("vault");
         let vault = project.path("src/Vault.sol");
         let mut raw = Raw::start(server());
-        // Settings are asked for where none came.
+        // Without initialization options, the server pulls the settings.
         let mut params = initialize(&project.root(), Value::Null, vscode(), raw.id());
         params["initializationOptions"] = Value::Null;
         std::fs::write(project.path("bellwether.toml"), format!("cache = {:?}\nworkers = 1\n", project.cache()))
@@ -283,7 +283,7 @@ mod linux {
     }
 
     #[test]
-    fn a_client_that_reads_nothing_makes_nothing_grow_and_can_end() {
+    fn unread_notifications_neither_grow_memory_nor_block_exit() {
         let project = Project::fixture("vault");
         let vault = project.path("src/Vault.sol");
         let (mut raw, _) = found(&project, server());
@@ -291,7 +291,7 @@ mod linux {
         let document = json!({ "uri": uri(&vault), "languageId": "solidity", "version": 0, "text": text });
         raw.notify("textDocument/didOpen", json!({ "textDocument": document }));
         let mut version = 0;
-        // Each edit moves the finding down or up again, which is told.
+        // Each edit moves the finding, which publishes diagnostics.
         let mut edit = |raw: &mut Raw, count: usize| {
             for _ in 0..count {
                 version += 1;
@@ -318,7 +318,7 @@ mod linux {
     }
 
     #[test]
-    fn a_client_that_asks_and_reads_no_answer_can_end_in_any_way() {
+    fn unread_responses_do_not_block_exit() {
         let project = Project::fixture("vault");
         let vault = project.path("src/Vault.sol");
         for (end, code) in [("input", 1), ("exit", 1), ("shutdown", 0)] {
@@ -341,7 +341,7 @@ mod linux {
     }
 
     #[test]
-    fn a_killed_parent_ends_a_server_whose_answers_nobody_reads() {
+    fn a_killed_parent_ends_a_server_with_unread_responses() {
         let project = Project::fixture("vault");
         let vault = project.path("src/Vault.sol");
         let mut shell = Command::new("sh");
@@ -356,7 +356,7 @@ mod linux {
     }
 
     #[test]
-    fn a_client_that_reads_no_log_can_end() {
+    fn an_unread_log_does_not_block_exit() {
         use std::process::Stdio;
         let project = Project::fixture("vault");
         let mut raw = Raw::start_with_log(server(), Stdio::piped());
@@ -376,7 +376,7 @@ mod linux {
     fn a_killed_parent_ends_the_server_and_its_compilers_even_if_the_input_stays_open() {
         let project = uncached_vault();
         let mut shell = Command::new("sh");
-        // The shell has our end of the pipes, and so has the server.
+        // The server inherits the shell's pipes.
         shell.args(["-c", "exec 3<&0; \"$0\" lsp --log warn <&3 & wait", env!("CARGO_BIN_EXE_bellwether")]);
         let (mut raw, found) = found(&project, shell);
         assert_eq!(found.len(), 1);
@@ -384,7 +384,7 @@ mod linux {
         assert_eq!(servers.len(), 1);
         let workers = children(servers[0]);
         raw.kill();
-        // All that it still had to say, up to the end.
+        // Reads the remaining output.
         while raw.next().is_some() {}
         wait_until_gone(&servers);
         wait_until_gone(&workers);
@@ -392,7 +392,7 @@ mod linux {
 
     #[test]
     fn no_compiler_outlives_the_server_however_that_ends() {
-        // One that was stopped hears nothing of the end of its input.
+        // A suspended compiler does not notice the end of its input.
         for (end, stopped) in
             [("shutdown", false), ("exit", false), ("kill", false), ("shutdown", true), ("exit", true)]
         {

@@ -1,10 +1,10 @@
-//! Servers that machines meet at, started on a free port of this machine. They are fetched once, into the cache of the tests:
+//! Servers for corpus sync, started on a free loopback port. They are fetched once, into the test cache:
 //!
 //! ```text
 //! <cache>/
 //!   nats-server/usr/sbin/nats-server     the one on PATH, or else Debian's package, unpacked
-//!   pypi/moto-server--5.2.5/bin/         an S3 server, for Google's API as well, from PyPI
-//!   azurite-3.37.0/node_modules/         a server like Azure's, from npm
+//!   pypi/moto-server--5.2.5/bin/         an emulator of S3 and Google Cloud Storage, from PyPI
+//!   azurite-3.37.0/node_modules/         an emulator of Azure, from npm
 //! ```
 
 #![allow(dead_code, reason = "each test uses a part")]
@@ -36,11 +36,11 @@ const MOTO: &str = "moto[server]==5.2.5";
 const AZURITE: &str = "3.37.0";
 const AZURE_CLIENT: &str = "12.34.0";
 
-/// What users of a bucket do, as `docs/fleet.md` says.
+/// The bucket permissions that `docs/fleet.md` lists.
 pub(crate) const READS: &[&str] = &["s3:ListBucket", "s3:GetObject"];
 pub(crate) const FUZZES: &[&str] = &["s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:DeleteObject"];
 
-/// A server that ends with this value.
+/// A server process, killed on drop.
 pub(crate) struct Server {
     start: Box<dyn Fn() -> Command>,
     child: Child,
@@ -71,7 +71,7 @@ impl Server {
         self.child.wait().unwrap();
     }
 
-    /// Starts it again, on what it left.
+    /// Restarts it with the same port and data.
     pub(crate) fn restart(&mut self) {
         self.child = (self.start)().stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         self.wait();
@@ -90,7 +90,7 @@ pub(crate) fn nats(folder: &Path) -> Server {
     nats_configured(folder, "")
 }
 
-/// The same with what a file of its configuration says besides.
+/// The same, with a configuration file.
 pub(crate) fn nats_configured(folder: &Path, configuration: &str) -> Server {
     let (executable, folder) = (nats_server(), folder.to_owned());
     let file = folder.join("nats.conf");
@@ -98,7 +98,7 @@ pub(crate) fn nats_configured(folder: &Path, configuration: &str) -> Server {
     Server::start(move |port| with_jetstream(Command::new(&executable), port, &folder, &file))
 }
 
-/// One where a user may do everything (`fuzzer:f`) and another one only read (`reader:r`), as `docs/fleet.md` says.
+/// A NATS server with the users of `docs/fleet.md`: `fuzzer:f` may do everything, and `reader:r` may only read.
 pub(crate) fn nats_with_roles(folder: &Path) -> Server {
     let page = include_str!("../../../docs/fleet.md");
     let (_, configuration) = page.split_once("```text\nauthorization").unwrap();
@@ -106,13 +106,13 @@ pub(crate) fn nats_with_roles(folder: &Path) -> Server {
     nats_configured(folder, &format!("authorization{configuration}"))
 }
 
-/// The start of a NATS server with what it needs to keep streams in a folder.
+/// Adds the arguments that enable JetStream with its store in a folder.
 fn with_jetstream(mut command: Command, port: u16, folder: &Path, configuration: &Path) -> Command {
     command.args(["-js", "-a", "127.0.0.1", "-p", &port.to_string(), "-sd"]).arg(folder).arg("-c").arg(configuration);
     command
 }
 
-/// What runs a program that follows, for which this folder is a disk of so many bytes. None if this user may not make one.
+/// A command that runs its further arguments with a tmpfs of this size on the folder. Needs user namespaces.
 pub(crate) fn on_small_disk(folder: &Path, bytes: u64) -> Command {
     let unshared = ["--user", "--map-root-user", "--mount", "--kill-child", "sh", "-c"];
     let mount = format!("mount -t tmpfs -o size={bytes} tmpfs \"$0\"");
@@ -124,7 +124,7 @@ pub(crate) fn on_small_disk(folder: &Path, bytes: u64) -> Command {
     command
 }
 
-/// One that stores its streams on a disk of this many bytes, which only it sees. None if this user may not make one.
+/// A NATS server whose store is a private tmpfs of this size.
 pub(crate) fn nats_on_small_disk(folder: &Path, bytes: u64) -> Server {
     let configuration = tempfile::NamedTempFile::new().unwrap();
     // The server would otherwise see at its start that the disk is small, and refuse streams that could become larger.
@@ -145,12 +145,12 @@ fn nats_server() -> PathBuf {
     debian::unpacked("nats-server", &[]).join("usr/sbin/nats-server")
 }
 
-/// A server that speaks like S3, with an empty bucket of this name.
+/// An S3 emulator with an empty bucket.
 pub(crate) fn s3(bucket: &str) -> Server {
     with_bucket(moto(None), bucket)
 }
 
-/// A server that speaks like Google's storage, with an empty bucket of this name.
+/// A Google Cloud Storage emulator with an empty bucket.
 pub(crate) fn google(bucket: &str) -> Server {
     let python = pypi::executables(MOTO).join("python");
     let server = Server::start(move |port| {
@@ -161,16 +161,16 @@ pub(crate) fn google(bucket: &str) -> Server {
     with_bucket(server, bucket)
 }
 
-/// A server where whoever may write may also make a bucket, with an empty one.
+/// Creates an empty bucket, without authentication.
 fn with_bucket(server: Server, bucket: &str) -> Server {
     let url = format!("http://127.0.0.1:{}/{bucket}", server.port);
     run(Command::new("curl").args(["--silent", "--fail", "--retry", "9", "--retry-all-errors", "-X", "PUT", &url]));
     server
 }
 
-/// The same, where users may do so much. Returns the id and the secret of each one's key.
+/// An S3 emulator with a user for each list of permissions. Returns each user's key id and secret.
 pub(crate) fn s3_with_roles<const USERS: usize>(bucket: &str, may: [&[&str]; USERS]) -> (Server, [[String; 2]; USERS]) {
-    // One makes the bucket, and three make a user; from then on users are asked for their keys.
+    // Authentication starts after the setup: one request for the bucket, and three for each user.
     let server = moto(Some(1 + 3 * USERS));
     let make = "import boto3, json, sys
 _, endpoint, bucket, *users = sys.argv
@@ -195,7 +195,7 @@ for number, actions in enumerate(users):
     (server, keys)
 }
 
-/// A server that speaks like S3. It asks for keys after so many requests, or never.
+/// An S3 emulator that requires authentication after this many requests, or never.
 fn moto(without_keys: Option<usize>) -> Server {
     let executable = pypi::executables(MOTO).join("moto_server");
     Server::start(move |port| {
@@ -206,7 +206,7 @@ fn moto(without_keys: Option<usize>) -> Server {
     })
 }
 
-/// A server that speaks like Azure's, with an empty container of this name. The account is the one that all such servers have.
+/// An Azure emulator with an empty container in its default account.
 pub(crate) fn azure(container: &str) -> Server {
     let modules = azurite();
     let blobs = modules.join("azurite/dist/src/blob/main.js");

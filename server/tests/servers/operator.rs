@@ -1,4 +1,4 @@
-//! An operator of NATS servers, whose users show credentials instead of a password: each is described by a token that the one above signed.
+//! NATS in operator mode: the operator signs an account's JWT, and the account signs a user's.
 
 use super::{Server, nats_configured};
 use base64::{Engine, prelude::BASE64_URL_SAFE_NO_PAD};
@@ -6,11 +6,11 @@ use nkeys::KeyPair;
 use serde_json::{Value, json};
 use std::path::Path;
 
-/// A server that knows an operator, who knows an account; and the text of a file of credentials for a user of that account.
+/// A server with an operator and an account, and the credentials file of one of the account's users.
 pub(crate) fn nats_of_operator(folder: &Path) -> (Server, String) {
     let [operator, system, account, user] =
         [KeyPair::new_operator(), KeyPair::new_account(), KeyPair::new_account(), KeyPair::new_user()];
-    // No limits: without them an account may do nothing.
+    // -1 means unlimited. An account without limits may do nothing.
     let limits = json!({
         "subs": -1, "data": -1, "payload": -1, "imports": -1, "exports": -1, "wildcards": true, "conn": -1, "leaf": -1,
         "mem_storage": -1, "disk_storage": -1, "streams": -1, "consumer": -1,
@@ -38,7 +38,7 @@ pub(crate) fn nats_of_operator(folder: &Path) -> (Server, String) {
     (nats_configured(folder, &configuration), credentials)
 }
 
-/// What the issuer says of a subject, signed.
+/// A signed JWT.
 fn token(issuer: &KeyPair, subject: &str, claims: Value) -> String {
     let head = json!({ "typ": "JWT", "alg": "ed25519-nkey" });
     let body =

@@ -1,4 +1,4 @@
-//! A [`Proxy`] stands in front of a server, which it takes away and gives back: the server itself loses nothing.
+//! A TCP [`Proxy`] that simulates an outage, while the server keeps its data.
 
 use std::{
     io::{Read, Write},
@@ -9,21 +9,21 @@ use std::{
     },
 };
 
-/// A port that leads to a server, or nowhere.
+/// Forwards a loopback port to a server.
 pub(crate) struct Proxy {
     port: u16,
     is_away: Arc<AtomicBool>,
 }
 
 impl Proxy {
-    /// One in front of the server at this port, which is there.
+    /// Starts forwarding to this port.
     pub(crate) fn before(server: u16) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let (port, is_away) = (listener.local_addr().unwrap().port(), Arc::new(AtomicBool::new(false)));
         let away = is_away.clone();
         std::thread::spawn(move || {
             for client in listener.incoming().flatten() {
-                // Who connects while the server is away is sent away.
+                // During an outage, new connections are dropped.
                 let Some(server) = connect(server, &away) else { continue };
                 for (from, to) in [(&client, &server), (&server, &client)] {
                     let (from, to, away) = (from.try_clone().unwrap(), to.try_clone().unwrap(), away.clone());
@@ -38,7 +38,7 @@ impl Proxy {
         self.port
     }
 
-    /// Takes the server away, also from those that are connected, or gives it back.
+    /// Starts or ends an outage, which also breaks open connections.
     pub(crate) fn set_away(&self, is_away: bool) {
         self.is_away.store(is_away, Ordering::SeqCst);
     }
@@ -48,7 +48,7 @@ fn connect(server: u16, is_away: &AtomicBool) -> Option<TcpStream> {
     if is_away.load(Ordering::SeqCst) { None } else { TcpStream::connect(("127.0.0.1", server)).ok() }
 }
 
-/// Carries bytes until either side ends, or the server is away.
+/// Copies bytes until either side closes or an outage starts.
 fn carry(mut from: TcpStream, mut to: TcpStream, is_away: &AtomicBool) {
     let mut bytes = [0; 1 << 14];
     while let Ok(count @ 1..) = from.read(&mut bytes) {

@@ -57,7 +57,7 @@ fn assert_distinct(requests: &[String]) {
 }
 
 #[test]
-fn cheatcodes_end_as_under_forge_with_the_node_and_without() {
+fn cheatcodes_match_forge_online_and_offline() {
     let mut node = Node::start();
     let workspace = Workspace::new(&node, &[("test/A.t.sol", include_str!("Cheatcodes.t.sol"))]);
     let ours = workspace.fuzz("--trust");
