@@ -1,9 +1,9 @@
-//! How fast the whole loop is, beside bare revm on the very same calls, in one run: `cargo bench --bench throughput [-- FOLDER:CONTRACT...]`.
+//! The fuzzing loop's speed relative to bare revm on the same calls: `cargo bench --bench throughput [--
+//! FOLDER:CONTRACT...]`.
 //!
-//! The loop fuzzes a fixture for a number of transactions with a fixed seed, and its calls are kept: in the first mode every
-//! sequence is one call from a deployed state, in the second it is what the loop makes by itself. The same calls, on the same
-//! states, are then run by revm without instruments (bare) and with them (observed), and the loop is run again. Rounds
-//! alternate; ratios are taken within a round, and medians over rounds.
+//! A fixture is fuzzed with a fixed seed, statelessly and statefully, and its calls are recorded. Each round replays
+//! them on the same states without instrumentation (bare) and with it (observed), and runs the loop again. Ratios are
+//! taken within a round, and medians over rounds.
 
 mod support;
 

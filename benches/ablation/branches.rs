@@ -1,4 +1,4 @@
-//! Directions of branches that are taken, with a technique and without it, after a few transactions and after more.
+//! Branch coverage with and without a technique, after two transaction budgets.
 
 use crate::{
     Wanted,
@@ -13,10 +13,10 @@ use crate::{
 use bellwether::{fuzz::Techniques, harness::Harness};
 use std::sync::Arc;
 
-/// Transactions after which the directions are counted.
+/// The transaction counts at which coverage is measured.
 const AFTER: [u64; 2] = [200, 2_000];
 
-/// What the searches of one contract took, for each number of transactions by seed, and how many directions there are.
+/// One contract's covered branches for each budget and seed, and its total.
 struct Taken {
     by_seed: [Vec<f64>; AFTER.len()],
     known: u32,
@@ -54,7 +54,7 @@ pub fn comparison(name: &str, wanted: &Wanted, mut line: impl FnMut(&str)) {
     }
 }
 
-/// What several seeds take, two at a time.
+/// Measures coverage for each seed, two at a time.
 fn taken(harness: &Arc<Harness>, techniques: Techniques, seeds: u64) -> Taken {
     let runs = parallel(seeds as usize, |number| {
         let mut fuzzer = support::fuzzer_with(harness, Mode::Stateful, number as u64 + 1, techniques);

@@ -1,16 +1,16 @@
-//! What each technique of the fuzzer is worth: `cargo bench --bench ablation`.
+//! Ablation of the fuzzer's techniques: `cargo bench --bench ablation`.
 //!
-//! Every contract of the [suite](suite) is searched with 24 seeds and one worker until all that is planted in it is found, with
-//! everything on, and again with one technique switched off; a search that is given up counts as the contract's cap. What is
-//! compared are transactions, which depend on nothing but the seed, so that two searches may run side by side. Then the papers'
-//! examples with their times, and generated mazes: one at a time, since time is measured.
+//! Each contract of the [suite](suite) is fuzzed with 24 seeds and one worker until all its planted bugs are found,
+//! with all techniques and then without one. A failed search counts as the contract's cap. Transaction counts depend
+//! only on the seed, so two searches run in parallel. The papers' examples and the generated mazes are timed, and run
+//! one at a time.
 //!
-//! Words narrow it: names of contracts and of techniques, `comparisons`, `branches`, `examples`, `mazes`; `--seeds N` takes other than 24
-//! seeds, `--first-seed N` begins with another one than 1, `--cap N` gives contracts up after so many transactions. `sweep NAME VALUES` tries other values of a number of
-//! [`Tuning`] instead. Standard output is Markdown, line by line as it is measured; standard error says what is being done.
+//! Arguments select contracts, techniques and parts (`comparisons`, `branches`, `examples`, `mazes`). `--seeds N` and
+//! `--first-seed N` choose the seeds, and `--cap N` limits the transactions. `sweep NAME VALUES` tries other values of
+//! a [`Tuning`] parameter instead. Markdown goes to standard output, and progress to standard error.
 //!
-//! If no search found anything, it would be 27 contracts with 300,000 transactions and four with a million, 24 seeds, and 7
-//! variants: 2 billion transactions, an hour at 290,000 a second on each of two cores. The mazes take less than 10 minutes more.
+//! The worst case is 2 billion transactions: 27 contracts with 300,000 and four with a million, 24 seeds, and 7
+//! variants. That is an hour at 290,000 a second on each of two cores. The mazes take less than 10 minutes more.
 
 mod branches;
 mod mazes;
@@ -31,7 +31,7 @@ use support::{
 const SEEDS: u64 = 24;
 /// Techniques that do nothing where there are no targets: the bench `lookahead` measures them.
 const OF_TARGETS: [&str; 2] = ["lookahead", "rare-split-points"];
-/// From here on chance is not what made a difference.
+/// The significance level.
 const SIGNIFICANT: f64 = 0.05;
 
 fn main() -> ExitCode {
@@ -67,14 +67,14 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// What of it all was asked for.
+/// The parsed arguments.
 struct Wanted {
     parts: Vec<&'static str>,
     cases: Vec<Case>,
     techniques: Vec<&'static str>,
     seeds: u64,
     first_seed: u64,
-    /// A number of the tuning, and the values to try.
+    /// A tuning parameter, and the values to try.
     sweep: Option<(&'static str, Vec<u64>)>,
 }
 
@@ -227,7 +227,7 @@ fn comparison(name: &str, measured: &[Measured], seeds: u64) {
     ));
 }
 
-/// Other values of one number that steers the search, each beside the default.
+/// Compares other values of a tuning parameter with its default.
 fn sweep(name: &str, values: &[u64], wanted: &Wanted) {
     line(&format!("### {name}, seeds {} to {}\n", wanted.first_seed, wanted.first_seed + wanted.seeds - 1));
     line("| contract | value | found | executions, median | value / default |");

@@ -19,12 +19,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Numbers of the mazes.
+/// The mazes' seeds.
 const MAZES: std::ops::RangeInclusive<u64> = 1..=5;
 const SEED: u64 = 1;
-/// After so many transactions the shares are compared.
+/// The transaction budget.
 pub const EXECUTIONS: u64 = 150_000;
-/// And after so much time.
+/// The time budget.
 pub const TIME: Duration = Duration::from_secs(60);
 
 /// A maze, compiled.
@@ -66,7 +66,7 @@ impl Generated {
     }
 }
 
-/// Each maze by itself, one after the other: with a count of transactions, then on until the time is over.
+/// Fuzzes each maze in turn, to the transaction budget and then to the time budget.
 pub fn shares(mut line: impl FnMut(&str)) {
     line("| maze | can fail | cannot | found | share | s | found in time | share | executions |");
     line("|---|---|---|---|---|---|---|---|---|");

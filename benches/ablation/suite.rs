@@ -1,6 +1,6 @@
-//! The suite: contracts of the fixtures with planted defects, and how long each is searched. A line more is a contract more.
+//! The fixtures' contracts with planted bugs, and the budget of each.
 
-/// A contract, and the transactions after which a search for what is planted in it is given up.
+/// A contract, and its limit of transactions.
 #[derive(Clone, Copy)]
 pub struct Case {
     /// The folder in `fixtures/`.

@@ -1,12 +1,12 @@
-//! What lookahead and its power schedule are worth: `cargo bench --bench lookahead`.
+//! Ablation of lookahead and its power schedule: `cargo bench --bench lookahead`.
 //!
-//! The paper's running example in both variants (`fixtures/mill`): how many transactions it takes until its one reachable
-//! assertion fails, in the paper's four configurations, with 24 seeds and one worker. With everything on, and without the
-//! aiming at what was just missed, since that reaches the assertion by another way than the schedule. Then contracts of npm
-//! packages, drawn and compared as the paper does: see [`packages`]; and how long their control-flow graphs take to make.
+//! `example` counts the transactions until the reachable assertion of the paper's running example (`fixtures/mill`,
+//! both variants) fails, in the paper's four configurations, with 24 seeds and one worker. It also runs without the
+//! just-missed technique, which reaches the assertion independently of the schedule. [`packages`] repeats the paper's
+//! comparison on contracts from npm, and `graphs` times their control-flow graphs.
 //!
-//! Words narrow it: `example`, `packages`, `graphs`, and for packages names of contracts; `--seeds N` takes other than 24
-//! seeds. Standard output is Markdown, line by line as it is measured; standard error says what is being done.
+//! Arguments select these parts or contracts of the packages; `--seeds N` sets the number of seeds. Markdown goes to
+//! standard output, and progress to standard error.
 
 mod packages;
 mod search;
@@ -66,7 +66,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// One of the paper's configurations, with aiming or without.
+/// One of the paper's configurations, with or without the just-missed technique.
 fn techniques(lookahead: Configuration, aims: bool) -> Techniques {
     Techniques { lookahead, just_missed: aims, ..Techniques::default() }
 }

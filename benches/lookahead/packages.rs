@@ -1,6 +1,6 @@
-//! Contracts of npm packages, at fixed versions, kept in the cache folder between runs. Targets are drawn as the paper draws them
-//! (§6.2): of what a run without targets covers late, so that all of them can be reached; one from each of the two latest spans of
-//! time, each half as long as the one after it, in which anything was covered.
+//! Contracts of pinned npm packages, cached between runs. As in the paper (§6.2), targets are drawn from code that an
+//! untargeted run covers late, so all are reachable. The run is split into intervals that double in length, and the
+//! last two with new coverage give one target each.
 
 use crate::{
     SEEDS, row, say,
@@ -29,7 +29,7 @@ use std::{
 const PACKAGES: [&str; 3] = ["@ensdomains/ens@0.4.3", "openzeppelin-solidity@2.5.1", "@gnosis.pm/safe-contracts@1.3.0"];
 const EDITION: &str = "contracts-1";
 
-/// Contracts of ours that are no more than one of theirs, ready to be deployed.
+/// Thin wrappers that make the packages' contracts deployable.
 const CONTRACTS: [(&str, &str); 3] = [
     ("NameRegistrar", include_str!("packages/NameRegistrar.sol")),
     ("Sale", include_str!("packages/Sale.sol")),
@@ -77,8 +77,7 @@ pub fn compare(seeds: u64, wanted: &[String]) {
     }
 }
 
-/// What each costs before the first transaction: the control-flow graph, where lookahead is to be used, and the targets of a first
-/// build.
+/// Times the work before the first transaction: lookahead's control-flow graph, and the targets of a first build.
 pub fn graphs() {
     line("\n### Control-flow graphs\n");
     line("| contract | blocks | every jump is known | graph, ms, median of five | targets of a first build, ms |");
@@ -122,7 +121,7 @@ fn harnesses() -> Vec<Arc<Harness>> {
     CONTRACTS.iter().map(harness).collect()
 }
 
-/// What a run without targets covered late, and after how many transactions. Its seed is none of those that are compared.
+/// Targets that an untargeted run covered late, with their transaction counts. The comparison does not use its seed.
 fn draw(harness: &Arc<Harness>) -> Vec<(Target, u64)> {
     let name = &harness.compiled().name;
     say(&format!("{name}: {DRAWN} transactions without targets"));

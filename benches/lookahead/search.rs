@@ -9,15 +9,15 @@ use bellwether::{
 };
 use std::{sync::Arc, time::Instant};
 
-/// Transactions between looks at whether it was reached.
+/// Transactions between two checks of the target.
 const SLICE: u64 = 64;
 
-/// What is to be reached.
+/// The targets of a search.
 #[derive(Clone)]
 pub struct Goal {
     /// All targets.
     pub blocks: Vec<(ProgramId, BlockId)>,
-    /// The line of the one that counts.
+    /// The line of the measured target.
     pub line: u32,
 }
 

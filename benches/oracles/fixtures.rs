@@ -1,4 +1,4 @@
-//! What is found in the fixtures, beside the notes in their sources, and whether each seed tells the same story of it.
+//! Compares the findings in the fixtures with their `//~` notes, and the counterexamples across seeds.
 
 use crate::{
     campaign::{build, fuzz_build},
@@ -10,7 +10,7 @@ use std::{
     path::PathBuf,
 };
 
-/// Transactions for each contract at most: those that measurements of the search are made on are large.
+/// The transaction limit for each contract. Some fixtures are hard search problems.
 const EXECUTIONS: u64 = 100_000;
 
 /// The fixture whose test contracts have no notes: what they show is compared with the real forge.
@@ -19,10 +19,10 @@ const WITHOUT_NOTES: &str = "harness";
 /// File, line and oracle.
 pub type Notes = BTreeSet<(String, u32, String)>;
 
-/// How often each story is told of a defect, by fixture and note.
+/// How often each counterexample is reported, by fixture and note.
 type Stories = BTreeMap<(String, (String, u32, String)), BTreeMap<String, u64>>;
 
-/// Of the notes of one oracle, over all seeds.
+/// The counts of one oracle, over all seeds.
 #[derive(Default)]
 struct Row {
     found: usize,
@@ -82,7 +82,7 @@ pub fn measure(seeds: u64) {
     }
 }
 
-/// Of how many findings the most frequent story is told, and of which it is told by less than nine of ten seeds.
+/// Prints how many findings have their bug's most frequent counterexample, and the bugs where fewer than 90 % do.
 fn same_stories(stories: &Stories) {
     let counts = |told: &BTreeMap<String, u64>| (told.values().max().copied().unwrap_or(0), told.values().sum::<u64>());
     let (same, all) = stories.values().map(counts).fold((0, 0), |sum, (same, all)| (sum.0 + same, sum.1 + all));

@@ -22,7 +22,7 @@ pub const EXECUTIONS: u64 = 150_000;
 /// The lowest severity that counts, for hits and for false alarms alike.
 const THRESHOLD: Level = Level::Warning;
 
-/// Of the labels of one oracle, over all seeds.
+/// The counts of one oracle, over all seeds.
 #[derive(Default)]
 struct Row {
     found: usize,

@@ -1,4 +1,4 @@
-//! What the oracles find, what they miss, and what they tell wrongly: `cargo bench --bench oracles`.
+//! The oracles' hits, misses and false alarms: `cargo bench --bench oracles`.
 //!
 //! ```text
 //! cargo bench --bench oracles
@@ -9,10 +9,12 @@
 //! cargo bench --bench oracles -- audited solmate @uniswap/v2-core --seconds 60
 //! ```
 //!
-//! `fixtures`: each project in `fixtures/` is fuzzed with several seeds, and what is found is compared with the notes in its sources.
-//! `labelled`: the same for the contracts of `benches/labelled`. `speed`: the whole loop with all oracles beside the same loop with `assertion` alone, in one run. `audited`: what is told of packages
-//! that were audited and are not changed here; every line of it is worth a look. Without a word all four are done. Standard output is
-//! Markdown, line by line as it is measured. All of it takes half an hour and the time to compile.
+//! - `fixtures` compares the findings in `fixtures/` with the notes in the sources, for several seeds.
+//! - `labelled` does the same for `benches/labelled`.
+//! - `speed` compares the throughput with all oracles and with `assertion` alone.
+//! - `audited` lists the findings in unmodified audited packages, each of which needs review.
+//!
+//! Without an argument these four run, which takes half an hour plus compiling. The output is Markdown.
 
 #[allow(dead_code, reason = "the tests use it too")]
 #[path = "../../tests/support/campaign.rs"]
@@ -86,7 +88,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// What was asked for.
+/// The parsed arguments.
 #[derive(Default)]
 struct Wanted {
     /// The parts; all, if there are none.
@@ -143,7 +145,7 @@ impl Wanted {
     }
 }
 
-/// What is told of audited packages, each fuzzed as a project of its own.
+/// Prints the findings in audited packages, each fuzzed as its own project.
 fn audited(wanted: &Wanted) {
     let seconds = wanted.time.as_secs();
     line(&format!(

@@ -1,4 +1,4 @@
-//! What all oracles together cost: the whole loop with them beside the same loop with `assertion` alone.
+//! The cost of the oracles: throughput with all of them, relative to `assertion` alone.
 
 use crate::support::{Mode, fuzzer_judged, harness, report::line, statistics::median};
 use bellwether::{
@@ -13,7 +13,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Fixture and contract: those of the bench on throughput, and such as pay, compute without checks, and write where the caller says.
+/// Fixture and contract: those of the throughput benchmark, and some with payments, unchecked arithmetic and low-level
+/// calls.
 const CONTRACTS: [(&str, &str); 8] = [
     ("vault", "VaultFixed"),
     ("token", "TokenFixed"),

@@ -6,7 +6,7 @@ pub struct Package {
     pub pin: &'static str,
     /// Packages that its sources import and that npm does not install with it.
     pub beside: &'static [&'static str],
-    /// The contracts that are also measured each on its own. No two of one package's own contracts have the same of these names.
+    /// The contracts that are also measured alone. Each name is unique in its package.
     pub central: &'static [&'static str],
 }
 
@@ -26,7 +26,7 @@ const fn package(pin: &'static str, central: &'static [&'static str]) -> Package
     Package { pin, beside: &[], central }
 }
 
-/// All of them. The folder that they are kept in is named after [`EDITION`]: change it with what a pin installs.
+/// All packages. Change [`EDITION`], the name of their cache folder, when a pin installs something else.
 pub static PACKAGES: [Package; 17] = [
     package("@openzeppelin/contracts@5.7.0", &["TimelockController", "AccessManager"]),
     package("@openzeppelin/contracts@4.9.6", &["ERC20PresetMinterPauser", "PaymentSplitter"]),

@@ -1,8 +1,8 @@
-//! How far the fuzzer comes on real contracts: `cargo bench --bench packages`.
+//! Coverage on real contracts: `cargo bench --bench packages`.
 //!
-//! Each package of the [list](list) is installed from npm and fuzzed as a project of its own, for 40 s with one worker; then each
-//! central contract on its own, for as long. Reported are the contracts that were deployed, the covered directions of branches,
-//! why the others were not deployed, and what was found in the packages, with its level. Compile time does not count.
+//! Each package of the [list](list) is installed from npm and fuzzed as its own project, for 40 s with one worker; then
+//! each central contract alone, for as long. The report has deployments, branch coverage and findings. Compile time
+//! does not count.
 //!
 //! ```text
 //! cargo bench --bench packages
@@ -11,10 +11,10 @@
 //! cargo bench --bench packages -- --central
 //! ```
 //!
-//! Names of packages and of central contracts narrow it; `--central` leaves out the packages as a whole; `--seconds N` takes other
-//! than 40 s. Standard output is Markdown, line by line as it is measured; standard error says what is being done. Mocks and tests
-//! of a package count like its other contracts, unless forge would take their files for tests or scripts. All of it takes half an
-//! hour and the time to compile; the first run also fetches packages and compilers from npm.
+//! Arguments select packages and central contracts; `--central` skips the runs of whole packages. Markdown goes to
+//! standard output, and progress to standard error. A package's mocks and tests count like its other contracts, unless
+//! forge would treat their files as tests or scripts. A full run takes half an hour plus compiling; the first also
+//! fetches packages and compilers.
 
 mod install;
 mod list;
@@ -48,7 +48,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// What was asked for.
+/// The parsed arguments.
 struct Wanted {
     /// Names of packages and of central contracts; all, if there are none.
     names: Vec<String>,
@@ -90,7 +90,7 @@ impl Wanted {
     }
 }
 
-/// What the tables do not show, one line for each.
+/// The lists below the tables.
 #[derive(Default)]
 struct Rest {
     findings: Vec<String>,
@@ -192,7 +192,7 @@ fn told(package: &Package, finding: &Finding) -> String {
     format!("{}: {level}[{oracle}] `{file}:{}`: {message}. {because}", package.pin, lines.line)
 }
 
-/// The cells of the transactions that were run, and the share of those that came through.
+/// The cells for the transaction count and the share that succeeded.
 fn came_through(contracts: &[Measured]) -> String {
     let [run, succeeded] = contracts
         .iter()

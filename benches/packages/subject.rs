@@ -1,4 +1,4 @@
-//! A [`Subject`] is a package, compiled. It is fuzzed as a whole or one contract of it, and tells how far each contract came.
+//! A [`Subject`] is a compiled package, fuzzed as a whole or one contract at a time.
 
 use crate::{install::project_of, list::Package, support::report::say};
 use bellwether::{
@@ -15,7 +15,7 @@ use std::{
 
 pub const WORKERS: usize = 1;
 pub const SEED: u64 = 1;
-/// The time between two looks at whether the first transaction was run.
+/// The polling interval for the first transaction.
 const POLL: Duration = Duration::from_millis(5);
 
 /// A package with its build.
@@ -24,22 +24,21 @@ pub struct Subject {
     build: Arc<Build>,
 }
 
-/// How far one contract came.
+/// The result for one contract.
 pub struct Measured {
     /// Its file, from the package's root, and its name: `contracts/A.sol:A`.
     pub name: String,
     /// Why no transaction was run on it, if none was.
     pub not_deployed: Option<String>,
-    /// Covered and known directions of the branches in its source. None are known of a contract without a session: one whose
-    /// library cannot be deployed, or one with nothing to run.
+    /// Its branch coverage. Empty if a library cannot be deployed or there is nothing to run.
     pub branches: Share,
-    /// Transactions that were run on it, and those that came through.
+    /// Its transactions: all, and successful.
     pub transactions: [u64; 2],
 }
 
-/// What became of some contracts of a package.
+/// The results of one run.
 pub struct Measures {
-    /// How far each came, in order.
+    /// One for each contract, in order.
     pub contracts: Vec<Measured>,
     /// The time until the first transaction.
     pub first: Duration,
@@ -47,9 +46,9 @@ pub struct Measures {
     pub planned: Duration,
     /// The time in which they were planned for the next build, in which nothing changed.
     pub planned_again: Duration,
-    /// Transactions that were run beside, to weigh violations.
+    /// Additional transactions for triage.
     pub trial_runs: u64,
-    /// What was found, each place once.
+    /// The findings, one for each location.
     pub findings: Vec<Arc<Finding>>,
 }
 
@@ -69,7 +68,7 @@ impl Subject {
         self.build.left_out.iter().map(|left| line(&self.project.relative(&left.file), &left.message)).collect()
     }
 
-    /// Fuzzes its own contracts that can be deployed, or only those of these names, and returns how far each came.
+    /// Fuzzes the named contracts, or all deployable ones.
     pub fn fuzz(&self, contracts: &[&str], time: Duration) -> Measures {
         let contracts = contracts.iter().map(|name| (*name).to_owned()).collect();
         let options = Options { workers: WORKERS, seed: SEED, contracts, ..Options::default() };
@@ -131,7 +130,7 @@ impl Subject {
     }
 }
 
-/// Takes up why contracts have no session, and tells of defects of ours.
+/// Records why a contract has no session, and prints panics.
 fn note(event: Event, unlinkable: &mut BTreeMap<ContractId, String>) {
     match event {
         Event::Worldless { contract, why, .. } => drop(unlinkable.insert(contract, one_line(&why))),

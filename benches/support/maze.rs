@@ -1,6 +1,6 @@
-//! A [`Maze`] is a contract made at random, with a known answer: a grid of cells, each a nest of comparisons over eight
-//! numbers, with assertions in it. For every assertion that can fail the generator knows numbers that make it fail, since
-//! it drew the comparisons around them; every other one stands behind two comparisons that exclude each other.
+//! A [`Maze`] is a random contract with a known answer: a grid of cells, each with nested comparisons over eight
+//! numbers and assertions inside. The comparisons around a feasible assertion are generated from inputs that satisfy
+//! them. An infeasible one is behind two contradictory comparisons.
 
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -8,9 +8,9 @@ use std::fmt::Write;
 
 /// Cells in a row and in a column.
 const SIDE: u64 = 5;
-/// Numbers that each move is given.
+/// The arguments of each move.
 const NUMBERS: usize = 8;
-/// Comparisons inside each other, at most.
+/// The maximum nesting depth.
 const DEPTH: u32 = 16;
 
 /// A contract and what is known of it.
@@ -103,7 +103,7 @@ impl Writer {
         format!("{} {operator} {other}", left.text())
     }
 
-    /// A nest of comparisons: the way inside holds for `numbers`, beside it there are other nests or nothing.
+    /// Writes nested comparisons that `numbers` satisfy, with some side branches.
     fn nest(&mut self, indent: u32, depth: u32, numbers: &[u64; NUMBERS]) {
         if depth == 0 {
             return self.assertion(indent, true);
@@ -112,7 +112,7 @@ impl Writer {
         self.line(indent, &format!("if ({comparison}) {{"));
         match self.rng.random_range(0..8_u32) {
             0 => {
-                // What holds outside is denied inside: nobody gets there.
+                // Negates the enclosing condition, so the assertion is unreachable.
                 self.line(indent + 1, &format!("if (!({comparison})) {{"));
                 self.assertion(indent + 2, false);
                 self.line(indent + 1, "}");
@@ -170,7 +170,7 @@ impl Maze {
         writer.line(1, &format!("function step(uint64 atX, uint64 atY, {parameters}) private {{"));
         writer.line(2, "unchecked {");
         for cell in 0..SIDE * SIDE {
-            // Nobody steps into the cell where everybody begins but by coming back.
+            // The starting cell runs only on a move back into it.
             let (x, y) = (cell % SIDE, cell / SIDE);
             writer.line(3, &format!("if (atX == {x} && atY == {y}) {{"));
             for _ in 0..writer.rng.random_range(1..=2_u32) {

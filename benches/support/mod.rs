@@ -1,5 +1,4 @@
-//! What several benchmarks need: a contract of a fixture, ready to be fuzzed; what is planted in it; the loop, run until it
-//! finds that; statistics.
+//! Shared by the benchmarks: harnesses of fixtures, the search for their planted bugs, and statistics.
 
 #![allow(dead_code, reason = "each benchmark uses a part")]
 
@@ -26,7 +25,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Transactions between looks at whether something was found.
+/// Transactions between two checks for findings.
 const SLICE: u64 = 64;
 
 /// `fixtures/NAME`.
@@ -39,7 +38,7 @@ pub fn harness(name: &str, contract: &str) -> Arc<Harness> {
     harness_at(&fixture(name), contract)
 }
 
-/// A contract of its own source.
+/// Compiles a contract from source text.
 pub fn compile(contract: &str, source: &str) -> Arc<Harness> {
     let folder = tempfile::tempdir().expect("a temporary folder");
     std::fs::write(folder.path().join(format!("{contract}.sol")), source).expect("a file in it");
@@ -60,21 +59,21 @@ pub fn harness_at(root: &Path, contract: &str) -> Arc<Harness> {
 pub enum Mode {
     /// Every sequence is one call from a deployed state.
     Stateless,
-    /// What it makes by itself.
+    /// Sequences of any length.
     Stateful,
 }
 
-/// One worker's part of a new session.
+/// A fuzzer in a new session.
 pub fn fuzzer(harness: &Arc<Harness>, mode: Mode, seed: u64) -> Fuzzer {
     fuzzer_with(harness, mode, seed, Techniques::default())
 }
 
-/// One worker's part of a new session, with only these techniques.
+/// The same, with only these techniques.
 pub fn fuzzer_with(harness: &Arc<Harness>, mode: Mode, seed: u64, techniques: Techniques) -> Fuzzer {
     worker(session(harness, seed).with_techniques(techniques), mode)
 }
 
-/// One worker's part of a new session, with the oracles that are on in these settings.
+/// The same, with the oracles that these settings enable.
 pub fn fuzzer_judged(harness: &Arc<Harness>, mode: Mode, seed: u64, config: Config) -> Fuzzer {
     worker(Session::new(harness.clone(), config, seed, 1, Arc::new(|_| {})), mode)
 }
@@ -87,7 +86,7 @@ fn worker(session: Session, mode: Mode) -> Fuzzer {
     }
 }
 
-/// One worker's part of a new session, with other numbers that steer the search.
+/// A fuzzer in a new session, with these tuning parameters.
 pub fn fuzzer_tuned(harness: &Arc<Harness>, seed: u64, tuning: Tuning) -> Fuzzer {
     Fuzzer::new(Arc::new(session(harness, seed).with_tuning(tuning)), 0)
 }
@@ -96,7 +95,7 @@ fn session(harness: &Arc<Harness>, seed: u64) -> Session {
     Session::new(harness.clone(), Config::default(), seed, 1, Arc::new(|_| {}))
 }
 
-/// What the notes in a contract's source say must be found in it.
+/// The findings that a contract's `//~` notes expect.
 #[derive(Clone)]
 pub struct Planted {
     file: String,
@@ -105,7 +104,7 @@ pub struct Planted {
 }
 
 impl Planted {
-    /// What is planted in this contract.
+    /// Reads the notes of this contract.
     pub fn of(harness: &Harness) -> Self {
         let contract = harness.compiled();
         let source = harness.build.source(contract.source);
@@ -124,7 +123,7 @@ impl Planted {
     }
 }
 
-/// What it took to find what is planted.
+/// The cost of finding the planted bugs.
 pub struct Search {
     /// Whether all of it was found.
     pub found: bool,
@@ -134,7 +133,7 @@ pub struct Search {
     pub took: Duration,
 }
 
-/// One worker fuzzes until all that is planted is found, or until `give_up` says so of the executions and the time.
+/// Fuzzes with one worker until all planted bugs are found, or `give_up(executions, time)` is true.
 pub fn search(
     mut fuzzer: Fuzzer,
     executor: &mut Executor,

@@ -1,4 +1,4 @@
-//! What a benchmark reports, line by line, and searches side by side.
+//! Benchmark output, and parallel searches.
 
 use std::{
     collections::BTreeMap,
@@ -12,24 +12,24 @@ use std::{
 
 const THREADS: usize = 2;
 
-/// A line of the report, at once.
+/// Prints a line of the report, and flushes it.
 pub fn line(text: &str) {
     let mut out = std::io::stdout().lock();
-    // Nobody reads on: there is nobody to tell.
+    // A closed pipe is not an error.
     let _ = writeln!(out, "{text}").and_then(|()| out.flush());
 }
 
-/// A line about what is being done.
+/// Prints progress to standard error.
 pub fn say(text: &str) {
     let _ = writeln!(std::io::stderr(), "{text}");
 }
 
-/// A probability in words.
+/// Formats a p-value.
 pub fn probability(p: f64) -> String {
     if p < 0.001 { "< 0.001".to_owned() } else { format!("{p:.3}") }
 }
 
-/// Does `work` for each number below `count`, several at a time; what came of it, in order.
+/// Runs `work` in parallel for each index below `count`, and returns the results in order.
 pub fn parallel<T: Send>(count: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let next = AtomicUsize::new(0);
     let done = Mutex::new(BTreeMap::new());

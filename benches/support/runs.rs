@@ -1,4 +1,4 @@
-//! [`Runs`] are what searches with several seeds came to. A search that was given up counts as its cap.
+//! [`Runs`] are the results of one search with several seeds. A failed search counts as its cap.
 
 use super::{
     Search,
@@ -46,12 +46,12 @@ impl Runs {
         median(self.executions())
     }
 
-    /// Their median in words: with a `>` where the cap has a part in it.
+    /// The formatted median, with `>` if it depends on the cap.
     pub fn shown_median(&self) -> String {
         self.shown(self.median(), 0.5)
     }
 
-    /// Their quartiles in words.
+    /// The formatted quartiles.
     pub fn shown_quartiles(&self) -> String {
         let (low, high) = quartiles(self.executions());
         format!("{}–{}", self.shown(low, 0.25), self.shown(high, 0.75))
@@ -63,7 +63,7 @@ impl Runs {
         format!("{:.1} | {low:.1}–{high:.1}", median(self.milliseconds.clone()))
     }
 
-    /// The value below which this share is, which lies between two searches. Those that were given up come last.
+    /// Formats the quantile `share`, with `>` if it involves a failed search. Those sort last.
     fn shown(&self, value: f64, share: f64) -> String {
         let found = self.executions.iter().flatten().count();
         let later = (share * (self.executions.len() - 1) as f64).ceil() as usize;

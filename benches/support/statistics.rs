@@ -1,19 +1,18 @@
-//! What two samples of runs tell: medians, whether one is faster than the other by more than chance (Mann and Whitney's U),
-//! and how often (Vargha and Delaney's A12). Pure functions on numbers; where the numbers come from is not known here.
+//! Statistics for two samples: quantiles, the Mann-Whitney U test, and the Vargha-Delaney A12 effect size.
 
 use std::f64::consts::{FRAC_1_SQRT_2, PI};
 
-/// The middle value; of an even number, the mean of the two in the middle. There has to be one.
+/// The median. Panics if there are no values.
 pub fn median(values: Vec<f64>) -> f64 {
     quantile(values, 0.5)
 }
 
-/// The values below which a quarter and three quarters are.
+/// The first and third quartiles.
 pub fn quartiles(values: Vec<f64>) -> (f64, f64) {
     (quantile(values.clone(), 0.25), quantile(values, 0.75))
 }
 
-/// Between two values, what lies between them in proportion (Hyndman and Fan's seventh definition, as in R and numpy).
+/// Interpolates linearly (Hyndman and Fan's seventh definition, as in R and numpy).
 fn quantile(mut values: Vec<f64>, share: f64) -> f64 {
     values.sort_by(f64::total_cmp);
     let place = share * (values.len() - 1) as f64;
@@ -33,8 +32,8 @@ fn wins(left: &[f64], right: &[f64]) -> f64 {
     pairs.map(|order| f64::from(order as i8 + 1) / 2.0).sum()
 }
 
-/// How likely samples from one distribution differ at least as much as these two do, whichever is the larger: by the
-/// normal approximation of U, corrected for ties and for continuity. 1 where all values are the same.
+/// The two-sided p-value, by the normal approximation of U with tie and continuity corrections. 1 if all values are
+/// equal.
 pub fn mann_whitney(left: &[f64], right: &[f64]) -> f64 {
     let (m, n) = (left.len() as f64, right.len() as f64);
     let all = m + n;
