@@ -1,10 +1,10 @@
-//! An [`ArithmeticSite`] is an instruction that computes an [`Operation`] of the source which nobody checks, as far as the source map
-//! tells: below 0.8, in `unchecked` blocks and in assembly, and conversions to narrower types. Constructors are left out, since only
-//! who deploys runs them.
+//! An [`ArithmeticSite`] is an instruction that the source map attributes to an unchecked [`Operation`]: arithmetic
+//! before solc 0.8, in `unchecked` blocks or in assembly, or a narrowing cast. Constructors are skipped, since only the
+//! deployer runs them.
 //!
-//! Code through the IR computes in functions of the compiler's own, which map to the whole contract: there the call of such a function
-//! tells what it computes. With the optimizer no call is left. Then every instruction of that kind is a site, and where in the called
-//! function it belongs is not known.
+//! Via-IR code computes in compiler-generated helpers that map to the whole contract, so the call site identifies the
+//! operation. The optimizer inlines those calls. Then every instruction with a matching opcode is a site, without a
+//! source location.
 
 use super::{
     instruction::Instruction,
@@ -19,10 +19,10 @@ use std::{
     sync::Arc,
 };
 
-/// Instructions in a function of the compiler's own that are looked at; chosen by hand. The longest that only computes has half of that.
+/// The most instructions scanned in a compiler-generated helper. Heuristic: twice the longest pure arithmetic helper.
 const MAX_LENGTH: usize = 80;
-/// Calls inside of such a function that are followed: what checks a sum calls what cuts a word, and what encodes a call what encodes an
-/// argument before that.
+/// Nested helper calls to follow. A checked addition calls the cleanup helper directly; an ABI encoder reaches it
+/// through the argument's encoder.
 const HELPER_DEPTH: u32 = 2;
 /// No index.
 const NONE: u32 = u32::MAX;
@@ -34,9 +34,9 @@ pub struct ArithmeticSite {
     pub kind: OperationKind,
     /// The type of the result.
     pub ty: IntegerType,
-    /// The type of what is narrowed; that of the result for all others.
+    /// The source type of a narrowing cast; otherwise the result type.
     pub from: IntegerType,
-    /// Where in the source; none if all that is known is the function that was called.
+    /// The source location; `None` if only the called function is known.
     pub place: Option<(SourceId, Span)>,
 }
 
@@ -61,19 +61,19 @@ pub struct Arithmetic {
     programs: BTreeMap<ProgramId, Arc<ProgramArithmetic>>,
 }
 
-/// Operations by their place.
+/// Operations by source location.
 type Operations<'a> = HashMap<(SourceId, Span), &'a Operation>;
-/// What is narrowed as a member of a structure, in the order of the source, by the place of the structure.
+/// Narrowing casts in struct literals, in source order, by the literal's location.
 type Members<'a> = HashMap<(SourceId, Span), Vec<&'a Operation>>;
 
-/// Constants of a program that are tried as factors at most; chosen by hand: each adds a word for each type to the dictionary.
+/// The most constants of a program tried as factors. Heuristic: each adds a dictionary value per type.
 const MAX_FACTORS: usize = 4;
-/// Bits of a factor: prices and units have so many. Chosen by hand.
+/// The bit length of a factor, typical of prices and units. Heuristic.
 const FACTOR_BITS: std::ops::RangeInclusive<usize> = 10..=128;
 
 impl ProgramArithmetic {
-    /// Words that bring results just past their types, alone or multiplied by one of these constants: `2^16` for a conversion to `uint16`,
-    /// and `2^256 / 10^18 + 1` and `2^238` for a product with `10^18`, of which the one wraps to little, and the other to nothing.
+    /// Values that just overflow a result type, alone or multiplied by one of `constants`: `2^16` for a cast to
+    /// `uint16`; for a product with `10^18`, `2^256 / 10^18 + 1` (wraps to a small value) and `2^238` (wraps to zero).
     pub fn telling_words<'a>(&self, constants: impl Iterator<Item = &'a U256>) -> BTreeSet<U256> {
         let is_unit = |word: &U256| FACTOR_BITS.contains(&word.bit_len()) && word.trailing_zeros() > 1;
         let factors = constants.copied().filter(is_unit).take(MAX_FACTORS);
@@ -151,7 +151,7 @@ impl Arithmetic {
         Self { programs: found }
     }
 
-    /// The sites of a program; none if it has none.
+    /// The sites of a program; `None` if it has none.
     pub fn of_program(&self, id: ProgramId) -> Option<&Arc<ProgramArithmetic>> {
         self.programs.get(&id)
     }
@@ -179,7 +179,8 @@ fn site(operation: &Operation, source: SourceId) -> ArithmeticSite {
     ArithmeticSite { kind, ty, from, place: Some((source, span)) }
 }
 
-/// Whether an instruction can compute it: the optimizer subtracts a constant by adding, and multiplies by shifting.
+/// Whether the instruction can implement `kind`. The optimizer subtracts a constant by adding, and multiplies by
+/// shifting.
 fn computes(instruction: &Instruction, kind: OperationKind, ty: IntegerType) -> bool {
     match kind {
         OperationKind::Add => instruction.opcode == opcode::ADD,
@@ -191,7 +192,7 @@ fn computes(instruction: &Instruction, kind: OperationKind, ty: IntegerType) -> 
     }
 }
 
-/// The instructions that have the place of an operation, or the one at which what is narrowed is cut.
+/// The instructions that map to an operation, or to the location where its narrowed value is truncated.
 fn direct(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
     let mut found = Found::new();
     for block in &program.blocks {
@@ -202,8 +203,8 @@ fn direct(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
             let mut there = operations.iter().filter_map(|operations| operations.get(&(source, span)));
             let computed = there.find(|operation| computes(instruction, operation.kind, operation.ty));
             let Some(operation) = computed else { continue };
-            // Where a part of a slot is stored, instructions that cut and shift it have the same place: what is computed comes before them,
-            // and what is converted is cut after the slot was cleared. What is put in memory is cut once more right away.
+            // The masks and shifts of a packed store share the location. Arithmetic precedes them, while a cast is
+            // truncated after the slot is cleared. A value stored to memory is truncated twice in a row.
             let known = if operation.ty.bits < 256 { narrow.insert(span, index) } else { None };
             match (known, operation.kind) {
                 (Some(first), OperationKind::Narrow) if !is_cut_again(program, first, index, operation.ty) => {
@@ -221,8 +222,8 @@ fn direct(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
     found
 }
 
-/// The instructions that cut in the functions which check arithmetic or encode a call, where one of the sides or arguments is narrowed. If
-/// several conversions come to the same one, only the way there tells to which it belongs.
+/// The truncations in checked-arithmetic and ABI-encoding helpers whose operand or argument is a narrowing cast. A site
+/// shared by several casts has no location: only the execution path distinguishes them.
 fn cut_by_helpers(program: &Program, sides: &Operations<'_>) -> Found {
     let mut found = Found::new();
     for (index, instruction) in program.instructions[..program.mapped_instructions()].iter().enumerate() {
@@ -238,8 +239,8 @@ fn cut_by_helpers(program: &Program, sides: &Operations<'_>) -> Found {
     found
 }
 
-/// The instructions that cut members of structures which are put in memory. Where several are narrowed to a type, they are cut in the
-/// order of the source; if more words are cut to it than are narrowed, only the structure is known as the place.
+/// The truncations of members of struct literals. Casts to one type are matched in source order. If several casts
+/// cannot be matched one to one, the location is the whole literal.
 fn cut_as_members(program: &Program, members: &Members<'_>) -> Found {
     let mut cuts: HashMap<((SourceId, Span), u16), Vec<usize>> = HashMap::new();
     for (index, instruction) in program.instructions[..program.mapped_instructions()].iter().enumerate() {
@@ -263,17 +264,17 @@ fn cut_as_members(program: &Program, members: &Members<'_>) -> Found {
     found
 }
 
-/// Whether an instruction cuts what another one has just cut to the same type without a sign.
+/// Whether `again` repeats the unsigned truncation at `first`.
 fn is_cut_again(program: &Program, first: usize, again: usize, ty: IntegerType) -> bool {
     let moves = |it: &Instruction| (opcode::PUSH0..=opcode::SWAP16).contains(&it.opcode);
-    // What clears a part of a slot has the mask turned around.
+    // Clearing part of a slot uses the inverted mask.
     let clears =
         |index: usize| program.instructions[index.saturating_sub(3)..index].iter().any(|it| it.opcode == opcode::NOT);
     let cuts = |index| cut_to(program, index) == Some(ty.bits) && !clears(index);
     !ty.signed && cuts(first) && cuts(again) && program.instructions[first + 1..again].iter().all(moves)
 }
 
-/// The bits of the type to which an instruction cuts a word without a sign, if the mask is made right before it.
+/// The bit width of an unsigned truncation whose mask is built right before it.
 fn cut_to(program: &Program, index: usize) -> Option<u16> {
     let before = &program.instructions[index.saturating_sub(6)..index];
     let pushed = |instruction: &Instruction| instruction.pushed(&program.code);
@@ -302,7 +303,7 @@ fn entered(program: &Program, jump: usize) -> Option<usize> {
     program.instructions.binary_search_by_key(&target, |instruction| instruction.pc).ok()
 }
 
-/// The instructions of a function, and of those that it calls to some depth, that cut words to a type.
+/// The truncations to `ty` in a helper and in its callees, down to `depth`.
 fn cuts_in(program: &Program, entry: usize, ty: IntegerType, depth: u32) -> Vec<usize> {
     let mask = U256::MAX >> (256 - usize::from(ty.bits));
     let mut found = Vec::new();
@@ -325,7 +326,7 @@ fn cuts_in(program: &Program, entry: usize, ty: IntegerType, depth: u32) -> Vec<
     found
 }
 
-/// The instructions in functions that are called from the place of an operation, and in blocks of assembly.
+/// The sites in helpers called from an operation's location, and in assembly blocks.
 fn called(program: &Program, operations: &Operations<'_>) -> Found {
     let mut found = Found::new();
     let assembly = |source: SourceId, span: Span| {
@@ -350,7 +351,7 @@ fn called(program: &Program, operations: &Operations<'_>) -> Found {
     found
 }
 
-/// The instruction that computes in a function of the compiler's own, if the function does nothing else.
+/// The arithmetic instruction of a compiler-generated helper that does nothing else.
 fn computed_in(program: &Program, entry: usize, operation: &Operation) -> Option<usize> {
     let mut computed = None;
     for (index, instruction) in program.instructions.iter().enumerate().skip(entry).take(MAX_LENGTH) {
@@ -367,7 +368,8 @@ fn computed_in(program: &Program, entry: usize, operation: &Operation) -> Option
     None
 }
 
-/// Every instruction of a kind that some operation of the contract's sources has, where all are words without a sign.
+/// Every ADD, SUB or MUL, if the contract's sources have such an unchecked operation on `uint256` and none on signed
+/// types.
 fn loose(program: &Program, operations: &Operations<'_>, build: &Build) -> Found {
     let instructions = &program.instructions[..program.mapped_instructions()];
     let sources: BTreeSet<SourceId> =
@@ -389,7 +391,7 @@ fn loose(program: &Program, operations: &Operations<'_>, build: &Build) -> Found
                 }
                 _ => instruction.opcode == opcode::MUL,
             };
-            // The optimizer subtracts a constant by adding what it lacks to zero.
+            // The optimizer subtracts a constant by adding its two's complement.
             let before = &instructions[index.saturating_sub(3)..index];
             let is_negative = |word: U256| word.bit(255);
             let negates = |before: &Instruction| {

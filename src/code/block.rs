@@ -11,11 +11,11 @@ pub struct BlockId(pub u32);
 /// How control leaves a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
-    /// Into the block behind it.
+    /// Falls through to the next block.
     Fall,
     /// JUMP.
     Jump,
-    /// JUMPI: to its target or into the block behind it.
+    /// JUMPI: jumps or falls through.
     Branch,
     /// STOP, RETURN or SELFDESTRUCT.
     Finish,
@@ -38,7 +38,7 @@ pub struct Block {
     pub exit: Exit,
 }
 
-/// Cuts instructions into blocks: at every JUMPDEST and behind everything that ends a block.
+/// Splits instructions into blocks, before each JUMPDEST and after each terminator.
 pub(super) fn cut(instructions: &[Instruction]) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut first = 0;
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn a_branch_has_a_block_behind_it() {
+    fn a_branch_has_a_fall_through_block() {
         let code = [opcode::PUSH1, 5, opcode::JUMPI, opcode::STOP, opcode::STOP, opcode::JUMPDEST, opcode::STOP];
         let exits: Vec<_> = cut(&disassemble(&code)).into_iter().map(|block| (block.start, block.exit)).collect();
         assert_eq!(exits, [(0, Exit::Branch), (3, Exit::Finish), (4, Exit::Finish), (5, Exit::Finish)]);

@@ -19,7 +19,7 @@ pub enum WordOrigin {
     Test(u32),
 }
 
-/// A word that is zero if something does not hold.
+/// A condition: a word that is zero if false.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Test {
     /// A comparison of two words. If one of them is the constant 0 or 1, the other (`of`) may be a test itself, and then stands
@@ -112,7 +112,7 @@ impl Conditions {
         conditions
     }
 
-    /// Byte offsets of the instructions whose operands have to be noted at run time, in order.
+    /// Byte offsets of the instructions whose operands must be recorded at run time, in order.
     pub(super) fn sites(&self) -> BTreeSet<u32> {
         let left = self.stack_effects.iter().flat_map(|effect| &effect.words);
         let mut open: Vec<WordOrigin> = self.branches.values().chain(left).copied().collect();
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn through_iszero_and_duplicates() {
+    fn conditions_are_traced_through_iszero_and_dup() {
         // calldataload(0) < 5, negated twice, duplicated
         let code = [PUSH0, CALLDATALOAD, PUSH1, 5, LT, ISZERO, DUP1, ISZERO, PUSH1, 11, JUMPI, JUMPDEST, STOP];
         let conditions = read(&code);
@@ -383,8 +383,8 @@ mod tests {
     }
 
     #[test]
-    fn constants_that_say_the_same_or_the_opposite() {
-        // A comparison, then what it is compared with; the test it comes to.
+    fn boolean_constants_keep_or_negate_a_test() {
+        // Each case: the instructions after a comparison, and the resulting test.
         let not = Test::Not(WordOrigin::Test(0));
         for (then, last) in [
             (vec![PUSH0, EQ], not),
@@ -408,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_block_leaves() {
+    fn the_stack_effect_tracks_word_origins() {
         // swap2 mul: the top two of [c b a] become a product, `a` on top of it is gone; the fourth is untouched
         let code = [SWAP2, MUL, CALLER, ADDRESS, EQ, JUMPDEST, STOP];
         let effect = &read(&code).stack_effects[0];
@@ -417,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn tests_that_are_put_together() {
+    fn conjunctions_and_disjunctions_combine_tests() {
         let code = [CALLER, ADDRESS, LT, CALLER, ADDRESS, EQ, AND, CALLVALUE, OR, PUSH0, JUMPI];
         let conditions = read(&code);
         let both = Test::Both { words: [WordOrigin::Test(1), WordOrigin::Test(0)], bitwise: true };
@@ -443,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn a_raw_word_comes_from_nowhere() {
+    fn a_calldata_word_has_an_unknown_origin() {
         let code = [PUSH0, CALLDATALOAD, PUSH1, 5, JUMPI, JUMPDEST];
         assert_eq!(read(&code).branches, BTreeMap::from([(4, WordOrigin::Unknown)]));
     }

@@ -1,5 +1,5 @@
-//! [`ContractTypes`] tells which contracts of a build fit a contract type, and as which types its sources use addresses. It is made
-//! once for a build.
+//! [`ContractTypes`] finds the contracts that implement a contract type, and infers the contract type of an address
+//! from its uses. It is built once per build.
 
 use super::memo::Memo;
 use crate::{
@@ -16,7 +16,7 @@ use std::{
 /// Four-byte selectors.
 type Selectors = BTreeSet<[u8; 4]>;
 
-/// An address that is kept under a constant name.
+/// An address stored under a constant key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Kept {
     /// The name.
@@ -25,7 +25,7 @@ pub struct Kept {
     pub used_as: Option<String>,
 }
 
-/// A parameter by its function's name, how many parameters that has, and its index.
+/// A parameter, as function name, arity and index.
 type Place = (String, usize, usize);
 
 /// An index of the types of contracts.
@@ -34,17 +34,17 @@ pub struct ContractTypes {
     /// For each contract, the selectors of its functions.
     selectors: Vec<Selectors>,
     by_name: HashMap<String, Vec<ContractId>>,
-    /// For each source asked for, the sources that it imports, directly or not, itself first.
+    /// The transitive imports of each source, the source itself first.
     closures: Memo<SourceId, Arc<[SourceId]>>,
-    /// The contracts that fit each type asked for.
+    /// The implementations of each type.
     fitting: Memo<String, Arc<[ContractId]>>,
-    /// What the sources of a contract do with what a parameter holds.
+    /// The uses of a parameter's value in a contract's sources.
     parameters: Memo<(ContractId, Place), Arc<Uses>>,
-    /// What a source and those that it imports do with what a holder of every source holds.
+    /// The uses of a non-local holder's value in a source and its imports.
     holders: Memo<(SourceId, Holder), Arc<Uses>>,
-    /// The constant names in a source and those that it imports.
+    /// The constant keys in a source and its imports.
     keys: Memo<SourceId, Arc<[String]>>,
-    /// The addresses in a source and those that it imports.
+    /// The address literals in a source and its imports.
     literals: Memo<SourceId, Arc<[(Address, String)]>>,
 }
 
@@ -65,7 +65,7 @@ impl ContractTypes {
         self.by_name.get(name).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether a contract has every function of a type, by which name it may be called.
+    /// Whether a contract is the named type, or has all of its functions.
     pub fn fits(&self, build: &Build, contract: ContractId, name: &str) -> bool {
         let own = &self.selectors[contract.0 as usize];
         build.contract(contract).name == name
@@ -100,8 +100,8 @@ impl ContractTypes {
         })
     }
 
-    /// The contract type that the address in a parameter of a function, or of the constructor where `function` is
-    /// `constructor`, is used as in the world of `main`. The function is that of `contract` or of a base.
+    /// Infers the contract type of an address parameter in the world of `main`. `function` is `constructor`, or a
+    /// function of `contract` or of a base.
     pub fn of_parameter(
         &self,
         build: &Build,
@@ -115,13 +115,13 @@ impl ContractTypes {
         self.used_in(build, main, &uses)
     }
 
-    /// The contract type that an address is used as by sources that know it, or else by those of `main`, which are given it.
+    /// Infers a type from `uses`, or else from how the sources of `main` use the address when they receive it.
     fn used_in(&self, build: &Build, main: ContractId, uses: &Uses) -> Option<String> {
         let elsewhere = |holder: &Holder| self.largest(&self.uses(build, main, holder.clone()).types);
         self.largest(&uses.types).or_else(|| uses.given_as.iter().find_map(elsewhere))
     }
 
-    /// What the sources of a contract do with what a parameter holds.
+    /// The uses of a parameter's value in a contract's sources.
     fn uses_of_parameter(&self, build: &Build, contract: ContractId, (function, count, index): &Place) -> Uses {
         let compiled = build.contract(contract);
         let closure = self.closure(build, compiled.source);
@@ -163,7 +163,7 @@ impl ContractTypes {
         self.largest(&self.uses(build, contract, Holder::Named(member.to_owned())).types)
     }
 
-    /// The addresses that a contract keeps under constant names, in the world of `main`.
+    /// The addresses that a contract stores under constant keys, in the world of `main`.
     pub fn kept(&self, build: &Build, [main, contract]: [ContractId; 2]) -> Vec<Kept> {
         let kept = |name: &String| {
             let uses = self.uses(build, contract, Holder::Key(name.clone()));
@@ -172,7 +172,7 @@ impl ContractTypes {
         self.keys(build, contract).iter().map(kept).collect()
     }
 
-    /// The constant names under which the sources of a contract keep addresses, its own first.
+    /// The constant keys under which a contract's sources store addresses, its own first.
     pub fn keys(&self, build: &Build, contract: ContractId) -> Arc<[String]> {
         self.keys.get(build.contract(contract).source, |source| {
             let closure = self.closure(build, *source);
@@ -182,7 +182,7 @@ impl ContractTypes {
         })
     }
 
-    /// The addresses that stand in the sources of a contract, each with the contract type that it is used as.
+    /// The address literals in a contract's sources, with their inferred contract types.
     pub fn literals(&self, build: &Build, contract: ContractId) -> Arc<[(Address, String)]> {
         self.literals.get(build.contract(contract).source, |source| {
             let closure = self.closure(build, *source);
@@ -194,14 +194,14 @@ impl ContractTypes {
         })
     }
 
-    /// What the sources of a contract do with what a holder of every source holds.
+    /// The uses of a non-local holder's value in a contract's sources.
     fn uses(&self, build: &Build, contract: ContractId, holder: Holder) -> Arc<Uses> {
         self.holders.get((build.contract(contract).source, holder), |(source, holder)| {
             Arc::new(follow(build, &self.closure(build, *source), 0, holder.clone()))
         })
     }
 
-    /// The one of some types that has the most functions.
+    /// The type with the most functions.
     pub(crate) fn largest(&self, types: &BTreeSet<String>) -> Option<String> {
         let size = |name: &str| {
             self.named(name).iter().map(|id| self.selectors[id.0 as usize].len()).max().unwrap_or_default()
@@ -224,7 +224,7 @@ impl ContractTypes {
     }
 }
 
-/// What sources do with what a holder holds, which one of them declares.
+/// The uses of a holder's value in `closure`. `declaring` indexes the source that declares it.
 fn follow(build: &Build, closure: &[SourceId], declaring: usize, holder: Holder) -> Uses {
     let mut flows: Vec<&AddressFlow> = closure.iter().map(|source| &build.source(*source).ast.addresses).collect();
     flows.swap(0, declaring);

@@ -1,4 +1,5 @@
-//! [`Delegates`] are the contracts that run on a proxy's storage without saying so: facets, modules and the implementations of beacons.
+//! [`Delegates`] are contracts that run on a proxy's storage without being marked as upgradeable: facets, modules and
+//! beacon implementations.
 
 use super::{
     claims::placed_structs,
@@ -30,7 +31,8 @@ pub(crate) struct Diamond {
 }
 
 impl Delegates {
-    /// The targets among the `implementations`. A contract whose constructor writes storage is none: a proxy would not see that.
+    /// Finds the targets among `implementations`. Skips contracts whose constructor writes storage, which a proxy would
+    /// not see.
     pub(crate) fn of(build: &Build, programs: &Programs, implementations: &[ContractId]) -> Self {
         let proxies = BTreeSet::from_iter(build.contract_ids().filter(|id| forwards_calls(build, *id)));
         let program = |id, stage| &**programs.get(programs.id(id, stage));
@@ -85,7 +87,7 @@ fn is_used(build: &Build, contract: ContractId) -> bool {
     importers.into_iter().any(|(source, imports)| imports && !source.foreign && !source.is_test)
 }
 
-/// Whether a contract has no state variables, but knows a struct that is placed with `.slot :=`.
+/// Whether a contract has no state variables, but its sources place a struct with `.slot :=`.
 fn may_be_a_facet(build: &Build, contract: ContractId) -> bool {
     let contract = build.contract(contract);
     let Lineage { contracts, sources } = Lineage::of(build, contract.source, &contract.name);

@@ -1,6 +1,6 @@
-//! [`Embedded`] knows which code holds other code: a contract that creates another one carries its creation code as data. It is
-//! found by its bytes, so that assembly and `type(C).creationCode` count like `new C()`. Whether anything ever runs it is not
-//! known. Programs with the same code count as the first of them, and do not hold each other.
+//! [`Embedded`] finds programs contained in other programs, such as the creation code in a factory. It matches bytes,
+//! so assembly and `type(C).creationCode` count like `new C()`, whether or not the code ever runs. Identical programs
+//! are represented by the first of them, and do not contain each other.
 
 use super::{
     prefixes::Prefixes,
@@ -14,7 +14,7 @@ use std::{
     sync::Arc,
 };
 
-/// Bytes at the start of code by which it is found; chosen by hand. Shorter code is not looked for.
+/// The length of the prefix by which code is indexed, in bytes. Shorter code is ignored. Heuristic.
 const HEAD: usize = 16;
 
 /// The programs that each program holds, and the programs that are the same.

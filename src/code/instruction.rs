@@ -1,4 +1,4 @@
-//! An [`Instruction`] is an opcode at a byte offset, with the number of immediate bytes behind it.
+//! An [`Instruction`] is an opcode at a byte offset, with the number of immediate bytes after it.
 
 use alloy_primitives::U256;
 use revm::bytecode::opcode::{self, OpCode};
@@ -54,7 +54,7 @@ impl Instruction {
     }
 }
 
-/// Reads code from its first byte to its last. Data behind the code is read as instructions as well.
+/// Reads code from its first byte to its last. Data after the code is read as instructions as well.
 pub fn disassemble(code: &[u8]) -> Vec<Instruction> {
     instructions(code).collect()
 }

@@ -1,6 +1,5 @@
-//! [`Lines`] map blocks of code to lines of the source and back. The compiler's source map gives a byte range for each instruction: a
-//! range as wide as a function or a contract says nothing of lines, and code of the compiler's own has none. Which of the lines were
-//! reached is not known here.
+//! [`Lines`] maps basic blocks to source lines and back, using the source map. A range that spans a whole function or
+//! contract identifies no line, and compiler-generated code has no range. Coverage is tracked elsewhere.
 
 use super::{
     block::{Block, BlockId},
@@ -17,7 +16,7 @@ use std::{
 /// A line of a source, from 1.
 pub type Line = (SourceId, u32);
 
-/// What a range covers exactly, where that is wider than a line.
+/// The kind of definition that a range covers exactly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Width {
     /// A function or a modifier.
@@ -30,17 +29,18 @@ enum Width {
 pub struct Lines<'a> {
     build: &'a Build,
     programs: &'a Programs,
-    /// The functions and contracts of each source, read when a block stands in it: a contract is made of few of a build's sources.
+    /// The function and contract spans of each source. Filled lazily, since a contract uses few of a build's sources.
     wide: RefCell<HashMap<SourceId, HashMap<Span, Width>>>,
 }
 
 impl<'a> Lines<'a> {
-    /// Of a build and its programs.
+    /// Creates the mapping for a build and its programs.
     pub fn of(build: &'a Build, programs: &'a Programs) -> Self {
         Self { build, programs, wide: RefCell::default() }
     }
 
-    /// The lines on which anything begins that the block does, in order. The heads of functions are among them, those of contracts not.
+    /// The lines on which the block's source ranges start, in order. Includes function headers, but not contract
+    /// headers.
     pub fn of_block(&self, program: ProgramId, block: BlockId) -> Vec<Line> {
         let ranges = self.ranges(program, block).filter(|range| self.width(*range) != Some(Width::Contract));
         let mut lines: Vec<Line> = ranges.map(|range| self.start(range)).collect();
@@ -49,8 +49,8 @@ impl<'a> Lines<'a> {
         lines
     }
 
-    /// The line that the block stands for: the one that most of its instructions belong to, and the first of equals. None where
-    /// the source map tells no more than the function or the contract.
+    /// The line with most of the block's instructions; the first on a tie. `None` if they map only to a whole function
+    /// or contract.
     pub fn main_line(&self, program: ProgramId, block: BlockId) -> Option<Line> {
         let mut votes: BTreeMap<Line, usize> = BTreeMap::new();
         for range in self.ranges(program, block).filter(|range| self.width(*range).is_none()) {
@@ -106,8 +106,8 @@ impl<'a> Lines<'a> {
 }
 
 impl Program {
-    /// The range of the source that the instruction at `pc` was made from. None for code of the compiler's own, and for the empty
-    /// ranges that some compilers give to such code.
+    /// The source range of the instruction at `pc`. `None` for compiler-generated code, to which some versions give an
+    /// empty range.
     pub fn range(&self, pc: u32) -> Option<(SourceId, Span)> {
         let element = self.element(pc).filter(|element| !element.span.is_empty())?;
         element.source.map(|source| (source, element.span))
@@ -143,7 +143,7 @@ contract A {
     const CONTRACT: &str = TEXT;
     const F: &str = "function f()\n    {\n        x = 1;\n        x = 2; x = 3;\n    }";
     const M: &str = "modifier m() { _; }";
-    /// Code of the compiler's own.
+    /// Compiler-generated code.
     const NONE: &str = "none";
 
     fn span(part: &str) -> Span {
@@ -201,7 +201,7 @@ contract A {
     }
 
     #[test]
-    fn a_block_has_lines_one_that_it_stands_for_and_what_is_around_them() {
+    fn blocks_map_to_all_main_and_outer_lines() {
         for (block, all, main, outer) in [
             (vec!["x = 1"], vec![5], Some(5), 1),
             (vec![F, "x = 1"], vec![3, 5], Some(5), 3),
@@ -225,7 +225,7 @@ contract A {
     }
 
     #[test]
-    fn a_line_has_blocks_and_one_without_code_is_absent() {
+    fn only_lines_with_code_map_to_blocks() {
         let build = build(&[&[CONTRACT], &[F, "x = 1"], &["x = 1", "x = 2"], &["x = 3"], &[NONE], &["x = 1", "x = 1"]]);
         let programs = Programs::of(&build);
         let of = |stage| Lines::of(&build, &programs).blocks(programs.id(ContractId(0), stage));

@@ -1,4 +1,4 @@
-//! A [`Memo`] keeps answers that are worked out when they are asked for.
+//! A [`Memo`] caches values that are computed on demand.
 
 use std::{
     collections::HashMap,
@@ -6,7 +6,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-/// Answers by what was asked for. Threads may share it.
+/// A thread-safe memoization table.
 #[derive(Debug)]
 pub(super) struct Memo<K, V>(Mutex<HashMap<K, V>>);
 
@@ -17,7 +17,8 @@ impl<K, V> Default for Memo<K, V> {
 }
 
 impl<K: Eq + Hash, V: Clone> Memo<K, V> {
-    /// The answer for a key. It may ask for others while it is worked out; two threads may work out the same one.
+    /// The value for a key. `work_out` runs without the lock, so it may look up other keys, and two threads may compute
+    /// the same value.
     pub(super) fn get(&self, key: K, work_out: impl FnOnce(&K) -> V) -> V {
         if let Some(answer) = self.answers().get(&key) {
             return answer.clone();

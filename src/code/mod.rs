@@ -1,4 +1,4 @@
-//! `code` reads bytecode as programs of instructions and basic blocks, each with its place in the source. It never runs code.
+//! `code` decodes bytecode into instructions and basic blocks with source locations. It never runs code.
 
 mod arithmetic;
 mod block;

@@ -1,6 +1,5 @@
-//! A [`Numbering`] gives the contracts of successive builds their numbers, from which the ids of their programs follow. A
-//! contract keeps its number whatever else comes and goes, so that facts that are stored under an id stay true in the next
-//! build. It knows names and code, and not what is stored under the ids.
+//! A [`Numbering`] keeps contract numbers, and thus program ids, stable across builds, so that data keyed by id stays
+//! valid when other contracts are added or removed. It tracks only names and code hashes.
 
 use super::programs::Programs;
 use crate::compile::Build;
@@ -39,7 +38,7 @@ impl Numbering {
         let (waiting, left): (BTreeMap<_, _>, BTreeMap<_, _>) =
             before.into_iter().partition(|(key, _)| here.contains(key) || build.failed.contains(&key.0));
         let mut gone: BTreeMap<B256, VecDeque<Given>> = BTreeMap::new();
-        // An interface has no code, like any other.
+        // Empty code is shared by all interfaces, so it cannot identify a rename.
         for given in left.into_values().filter(|given| given.code != keccak256([])) {
             gone.entry(given.code).or_default().push_back(given);
         }

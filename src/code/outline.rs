@@ -1,5 +1,5 @@
-//! A [`ProgramOutline`] is a program as its source shows it: the blocks of each line, and the functions that its code is made of,
-//! with their blocks and branches. It follows from the code alone, and knows nothing of what was reached.
+//! A [`ProgramOutline`] groups a program's blocks by source line, and its blocks and branches by function. It is static
+//! and holds no coverage.
 
 use super::{
     block::BlockId,
@@ -49,13 +49,13 @@ impl FunctionOutline {
 }
 
 impl ProgramOutline {
-    /// Of a program of a build.
+    /// Outlines a program of a build.
     pub fn of(build: &Build, programs: &Programs, id: ProgramId) -> Self {
         let lines = Lines::of(build, programs).blocks(id);
         Self { lines, functions: functions(build, programs.get(id)) }
     }
 
-    /// The best state, which is the least, of the blocks of each line, where `state_of` knows any.
+    /// For each line, the minimum (best) state of its blocks. Skips lines for which `state_of` gives none.
     pub fn line_states<S: Ord>(&self, state_of: impl Fn(BlockId) -> Option<S>) -> impl Iterator<Item = (Line, S)> {
         let best = move |blocks: &Vec<BlockId>| blocks.iter().filter_map(|block| state_of(*block)).min();
         self.lines.iter().filter_map(move |(line, blocks)| Some((*line, best(blocks)?)))

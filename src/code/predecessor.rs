@@ -1,4 +1,4 @@
-//! Finds what a contract was in an earlier build, also after its file was moved or it was renamed.
+//! Finds a contract's earlier version, even after a move or a rename.
 
 use crate::compile::{Build, Contract, ContractId};
 use std::collections::BTreeSet;

@@ -1,6 +1,5 @@
-//! [`Prefixes`] finds which of many codes a text begins with. Compilers begin all code alike, so comparing with one candidate
-//! after another would cost the square of their number. Here they are sorted, and each knows the longest other one that it
-//! begins with.
+//! [`Prefixes`] finds the bytecodes that are prefixes of a byte string. Compiled contracts all start alike, so pairwise
+//! comparison would be quadratic. Instead the codes are sorted, and each links to its longest prefix in the set.
 
 use alloy_primitives::Bytes;
 
@@ -9,7 +8,7 @@ use alloy_primitives::Bytes;
 pub(super) struct Prefixes<T> {
     /// By code.
     sorted: Vec<(Bytes, T)>,
-    /// For each the next shorter one that it begins with.
+    /// For each code, the index of its longest prefix in the set.
     shorter: Vec<Option<usize>>,
 }
 
@@ -27,9 +26,9 @@ impl<T: Ord + Copy> Prefixes<T> {
         Self { sorted: codes, shorter }
     }
 
-    /// All that `text` begins with, the longest first.
+    /// All prefixes of `text`, longest first.
     pub(super) fn begin(&self, text: &[u8]) -> impl Iterator<Item = T> {
-        // Whatever `text` begins with is sorted before it, and the last of those begins with it, too.
+        // Every prefix of `text` is also a prefix of the last code that does not sort after `text`.
         let last = self.sorted.partition_point(|(code, _)| code[..] <= *text).checked_sub(1);
         let first =
             std::iter::successors(last, |at| self.shorter[*at]).find(|at| text.starts_with(&self.sorted[*at].0));
@@ -42,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_that_a_text_begins_with_is_found_the_longest_first() {
+    fn prefixes_are_found_longest_first() {
         let words = ["a", "ab", "abc", "abd", "abdx", "b", "ba", "abc"];
         let codes = words.iter().zip(0..).map(|(word, number)| (Bytes::from(*word), number)).collect();
         let prefixes = Prefixes::of(codes);

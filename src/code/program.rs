@@ -1,4 +1,5 @@
-//! A [`Program`] is the code of one contract at one stage, seen as instructions, blocks, branches and places.
+//! A [`Program`] is a contract's creation or runtime code, decoded into instructions, blocks, branches and source
+//! locations.
 
 use super::{
     block::{self, Block, BlockId, Exit},
@@ -13,8 +14,8 @@ use std::{collections::BTreeSet, sync::OnceLock};
 /// No index.
 const NONE: u32 = u32::MAX;
 
-/// More data than this behind the code is not read as instructions. A test contract can hold megabytes of other contracts'
-/// code, and reading a byte takes about 25 bytes of tables.
+/// More data than this after the code is not read as instructions. A test contract can hold megabytes of other
+/// contracts' code, and reading a byte takes about 25 bytes of tables.
 const MAX_DATA_READ: usize = 32 << 10;
 
 /// Identifies a program. A contract keeps the ids of its programs from build to build (see [`Numbering`](super::Numbering)).
@@ -39,7 +40,7 @@ pub struct Program {
     pub stage: Stage,
     /// The bytes, as compiled.
     pub code: Bytes,
-    /// In order. A large amount of data behind the code is left out.
+    /// In order. A large amount of data after the code is left out.
     pub instructions: Vec<Instruction>,
     /// In order.
     pub blocks: Vec<Block>,
@@ -123,7 +124,7 @@ impl Program {
         self.element(pc).is_some_and(|element| element.source.is_some() && Some(element.span) != whole)
     }
 
-    /// Whether an instruction of the code, and not of the data behind it, has this opcode.
+    /// Whether an instruction of the code, and not of the trailing data, has this opcode.
     pub fn has_opcode(&self, opcode: u8) -> bool {
         self.instructions[..self.mapped_instructions()].iter().any(|instruction| instruction.opcode == opcode)
     }
@@ -163,13 +164,13 @@ impl Program {
         (0..self.blocks.len() as u32).map(BlockId)
     }
 
-    /// The block right behind another one, if there is one: control goes on there without a jump.
+    /// The fall-through successor of a block, if any.
     pub fn block_behind(&self, id: BlockId) -> Option<BlockId> {
         let next = BlockId(id.0 + 1);
         ((next.0 as usize) < self.blocks.len()).then_some(next)
     }
 
-    /// The blocks that are code and not data behind it.
+    /// The blocks that are code and not trailing data.
     pub fn code_blocks(&self) -> impl ExactSizeIterator<Item = BlockId> + use<> {
         let mapped = self.mapped_instructions() as u32;
         let count = self.blocks.partition_point(|block| block.instructions.start < mapped);
@@ -186,7 +187,7 @@ impl Program {
         &self.instructions[block.instructions.start as usize..block.instructions.end as usize]
     }
 
-    /// Whether the block reverts with a `Panic(uint256)` of its own making, which shows in the selector that it pushes.
+    /// Whether the block raises a `Panic(uint256)`, judging by the selector that it pushes.
     pub fn is_panic(&self, block: &Block) -> bool {
         self.instructions_of(block).iter().any(|instruction| {
             instruction
@@ -195,12 +196,12 @@ impl Program {
         })
     }
 
-    /// Whether it reverts with `Panic(1)` of its own making, as a failing `assert` does.
+    /// Whether the block raises `Panic(1)`, as a failing `assert` does.
     pub fn is_failing_assertion(&self, block: &Block) -> bool {
         self.panics_with(block, 0x01)
     }
 
-    /// Whether it reverts with a `Panic` of its own making that has this code.
+    /// Whether the block raises a `Panic` with this code.
     pub(super) fn panics_with(&self, block: &Block, code: u8) -> bool {
         let pushed = |instruction: &Instruction| instruction.pushed(&self.code);
         let is_code = |three: &[Instruction]| {
@@ -210,12 +211,12 @@ impl Program {
         self.is_panic(block) && self.instructions_of(block).windows(3).any(is_code)
     }
 
-    /// Whether a block fails by itself.
+    /// Whether the block reverts, panics or halts exceptionally.
     pub fn fails(&self, block: &Block) -> bool {
         matches!(block.exit, Exit::Revert | Exit::Fail) || self.is_panic(block)
     }
 
-    /// Instructions that belong to the source: data behind the code has no place.
+    /// The number of instructions in the source map, which excludes trailing data.
     pub fn mapped_instructions(&self) -> usize {
         self.elements.len().min(self.instructions.len())
     }
@@ -254,7 +255,7 @@ mod tests {
     use super::*;
     use crate::compile::Span;
 
-    /// Three instructions and `data` bytes behind them. The source map covers the first `mapped` instructions.
+    /// Three instructions and `data` bytes after them. The source map covers the first `mapped` instructions.
     fn program(mapped: usize, data: usize) -> Program {
         let code = [&[opcode::PUSH1, 1, opcode::POP, opcode::STOP, opcode::INVALID][..], &vec![opcode::JUMPDEST; data]]
             .concat();
@@ -263,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn much_data_behind_the_code_is_not_read() {
+    fn large_trailing_data_is_not_decoded() {
         let large = program(3, MAX_DATA_READ);
         assert_eq!((large.instructions.len(), large.read_length(), large.code.len()), (4, 5, 5 + MAX_DATA_READ));
         assert_eq!(large.block_of(5), None);

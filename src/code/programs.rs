@@ -37,21 +37,21 @@ pub struct Programs {
     numbers: Vec<u32>,
     /// The first topics of [`ASSERTION_FAILED`], for the parameter lists in use.
     assertion_events: BTreeSet<B256>,
-    /// The programs that each program holds as data, found at the first call.
+    /// The programs that each program holds as data, found on first use.
     embedded: OnceLock<Embedded>,
-    /// The index for recognition, made at the first call.
+    /// The index for recognition, made on first use.
     recognition: OnceLock<Recognition>,
-    /// The definitions in the sources, read at the first call.
+    /// The definitions in the sources, read on first use.
     definitions: OnceLock<Definitions>,
-    /// The types of the contracts, read at the first call.
+    /// The types of the contracts, read on first use.
     contract_types: OnceLock<ContractTypes>,
     /// The storage layouts that were asked for.
     layouts: Memo<ContractId, Option<Arc<Layout>>>,
-    /// Arithmetic that nobody checks, found at the first call.
+    /// Unchecked arithmetic, found on first use.
     arithmetic: OnceLock<Arc<Arithmetic>>,
-    /// The slots that two have, found at the first call.
+    /// Slot collisions, found on first use.
     contests: OnceLock<Arc<Contests>>,
-    /// Whether programs may send ether, as far as it was asked.
+    /// The cached results of `may_send_ether`.
     ether_senders: Memo<ProgramId, bool>,
     /// The creation code that each stub stands for.
     stubs: Memo<Stub, Option<ProgramId>>,
@@ -115,7 +115,7 @@ impl Programs {
         }
     }
 
-    /// The storage layout of a contract of the build that these are the programs of, if it is known.
+    /// The storage layout of a contract, if known. `build` has to be the build of these programs.
     pub fn layout(&self, build: &Build, contract: ContractId) -> Option<Arc<Layout>> {
         self.layouts.get(contract, |contract| Layout::of(build, *contract).map(Arc::new))
     }
@@ -171,7 +171,7 @@ impl Programs {
         self.holdings().first(id)
     }
 
-    /// The init code that a linked test means, if `init_code` begins with a stub.
+    /// The real init code, if `init_code` begins with the stub of a linked test.
     pub(crate) fn expand_stub(&self, init_code: &[u8]) -> Option<Bytes> {
         let stub = Stub::read(init_code)?;
         let program = self.get(self.named_by(stub)?);
@@ -196,18 +196,18 @@ impl Programs {
         self.contract_types.get_or_init(|| ContractTypes::of(build))
     }
 
-    /// The instructions that compute what nobody checks. `build` has to be the build of these programs.
+    /// The sites of unchecked arithmetic. `build` has to be the build of these programs.
     pub fn arithmetic(&self, build: &Build) -> &Arc<Arithmetic> {
         self.arithmetic.get_or_init(|| Arc::new(Arithmetic::of(build, self.iter())))
     }
 
-    /// The slots that two have. `build` has to be the build of these programs.
+    /// The slot collisions. `build` has to be the build of these programs.
     pub fn contests(&self, build: &Build) -> &Arc<Contests> {
         self.contests
             .get_or_init(|| Arc::new(Contests::of(build, self.iter(), &|contract| self.layout(build, contract))))
     }
 
-    /// Whether a program may send ether, which takes an analysis of its code: it is worked out once for all who ask.
+    /// Whether a program may send ether. Caches the result of the analysis `work_out`.
     pub fn may_send_ether(&self, id: ProgramId, work_out: impl FnOnce(&ProgramId) -> bool) -> bool {
         self.ether_senders.get(id, work_out)
     }
@@ -233,7 +233,7 @@ impl Programs {
     }
 
     /// The programs that `code` may be an instance of, the longest first: runtime code as deployed, or init code with
-    /// constructor arguments behind it. There are several where contracts have the same code.
+    /// constructor arguments appended. There are several where contracts have the same code.
     pub fn recognise(&self, code: &[u8], stage: Stage) -> Vec<ProgramId> {
         let recognition = self.recognition.get_or_init(|| Recognition::of(&self.list, &self.loose));
         let mut found = recognition.find(&Bytes::copy_from_slice(code), stage);
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn programs_of_the_same_code_are_one() {
+    fn identical_programs_share_a_representative() {
         let programs = programs((0..500).map(|_| codes(7)));
         for contract in [0, 1, 499] {
             assert_eq!(held(&programs, contract), [(0, Stage::Runtime)], "of {contract}");
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_that_begin_alike_are_told_apart() {
+    fn embedded_codes_with_a_common_prefix_are_distinguished() {
         let factory = |numbers: &[u16]| {
             let children: Vec<u8> = numbers.iter().flat_map(|number| codes(*number).0).collect();
             ([&[0x62; 20][..], &children, &[0x5b]].concat(), vec![0x60; 15])

@@ -1,6 +1,6 @@
-//! [`Recognition`] finds the programs that code on chain may be an instance of. Deployed code differs from the program where an
-//! immutable or an address was filled in, and init code has arguments behind it. These bytes are zeroed on both sides, so that
-//! the rest is looked up in a map instead of being compared with every program.
+//! [`Recognition`] finds the programs that code on chain may be an instance of. Deployed code differs from the program
+//! where an immutable or an address was filled in, and init code has arguments appended. These bytes are zeroed on both
+//! sides, so that the rest is looked up in a map instead of being compared with every program.
 
 use super::{
     prefixes::Prefixes,

@@ -1,5 +1,5 @@
-//! The sides of a branch: a JUMPI is taken or not, which says nothing to people until it is known which result of the source's
-//! condition that is. Compilers negate conditions as they like, so it is read off the code that follows.
+//! Maps the sides of a JUMPI to the results of its source condition. The compiler may negate a condition, so the
+//! mapping is inferred from the successor blocks.
 
 use super::program::Program;
 use crate::compile::{Ast, Build, Decision, SourceId, SourceRange};
@@ -12,7 +12,7 @@ const ALLOCATION: u8 = 0x41;
 const YUL_BRANCHES: [&str; 4] = ["if", "switch", "case", "for"];
 
 impl Program {
-    /// The branches that the user wrote: the byte offsets of their JUMPIs, with their places in the source, in the order of the code.
+    /// The pc and source location of each user-written JUMPI, in code order.
     pub fn written_branches(&self) -> impl Iterator<Item = (u32, SourceRange)> {
         self.written_jumps().filter_map(|pc| Some((pc, self.range(pc)?)))
     }
@@ -59,7 +59,7 @@ impl Program {
         self.is_in_source(pc) && !self.block_of(pc).and_then(|id| self.jumps_to(self.block(id))).is_some_and(is_check)
     }
 
-    /// Which result of a condition makes the JUMPI at `pc` go this way. None where that is not certain.
+    /// Which result of a condition makes the JUMPI at `pc` go this way. `None` where that is not certain.
     pub fn result_of_side(&self, decision: &Decision, source: SourceId, pc: u32, taken: bool) -> Option<bool> {
         let id = self.block_of(pc)?;
         let behind = if taken { self.jumps_to(self.block(id)) } else { self.block_behind(id) };
@@ -67,8 +67,7 @@ impl Program {
         decision.leads_to(&self.ranges_in(behind, source), self.fails(behind))
     }
 
-    /// Whether the JUMPI at `pc` is taken where the condition of the source holds. Where neither side tells, it is assumed that it is
-    /// not, as compilers write it without optimizations.
+    /// Whether the JUMPI at `pc` is taken when the source condition holds. Defaults to `false`, as in unoptimized code.
     pub fn is_taken_if_true(&self, ast: &Ast, pc: u32, (source, span): SourceRange) -> bool {
         let of_side = |taken| self.result_of_side(ast.decision_at(span)?, source, pc, taken);
         of_side(true).or_else(|| of_side(false).map(|result| !result)).unwrap_or(false)

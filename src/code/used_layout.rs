@@ -1,5 +1,5 @@
-//! The layouts of two versions of a contract, with each struct that their code places with `.slot :=` as a namespace at the slot that
-//! is really computed. So is each word that assembly stores under a constant, if it has moved.
+//! The layouts of two versions of a contract. Each struct placed with `.slot :=` becomes a namespace at the slot that
+//! the code actually computes, and so does each constant assembly slot that has moved.
 
 use super::{
     claims::{PlacedStruct, RawSlot, placed_storage},
@@ -10,7 +10,7 @@ use super::{
 use crate::compile::{Build, ContractId};
 use std::collections::BTreeSet;
 
-/// A contract with its build and the programs of that.
+/// A contract with its build and programs.
 pub(crate) type Compiled<'a> = (&'a Build, &'a Programs, ContractId);
 
 /// The old layout and the new one; `None` if one is not known. A struct that only one version uses keeps the slot of its annotation,
@@ -42,7 +42,7 @@ pub(crate) fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]
     Some(layouts)
 }
 
-/// The constants that name another slot, while nothing reads the one that was written, as a migration would.
+/// The slot constants whose value changed, unless the new code still accesses the old slot, as a migration would.
 fn moved_words<'a>(old: &'a [RawSlot], new: &'a [RawSlot]) -> impl Iterator<Item = (&'a str, [&'a RawSlot; 2])> {
     let abandoned = old.iter().filter(|word| word.is_stored && new.iter().all(|it| it.stated.slot != word.stated.slot));
     abandoned.filter_map(|word| {

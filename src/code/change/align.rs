@@ -6,9 +6,9 @@ use super::{
     functions::digest,
 };
 
-/// Edges around a block that count as its neighbourhood; chosen by hand.
+/// Edges around a block that count as its neighbourhood. Heuristic.
 const MAX_RADIUS: usize = 3;
-/// Edges that two blocks are followed along to see whether they do the same; chosen by hand.
+/// The most edges followed to decide whether two blocks are equivalent. Heuristic.
 const MAX_FOLLOWED: usize = 8;
 
 /// The pairs of blocks of two programs.
@@ -21,7 +21,7 @@ pub(super) struct Alignment {
 
 struct Aligner<'a> {
     shapes: [&'a ProgramFingerprint; 2],
-    /// The blocks that name a block.
+    /// For each block, the blocks that refer to it.
     namers: [Vec<Vec<u32>>; 2],
     /// For each radius, the fingerprint of a block with its neighbourhood: exact, and without stack positions.
     views: [[Vec<Vec<u64>>; 2]; 2],
@@ -40,8 +40,8 @@ impl Alignment {
         });
         let found = Self { old: vec![None; new.blocks.len()], new: vec![None; old.blocks.len()] };
         let mut aligner = Aligner { shapes, namers, views, found };
-        // The surer, the earlier: what is as frequent on both sides, then the rest; near the edit only nearer
-        // surroundings agree.
+        // Most certain matches first: fingerprints that occur equally often on both sides, then the rest. Near the
+        // edit, only smaller neighbourhoods match.
         for radius in (1..=MAX_RADIUS).rev() {
             aligner.pair(MatchCriteria { radius, owned: true, even: true, loose: false });
         }
@@ -80,10 +80,10 @@ impl Alignment {
                 match self.old[to.block as usize] {
                     // Generated functions are not edited: one that does something else is another function.
                     _ if to.role == ReferenceKind::Call && target.owner.is_none() => !same,
-                    // Of blocks that do the same, one is as good as another.
+                    // Equivalent blocks are interchangeable.
                     Some(partner) => partner != was.block && !same,
-                    // What is new at the end of an edge is changed itself. Another function is called, though, unless
-                    // this one begins differently now.
+                    // An unmatched target is itself marked as changed. A call to it counts as a different callee,
+                    // unless the same function's entry block was edited.
                     None => {
                         let edited = target.owner == before.owner && self.new[was.block as usize].is_none();
                         to.role == ReferenceKind::Call && !edited

@@ -1,7 +1,7 @@
-//! A [`ProgramFingerprint`] is a program without what depends on positions. Each block has a fingerprint of its instructions,
-//! in which positions in the code (jump targets, return addresses, offsets and lengths of data) have no number, and a list of
-//! the blocks that it refers to. Whether a pushed number is a position follows from its use, never from the number alone. A
-//! second fingerprint (`sense.rs`) ignores stack positions too.
+//! A [`ProgramFingerprint`] is a position-independent form of a program. Each block has a list of the blocks that it
+//! refers to, and a digest of its instructions with code positions (jump targets, return addresses, data offsets and
+//! lengths) abstracted away. A pushed number is classified as a position by its use, never by its value alone. A second
+//! digest (`semantics.rs`) also ignores stack positions.
 
 use super::{
     functions::{Functions, digest},
@@ -24,15 +24,15 @@ use std::{
     hash::Hash,
 };
 
-/// Blocks that are searched for the use of one pushed word; chosen by hand.
+/// Blocks that are searched for the use of one pushed word. Heuristic.
 const MAX_WALK: usize = 24;
 
-/// A program without positions.
+/// A position-independent program.
 pub(super) struct ProgramFingerprint {
     pub(super) blocks: Vec<BlockFingerprint>,
 }
 
-/// A block without positions.
+/// A position-independent block.
 pub(super) struct BlockFingerprint {
     /// The digest of its instructions.
     pub(super) content: u64,
@@ -69,7 +69,7 @@ pub(super) enum ReferenceKind {
 enum Token {
     Opcode(u8),
     Push(PushedWord),
-    /// Control goes on in the block that follows, by falling through or by a jump to a fixed place.
+    /// A fall-through or a static jump to the successor.
     Next,
 }
 
@@ -84,13 +84,13 @@ struct Use {
 struct ProgramReader<'a> {
     program: &'a Program,
     mapped: usize,
-    /// How many blocks are code: data behind it has no place in the source.
+    /// The number of code blocks. Trailing data has no source mapping.
     count: u32,
-    /// How wide pushes of positions are: an assembler has one width for all.
+    /// The PUSH widths of jump targets. An assembler uses one width for all.
     widths: HashSet<u8>,
     holes: BTreeSet<usize>,
     libraries: BTreeMap<usize, u64>,
-    /// Pushes, among all instructions, of offsets and lengths of data that is copied; and whether it is one word.
+    /// By instruction index, the pushes of CODECOPY offsets and lengths, and whether the copy is a single word.
     copies: BTreeMap<usize, bool>,
     /// Numbers that are offsets or lengths of data wherever they are.
     data: BTreeSet<U256>,
@@ -106,8 +106,8 @@ impl ProgramFingerprint {
     }
 }
 
-/// Whether a number is one that every contract is full of: words, selectors in front of words. It is a length or an offset of
-/// data only in the block that uses it as one.
+/// Whether a number is common in any contract, such as a multiple of 32 with or without a selector's 4 bytes. It counts
+/// as a data offset or length only in the block that uses it as one.
 fn is_common(word: U256) -> bool {
     u8::try_from(word).is_ok_and(|word| word <= 32 || matches!(word % 32, 0 | 4))
 }
@@ -126,7 +126,7 @@ fn immutable(build: &Build, program: &Program, pc: u32) -> u64 {
         .element(pc)
         .and_then(|element| Some(element.span.text(&build.source(element.source?).text)))
         .filter(|text| text.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '$' | '.')));
-    // The optimizer may know no more than the function: then one is as good as another.
+    // Optimized code may map only to the function. All such immutables get the same digest.
     digest(text)
 }
 
@@ -170,7 +170,7 @@ impl<'a> ProgramReader<'a> {
         (block < self.count).then_some(block)
     }
 
-    /// Finds what is copied from behind the code, also where lengths are pushed before a check that they pass.
+    /// Finds CODECOPYs of trailing data, including those whose length is pushed before a conditional jump.
     fn find_copies(&mut self) {
         let mut stack: Vec<Option<usize>> = Vec::new();
         let end = U256::from(self.end());
@@ -233,7 +233,7 @@ impl<'a> ProgramReader<'a> {
         let called = exit == Exit::Jump
             && self.program.element(self.program.blocks[block].last).is_some_and(|element| element.jump == Jump::In);
         for (index, instruction) in instructions.iter().enumerate() {
-            // Whether anybody jumps here is said by those who do.
+            // Incoming jumps are part of the predecessors' fingerprints.
             if instruction.opcode == opcode::JUMPDEST {
                 continue;
             }
@@ -305,7 +305,7 @@ impl<'a> ProgramReader<'a> {
     /// Whether a word that could be a position is one.
     fn is_position(&self, block: usize, index: usize, word: U256, used: Option<&Use>) -> bool {
         let instruction = &self.instructions(block)[index];
-        // Numbers are pushed without zeros before them.
+        // Ordinary constants are pushed without leading zeros.
         if instruction.immediate > 1 && word.byte_len() < usize::from(instruction.immediate) {
             return true;
         }
@@ -313,7 +313,7 @@ impl<'a> ProgramReader<'a> {
             Some(used) if used.jumps => true,
             Some(used) if used.counts => false,
             Some(used) if used.left => {
-                // Code after a call stands behind it.
+                // A call returns to the next block.
                 let behind = self.target(instruction) == Some(block as u32 + 1);
                 behind && self.program.blocks[block].exit == Exit::Jump || self.is_jumped_to(block, index)
             }
@@ -323,7 +323,7 @@ impl<'a> ProgramReader<'a> {
 
     /// Follows a word that is left on the stack to its first use. Where that is too far away, it is a return address.
     fn is_jumped_to(&self, block: usize, push: usize) -> bool {
-        // A word is known by where it was pushed, in the whole program.
+        // A word is identified by the program-wide index of its PUSH.
         let base = |block: usize| self.program.blocks[block].instructions.start as usize;
         let wanted = base(block) + push;
         let mut seen = HashSet::new();
@@ -370,7 +370,7 @@ impl<'a> ProgramReader<'a> {
     }
 }
 
-/// Takes back the write of an immutable to the place before: how many places it has is said where it is read.
+/// Drops the previous write of an immutable. Its number of uses already shows in the runtime code.
 fn forget_copy(tokens: &mut Vec<Token>) {
     const DUP2: Token = Token::Opcode(opcode::DUP2);
     const COPY: [Token; 5] =
@@ -381,8 +381,8 @@ fn forget_copy(tokens: &mut Vec<Token>) {
     }
 }
 
-/// Applies an instruction to words of which the push is known. `used` is called with the push of each word that it takes, and
-/// with whether it jumps there.
+/// Applies an instruction to a stack of PUSH indices. Calls `used` with the index of each consumed word, and whether it
+/// is a jump target.
 fn step(instruction: &Instruction, index: usize, stack: &mut Vec<Option<usize>>, mut used: impl FnMut(usize, bool)) {
     match instruction.opcode {
         opcode::DUP1..=opcode::DUP16 => {
@@ -417,7 +417,7 @@ mod tests {
     use revm::bytecode::opcode::*;
     use std::sync::Arc;
 
-    /// The fingerprints of deployed code that is all code.
+    /// The block fingerprints of runtime code without trailing data.
     fn contents(code: &[u8]) -> Vec<u64> {
         let element = SourceElement { source: None, span: Span::default(), jump: Jump::Regular };
         let runtime = Bytecode { code: code.to_vec().into(), links: Vec::new(), map: vec![element; code.len()] };
@@ -452,7 +452,7 @@ mod tests {
 
     #[test]
     fn a_number_that_could_be_a_target_stays_a_number() {
-        // 6 is where one can jump to, and is added all the same
+        // 6 is a valid jump target, but is used as an addend.
         let code = |number: u8| [PUSH1, 6, JUMP, STOP, STOP, STOP, JUMPDEST, PUSH1, number, CALLVALUE, ADD, POP, STOP];
         assert_ne!(contents(&code(6)).last(), contents(&code(7)).last());
         assert_eq!(contents(&code(6)).last(), contents(&code(6)).last());
@@ -471,7 +471,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn any_bytes_have_a_shape(code: Vec<u8>) {
+        fn any_bytes_have_a_stable_fingerprint(code: Vec<u8>) {
             proptest::prop_assert_eq!(contents(&code), contents(&code));
         }
     }

@@ -71,8 +71,8 @@ impl<'a> Functions<'a> {
         before.checked_sub(1).filter(|index| functions[*index].span.contains(span))
     }
 
-    /// The function that a block belongs to, as the contract that it is compiled into sees it: its own functions keep
-    /// their identity when the contract gets another name. None for code that the compiler made.
+    /// Identifies a block's function relative to the compiled contract, so that renaming the contract changes nothing.
+    /// `None` for compiler-generated code.
     pub(super) fn owner(&self, program: &Program, contract: &Contract, block: usize) -> Option<u64> {
         let (of, name) = self.names(self.key(program, block)?);
         Some(digest((if of == contract.name { "" } else { of }, name)))
@@ -199,7 +199,7 @@ mod tests {
     use super::words;
 
     #[test]
-    fn comments_and_spaces_say_nothing() {
+    fn comments_and_whitespace_are_ignored() {
         for (a, b) in [
             ("x = y + 1;", "x=y  +\n 1 ;"),
             ("return x; // note\n}", "return /* the */ x;}"),
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn what_parts_words_stays() {
+    fn significant_whitespace_is_kept() {
         assert_ne!(words("return x"), words("returnx"));
         assert_eq!(words("return/**/x"), words("return x"));
         assert_ne!(words("\"a  b\""), words("\"a b\""));

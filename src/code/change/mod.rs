@@ -26,7 +26,7 @@ use fingerprint::{ProgramFingerprint, immutables};
 use functions::Functions;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-/// A renamed contract shares at least this percentage of its blocks with the old one; chosen by hand.
+/// A renamed contract shares at least this percentage of its blocks with the old one. Heuristic.
 const SIMILAR: usize = 50;
 
 /// The difference between two builds.
@@ -225,7 +225,7 @@ impl<'a> BuildComparison<'a> {
         contents
     }
 
-    /// Compares two programs. The number is that of old blocks without an equal.
+    /// Compares two programs. Also returns the number of unmatched old blocks.
     fn programs(&self, old: ProgramId, new: ProgramId) -> (Blocks, usize) {
         let [before, after] = &self.sides;
         if before.is_like(old, after, new) {
@@ -288,7 +288,7 @@ impl BuildSide<'_> {
     }
 }
 
-/// Pairs of an added and a gone contract that have enough in common, and with no other contract as much.
+/// Pairs added and removed contracts that are similar enough and are each other's unique best match.
 fn renamed(added: &[(ContractId, Vec<u64>)], gone: &[(ContractId, Vec<u64>)]) -> Vec<(ContractId, ContractId)> {
     let exact = |side: &[(ContractId, Vec<u64>)]| {
         let mut exact: HashMap<Vec<u64>, Vec<ContractId>> = HashMap::new();

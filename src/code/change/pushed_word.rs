@@ -1,5 +1,4 @@
-//! A [`PushedWord`] is the word that a PUSH instruction puts on the stack, without what moves at every edit: a jump destination is a block,
-//! whatever its offset.
+//! A [`PushedWord`] is the position-independent operand of a PUSH: a jump destination is a block, whatever its offset.
 
 use alloy_primitives::U256;
 
@@ -8,9 +7,9 @@ use alloy_primitives::U256;
 pub(super) enum PushedWord {
     Constant(U256),
     Block,
-    /// An offset or a length of data behind the code.
+    /// An offset or a length of data after the code.
     Data,
-    /// A constant that the compiler keeps behind the code.
+    /// A constant that the compiler keeps after the code.
     Kept(u64),
     /// An immutable, by its source text.
     Immutable(u64),

@@ -1,6 +1,6 @@
-//! A [`Sense`] is the meaning of a block, without how it arranges words on the stack: its effects in order, with their operands
-//! as expressions, and the words that it leaves. The words that it finds on the stack are not part of it, except for whether it
-//! uses the same one twice: the compiler orders variables by generated names, which moves them at every edit.
+//! [`BlockSemantics`] describes a block independently of its stack layout: its effects in order, with operands as
+//! expressions, and its outputs. Stack inputs are numbered by first use, because the compiler orders variables by
+//! generated names, which change with every edit.
 
 use super::{functions::digest, pushed_word::PushedWord};
 use crate::code::instruction::Instruction;
@@ -14,7 +14,7 @@ pub(super) struct Sense {
     stack: Vec<Value>,
     /// The number of words below those in `stack` that were taken.
     below: usize,
-    /// Words that were there before, in the order in which they were first taken.
+    /// The depths of the block's stack inputs, in order of first use.
     found: Vec<usize>,
     effects: Vec<u64>,
 }
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn where_words_lie_does_not_matter() {
+    fn stack_order_is_ignored() {
         use opcode::*;
         // x = found - 5, once with the word on top and once under two others
         assert_eq!(sense(&[PUSH1, 5, SWAP1, SUB]), sense(&[PUSH1, 5, DUP4, SUB, SWAP3, POP]));
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_done_matters() {
+    fn operations_and_operands_change_the_digest() {
         use opcode::*;
         assert_ne!(sense(&[PUSH1, 5, SWAP1, SUB]), sense(&[PUSH1, 5, SUB]));
         assert_ne!(sense(&[PUSH1, 5, ADD]), sense(&[PUSH1, 6, ADD]));
@@ -190,7 +190,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn any_bytes_have_a_sense(code: Vec<u8>) {
+        fn any_bytes_have_a_stable_digest(code: Vec<u8>) {
             proptest::prop_assert_eq!(sense(&code), sense(&code));
         }
     }

@@ -1,5 +1,5 @@
-//! [`Contests`] finds the slots that two have, in one program or in two that may run on one storage. Layouts are read only where two are
-//! near each other.
+//! [`Contests`] finds slot collisions, within one program or between programs that may share storage. Layouts are read
+//! only if two slot uses are close together.
 
 use super::{
     owner::{Namespace, ProgramClaims, RawSlot},
@@ -17,12 +17,12 @@ use crate::{
 use alloy_primitives::{U256, U512};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Slots that a struct takes at most; chosen by hand. What is further apart keeps apart.
+/// The assumed maximum size of a struct, in slots. Uses further apart cannot collide. Heuristic.
 const REACH: u64 = 1 << 20;
-/// Bits of a slot that the compiler may give to a variable.
+/// The bit length of the slots that the compiler may assign to state variables.
 const LOW_BITS: usize = 64;
 
-/// What is looked at while the programs of a build run.
+/// The slot collisions to watch for in each program of a build.
 #[derive(Debug, Default)]
 pub struct Contests {
     watches: BTreeMap<ProgramId, Arc<SlotWatch>>,
@@ -31,7 +31,7 @@ pub struct Contests {
 /// Looks up the layout of a contract.
 type Layouts<'a> = &'a dyn Fn(ContractId) -> Option<Arc<Layout>>;
 
-/// What is kept at a place. Two are the same thing if this is equal: a library may be there in several copies.
+/// The occupant of a slot. Compared by value, since a build may contain several copies of a library.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Claim {
     /// A struct, with its name, and the names and types of its members.
@@ -60,27 +60,27 @@ impl Contests {
         contests
     }
 
-    /// What is looked at while a program runs; none if all in it keep apart.
+    /// The watch for a program; `None` if it has no possible collision.
     pub fn of_program(&self, id: ProgramId) -> Option<&Arc<SlotWatch>> {
         self.watches.get(&id)
     }
 
-    /// Whether there is nothing to look at.
+    /// Whether no program is watched.
     pub fn is_empty(&self) -> bool {
         self.watches.is_empty()
     }
 
-    /// Whether a TSTORE may be one to look at.
+    /// Whether any transient slot is watched.
     pub fn looks_at_transient(&self) -> bool {
         self.watches.values().any(|watch| watch.looks_at_transient())
     }
 }
 
-/// What the programs of a build keep where, for those that run on the storage of another one.
+/// The slot uses of all programs, for finding collisions between programs that share storage.
 struct ForeignClaims {
     /// By the first slot.
     kept: BTreeMap<U256, Vec<Claim>>,
-    /// Whether some program has variables in the first slots and runs other code on them.
+    /// Whether some program has both state variables and a DELEGATECALL.
     delegates: bool,
 }
 
@@ -107,7 +107,7 @@ impl ForeignClaims {
         Self { kept, delegates }
     }
 
-    /// Whether another program may keep something else near a slot.
+    /// Whether another program may store different data near `slot`.
     fn contest(&self, slot: U256, what: &Claim) -> bool {
         let (first, last) = (slot.saturating_sub(U256::from(REACH)), slot.saturating_add(U256::from(REACH)));
         let mut near = self.kept.range(first..=last).flat_map(|(_, kept)| kept);
@@ -116,26 +116,26 @@ impl ForeignClaims {
 }
 
 impl Statements {
-    /// What it keeps where, in storage.
+    /// The placed structs and written constant slots, excluding transient storage.
     fn kept(&self) -> impl Iterator<Item = (U256, Claim)> {
         let structs = self.pointers.iter().map(|pointer| (pointer.stated.slot, Claim::Struct(pointer.members.clone())));
         structs.chain(self.constants(true))
     }
 
-    /// The constants that it stores under, or only loads.
+    /// The named constant slots that are written (`are_stored`) or only read.
     fn constants(&self, are_stored: bool) -> impl Iterator<Item = (U256, Claim)> {
         let raw = self.raw.iter().filter(move |raw| raw.is_stored == are_stored && !raw.is_transient);
         raw.filter_map(|raw| Some((raw.stated.slot, Claim::Constant(raw.name.clone()?))))
     }
 
-    /// The slots that it names, in storage.
+    /// All explicit slots, excluding transient storage.
     fn slots(&self) -> impl Iterator<Item = U256> {
         let raw = self.raw.iter().filter(|raw| !raw.is_transient).map(|raw| raw.stated.slot);
         self.pointers.iter().map(|pointer| pointer.stated.slot).chain(raw)
     }
 }
 
-/// A range of slots, and whose it is.
+/// A range of slots and its occupant.
 struct Claimed {
     range: SlotRange,
     claimant: Claimant,
@@ -148,7 +148,7 @@ enum Claimant {
 }
 
 impl Claimed {
-    /// The slots that two have, unless they are meant to.
+    /// The overlap of two ranges, unless it is intended.
     fn meets(&self, other: &Self) -> Option<SlotRange> {
         let (first, last) = (self.range.0.max(other.range.0), self.range.1.min(other.range.1));
         let is_apart = match (&self.claimant, &other.claimant) {
@@ -181,7 +181,7 @@ fn raw(raw: &RawSlot) -> Claimed {
     Claimed { range: (raw.stated.slot, raw.stated.slot), claimant: Claimant::Raw(raw.clone()) }
 }
 
-/// The slots that two of them have.
+/// The ranges in which two uses collide.
 fn contested(claimed: &[Claimed]) -> Vec<SlotRange> {
     let pairs =
         claimed.iter().enumerate().flat_map(|(index, one)| claimed[..index].iter().map(move |other| (one, other)));
@@ -191,7 +191,7 @@ fn contested(claimed: &[Claimed]) -> Vec<SlotRange> {
     ranges
 }
 
-/// What is looked at while a program runs; none if nothing is.
+/// Builds the watch for a program; `None` if it has no possible collision.
 fn watch<'a>(
     build: &'a Build,
     layouts: Layouts<'_>,
@@ -257,21 +257,21 @@ fn watch<'a>(
     Some(watch)
 }
 
-/// Whether two of what a program names are near each other.
+/// Whether two different slot uses are within `REACH` of each other.
 fn is_near(statements: &Statements) -> bool {
     let mut kept: Vec<(U256, Claim)> = statements.kept().chain(statements.constants(false)).collect();
     kept.sort_unstable();
     kept.windows(2).any(|pair| pair[1].0 - pair[0].0 <= U256::from(REACH) && pair[0].1 != pair[1].1)
 }
 
-/// Whether the contract says where its variables begin (`layout at`).
+/// Whether the contract has a custom base slot (`layout at`).
 fn says_where(build: &Build, program: &Program) -> bool {
     let storage = build.contract(program.contract).storage.as_ref();
     let slots = storage.into_iter().flat_map(|storage| &storage.storage);
     slots.filter_map(|storage| storage.slot.parse::<U256>().ok()).any(|slot| slot.bit_len() > LOW_BITS)
 }
 
-/// The slots of variables that lead to others by a hash, and whose slots the code does not ask for.
+/// The slots of variables that may have hashed storage, and whose `.slot` the code never reads.
 fn roots(claims: &ProgramClaims) -> Vec<SlotRange> {
     let Some(layout) = &claims.layout else { return Vec::new() };
     let leads = |field: &&Field| field.ty.may_lead_elsewhere() && !claims.mentioned.contains(&field.name);

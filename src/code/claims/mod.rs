@@ -1,6 +1,6 @@
-//! A [`ProgramClaims`] is what the code of a program says of slots: the structs that pointers put somewhere, and what assembly stores
-//! under a constant or a number, beside the variables of the contract. [`Contests`] are the slots that two of them have, with the
-//! instructions that may write there: of a program in which all keep apart, nothing is noted when it runs. Nothing is run here.
+//! Static analysis of explicit storage slots. [`ProgramClaims`] lists a program's slot uses: state variables, structs
+//! placed with `.slot :=`, and constant slots in assembly. [`Contests`] holds the slots where two uses collide, and the
+//! instructions that may write them. A program without collisions is not watched at run time.
 
 mod contest;
 mod owner;

@@ -1,5 +1,5 @@
-//! A [`SlotOwner`] is what a program keeps in a slot: a state variable, a member of a struct that a pointer puts somewhere, or what
-//! assembly stores under a constant.
+//! A [`SlotOwner`] is the occupant of a slot: a state variable, a member of a struct placed with `.slot :=`, or a value
+//! that assembly stores at a constant slot.
 
 use super::scope::StatedSlot;
 use crate::{
@@ -9,38 +9,38 @@ use crate::{
 use alloy_primitives::U256;
 use std::{collections::BTreeSet, sync::Arc};
 
-/// A struct that a pointer puts somewhere.
+/// A struct placed with `.slot :=`.
 #[derive(Debug, Clone)]
 pub struct Namespace {
-    /// The name of the struct, with that of its contract.
+    /// The qualified name of the struct.
     pub structure: String,
-    /// Where it is put.
+    /// Its base slot.
     pub stated: StatedSlot,
-    /// Its members, there.
+    /// Its members, laid out from the base slot.
     pub(super) layout: Arc<Layout>,
 }
 
-/// A slot that assembly stores to or loads from under a constant or a number.
+/// A slot that assembly accesses through a constant or a literal.
 #[derive(Debug, Clone)]
 pub struct RawSlot {
     /// The slot.
     pub stated: StatedSlot,
-    /// The name of the constant; none if it is a number.
+    /// The name of the constant; `None` for a literal.
     pub name: Option<String>,
     /// Whether it is in transient storage.
     pub is_transient: bool,
-    /// Whether the code stores there, and does not only load.
+    /// Whether the code writes it.
     pub is_stored: bool,
     /// The writes to it.
     pub stores: Vec<SourceRange>,
-    /// The calls that pass it to where it is used.
+    /// The calls that pass it as a slot argument.
     pub calls: Vec<SourceRange>,
 }
 
-/// What a program keeps in a slot.
+/// The occupant of a slot.
 #[derive(Debug, Clone)]
 pub struct SlotOwner {
-    /// What it is.
+    /// The kind of occupant.
     pub kind: OwnerKind,
     /// Its name, its type and its bytes.
     pub part: Part,
@@ -51,21 +51,21 @@ pub struct SlotOwner {
 /// The kinds of owners.
 #[derive(Debug, Clone)]
 pub enum OwnerKind {
-    /// A state variable, and whether the code asks for its slot somewhere.
+    /// A state variable.
     Variable {
-        /// Whether it does.
+        /// Whether the code reads its `.slot`.
         is_mentioned: bool,
     },
     /// A member of a namespace that begins at this slot.
     Member(StatedSlot),
-    /// What is kept under this constant, and whether the code stores it, and does not only load it.
+    /// The value at a constant slot, and whether the code writes it.
     Constant(StatedSlot, bool),
 }
 
-/// Everything that a program says of slots.
+/// All slot uses of a program.
 #[derive(Debug, Clone, Default)]
 pub struct ProgramClaims {
-    /// The structs that pointers put somewhere.
+    /// The structs placed with `.slot :=`.
     pub namespaces: Vec<Namespace>,
     /// The slots that assembly stores to.
     pub raw: Vec<RawSlot>,
@@ -73,18 +73,18 @@ pub struct ProgramClaims {
     pub layout: Option<Arc<Layout>>,
     /// The transient storage of the contract, if it has any.
     pub transient: Option<Arc<Layout>>,
-    /// The variables whose slots the code asks for.
+    /// The variables whose `.slot` the code reads.
     pub mentioned: BTreeSet<String>,
-    /// The constants that functions name which store where a hash leads, with their values: they may be hashed.
+    /// Possible hash seeds: the constants used by functions that write hashed slots, with their values.
     pub seeds: Vec<(SourceRange, U256)>,
-    /// Whether the code asks for the slots of variables that it is passed: then it may compute that of any.
+    /// Whether the code reads `.slot` of a storage reference, and so may compute the slot of any variable.
     pub hands_slots_around: bool,
-    /// Whether other programs that may share its storage keep something else where this one does.
+    /// Whether its slots collide with those of another program that may share its storage.
     pub is_contested_by_others: bool,
 }
 
 impl ProgramClaims {
-    /// What is kept in a slot, given how that was hashed if it is within a mapping or a list.
+    /// The occupants of a slot. A slot in a mapping or a dynamic array needs its `derivation`.
     pub fn owners(&self, slot: U256, derivation: Option<&Derivation>, is_transient: bool) -> Vec<SlotOwner> {
         let layout = if is_transient { self.transient.as_ref() } else { self.layout.as_ref() };
         let mut owners: Vec<SlotOwner> =
@@ -119,14 +119,14 @@ impl SlotOwner {
         Some(Self { kind, declaration: part.declaration?, part })
     }
 
-    /// Whether a write to a member of a struct may be meant for it.
+    /// Whether it is this struct member, or is nested in it.
     pub fn is_member(&self, structure: &str, member: &str) -> bool {
         self.part.members.iter().any(|(of, name)| of == structure && name == member)
     }
 }
 
 impl RawSlot {
-    /// As an owner; a number owns nothing, since nobody says what is kept there.
+    /// `None` for a literal slot, which has no declaration.
     fn owner(&self) -> Option<SlotOwner> {
         let (name, declaration) = (self.name.clone()?, self.stated.constant?);
         let part = Part {

@@ -1,4 +1,5 @@
-//! The structs that a program puts at constant slots with `.slot :=`, annotated or not, and the words that it keeps there.
+//! The structs that a program places at constant slots with `.slot :=`, annotated or not, and its constant slots in
+//! assembly.
 
 use super::{
     owner::RawSlot,
@@ -13,7 +14,7 @@ use alloy_primitives::U256;
 /// A struct at the slot that the code computes.
 #[derive(Debug, Clone)]
 pub(in crate::code) struct PlacedStruct {
-    /// Its name, with that of its contract.
+    /// Its qualified name.
     pub(in crate::code) name: String,
     /// The file that places it.
     pub(in crate::code) source: SourceId,

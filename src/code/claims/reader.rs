@@ -1,6 +1,6 @@
-//! Reads what the code of a program says of slots: a placement belongs to a program if an instruction of it comes from the function that
-//! the placement stands in. The optimizer keeps one copy of two functions that put pointers at one position; so a placement belongs to it as
-//! well if it pushes the position, and an instruction comes from a function that uses the struct.
+//! Finds the explicit storage slots of a program. A slot use belongs to a program if an instruction maps to the
+//! enclosing function. The optimizer merges accessors that return the same slot, so a use also counts if the program
+//! pushes the slot and an instruction maps to a function that uses the struct.
 
 use super::{
     owner::RawSlot,
@@ -24,7 +24,7 @@ use std::{
     rc::Rc,
 };
 
-/// What a program says, before layouts are looked at.
+/// A program's slot uses, before layouts are read.
 #[derive(Debug, Default)]
 pub(super) struct Statements {
     pub(super) pointers: Vec<Pointer>,
@@ -32,23 +32,23 @@ pub(super) struct Statements {
     pub(super) mentioned: BTreeSet<String>,
     pub(super) seeds: Vec<(SourceRange, U256)>,
     pub(super) hands_slots_around: bool,
-    /// Whether assembly stores to slots that are computed when it runs, in a function that computes hashes or through a pointer.
+    /// Whether assembly writes slots computed at run time, by hashing or through a storage pointer.
     pub(super) computes_slots: bool,
 }
 
-/// A struct that a pointer puts somewhere.
+/// A struct placed with `.slot :=`.
 #[derive(Debug)]
 pub(super) struct Pointer {
-    /// Its name, with that of its contract.
+    /// Its qualified name.
     pub(super) structure: String,
     pub(super) stated: StatedSlot,
-    /// The source that says so.
+    /// The file that places it.
     pub(super) source: SourceId,
     /// Its name, and the names and types of its members.
     pub(super) members: String,
 }
 
-/// A function with placements.
+/// A function that uses explicit slots.
 struct Function {
     span: Span,
     /// Its contract; empty outside of contracts.
@@ -59,12 +59,12 @@ struct Function {
 pub(super) struct ClaimReader<'a> {
     build: &'a Build,
     pub(super) names: Names<'a>,
-    /// The functions with placements of each source that has some, in order.
+    /// By source, the functions that use explicit slots, in order.
     functions: HashMap<SourceId, Vec<Function>>,
 }
 
 impl<'a> ClaimReader<'a> {
-    /// None if no source says anything.
+    /// `None` if no source uses explicit slots.
     pub(super) fn of(build: &'a Build) -> Option<Self> {
         let mut functions = HashMap::new();
         let parameters = build.sources.iter().flat_map(|source| &source.ast.placements.parameters);
@@ -91,7 +91,7 @@ impl<'a> ClaimReader<'a> {
         (!functions.is_empty()).then(|| Self { build, names: Names::of(build), functions })
     }
 
-    /// What a program says; none if it says nothing.
+    /// The slot uses of a program, if it has any.
     pub(super) fn read(&'a self, program: &Program) -> Option<Statements> {
         let contract = self.build.contract(program.contract);
         let deployed = || self.names.lineage(contract.source, &contract.name);
@@ -115,7 +115,7 @@ impl<'a> ClaimReader<'a> {
         Some(statements)
     }
 
-    /// Adds the pointers to structs that a program uses, at positions that it pushes.
+    /// Adds the pointers to `used` structs whose slots the program pushes.
     fn add_used(&'a self, used: &BTreeSet<&str>, program: &Program, deployed: &Rc<Lineage<'a>>, to: &mut Statements) {
         for source in &deployed.sources {
             let ast = &self.build.source(*source).ast;
@@ -137,7 +137,7 @@ impl<'a> ClaimReader<'a> {
         }
     }
 
-    /// The functions with placements that instructions of a program come from.
+    /// The slot-using functions that the program's instructions map to.
     fn touched(&self, program: &Program) -> BTreeSet<(SourceId, usize)> {
         let mut touched = BTreeSet::new();
         let mut last = None;
@@ -155,7 +155,7 @@ impl<'a> ClaimReader<'a> {
         touched
     }
 
-    /// The functions with placements that are called from outside: the optimizer of the IR may leave nothing that comes from them.
+    /// The external slot-using functions. The via-IR optimizer may leave no instruction that maps to them.
     fn external(&self, program: &Program, deployed: &Lineage<'_>) -> Vec<(SourceId, usize)> {
         let contract = self.build.contract(program.contract);
         let selectors = contract.abi.functions().map(|function| function.selector().0);
@@ -189,7 +189,7 @@ impl<'a> ClaimReader<'a> {
         let hashing = self.hashing(source, function, hashes);
         for access in accesses.iter().filter(|access| is_inside(access.span)) {
             match scope.slot(&access.slot) {
-                // Anybody may name it.
+                // Standard proxy slots are shared by design.
                 Some(stated) if stated.is_standard() => {}
                 Some(stated) => {
                     let raw = self.raw_slot(to, stated, access.is_transient);
@@ -223,8 +223,8 @@ impl<'a> ClaimReader<'a> {
         }
     }
 
-    /// The texts of a function that computes hashes, and of the functions beside it that compute hashes and that it names; none if neither it
-    /// nor any of those computes one.
+    /// The source text of `function` and of the hashing functions of its contract that it mentions. Empty if none of
+    /// them computes a hash.
     fn hashing(&self, source: SourceId, function: &Function, hashes: &[WrittenHash]) -> Vec<&'a str> {
         let source = self.build.source(source);
         let own = function.span.text(&source.text);
@@ -241,7 +241,7 @@ impl<'a> ClaimReader<'a> {
         texts
     }
 
-    /// What is known of a slot that assembly uses.
+    /// The entry for a raw slot, inserted if it is new.
     fn raw_slot<'t>(&self, to: &'t mut Statements, stated: StatedSlot, is_transient: bool) -> &'t mut RawSlot {
         let key = |raw: &RawSlot| (raw.stated.slot, raw.stated.constant, raw.is_transient);
         let wanted = (stated.slot, stated.constant, is_transient);
@@ -254,14 +254,14 @@ impl<'a> ClaimReader<'a> {
         &mut to.raw[index]
     }
 
-    /// The parameters of a function that is called which are slots.
+    /// The callee's parameters that are used as slots.
     fn parameters(&'a self, source: SourceId, call: &'a SlotCall) -> impl Iterator<Item = &'a SlotParameter> {
         let sources = self.names.lineage(source, "").sources.clone();
         let all = sources.into_iter().flat_map(|id| &self.build.source(id).ast.placements.parameters);
         all.filter(|parameter| parameter.function == call.function && parameter.count as usize == call.arguments.len())
     }
 
-    /// A struct with the names and types of its members, as a source knows it.
+    /// The name and members of a struct, as resolved from `source`.
     fn members(&self, source: SourceId, structure: &str) -> Option<String> {
         let sources = &self.names.lineage(source, "").sources;
         let mut structs = sources.iter().flat_map(|id| &self.build.source(*id).ast.declarations.structs);
@@ -275,7 +275,7 @@ impl<'a> ClaimReader<'a> {
         constants.iter().find(|constant| constant.span == span).map(|constant| constant.name.clone())
     }
 
-    /// The variables that the contracts of a lineage declare for transient storage.
+    /// Whether the contract or one of its bases declares transient variables.
     pub(super) fn has_transient(&self, program: &Program) -> bool {
         let contract = self.build.contract(program.contract);
         let lineage = self.names.lineage(contract.source, &contract.name);
@@ -283,8 +283,8 @@ impl<'a> ClaimReader<'a> {
         lineage.contracts.iter().any(declares)
     }
 
-    /// Whether each SSTORE and TSTORE of a program is one that says by itself where it writes. Through the IR, functions of the compiler's
-    /// own write, and the optimizer keeps one copy of equal code: there each may.
+    /// Marks each SSTORE and TSTORE that may write an explicit slot. With via-IR or the optimizer all are marked, since
+    /// writes are in generated helpers or deduplicated code.
     pub(super) fn sites(&self, program: &Program) -> Vec<bool> {
         let contract = self.build.contract(program.contract);
         let is_any = contract.is_through_ir() || contract.settings.contains("\"optimizer\":{\"enabled\":true");
@@ -295,7 +295,7 @@ impl<'a> ClaimReader<'a> {
         })
     }
 
-    /// Whether each KECCAK256 of a program is one that stands in the source.
+    /// Marks each KECCAK256 that is explicit in the source.
     pub(super) fn hashes(&self, program: &Program) -> Vec<bool> {
         self.marked(program, &[opcode::KECCAK256], |placements, span| {
             let is_it = |hash: &WrittenHash| {
@@ -305,7 +305,7 @@ impl<'a> ClaimReader<'a> {
         })
     }
 
-    /// Marks instructions by where they come from; one that comes from nowhere has an empty place.
+    /// Marks instructions by source location. An unmapped instruction gets an empty span.
     fn marked(&self, program: &Program, opcodes: &[u8], is_marked: impl Fn(&Placements, Span) -> bool) -> Vec<bool> {
         let (mut marked, nothing) = (vec![false; program.code.len()], Placements::default());
         let instructions = &program.instructions[..program.mapped_instructions()];
@@ -318,13 +318,13 @@ impl<'a> ClaimReader<'a> {
         marked
     }
 
-    /// Whether a program runs other code in its own place.
+    /// Whether a program is runtime code with a DELEGATECALL.
     pub(super) fn delegates(program: &Program) -> bool {
         program.stage == Stage::Runtime && program.has_opcode(opcode::DELEGATECALL)
     }
 }
 
-/// The words of a text of Solidity.
+/// The tokens of Solidity source text.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     tokens(text).into_iter().map(|token| token.text)
 }

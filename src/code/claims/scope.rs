@@ -1,5 +1,5 @@
-//! A [`Scope`] is where an expression stands: it finds the constants that the expression names, in the contract and its bases, in the
-//! source, and in what that imports. Names are looked up as they are written: one that an import gives to something else is unknown.
+//! A [`Scope`] resolves the constants in a slot expression, searching the contract, its bases, the file and its
+//! imports. Import aliases are not resolved.
 
 use crate::{
     code::layout::Lineage,
@@ -12,11 +12,11 @@ use std::{
     rc::Rc,
 };
 
-/// Constants that refer to each other which are followed; chosen by hand.
+/// The longest chain of constant references followed. Heuristic.
 const MAX_DEPTH: usize = 16;
 
-/// Slots that standards give to what proxies keep, which anybody may name: implementation, admin, beacon and rollback of ERC-1967, the code
-/// of ERC-1822, and implementation and admin of ZeppelinOS.
+/// Standard proxy slots, which any contract may use: ERC-1967 implementation, admin, beacon and rollback; ERC-1822
+/// code; ZeppelinOS implementation and admin.
 const STANDARD: [U256; 7] = uint!([
     0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc_U256,
     0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103_U256,
@@ -27,24 +27,24 @@ const STANDARD: [U256; 7] = uint!([
     0x10d6a54a4754c8869d6886b5f5d7fbfa5b4522237ea5c60d11bc4e7a1ff9390b_U256,
 ]);
 
-/// A slot that an expression gives, and the constants that it is made of.
+/// An evaluated slot expression, and the constants that it depends on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StatedSlot {
     /// The slot.
     pub slot: U256,
-    /// The constant that it is named by, if it is one, or what is computed from one alone.
+    /// The constant in the expression, if there is exactly one.
     pub constant: Option<SourceRange>,
-    /// All constants that it is made of.
+    /// All constants that it depends on, transitively.
     roots: BTreeSet<SourceRange>,
 }
 
 impl StatedSlot {
-    /// Whether a standard says what is kept there, whatever the constant is called.
+    /// Whether it is a standard proxy slot, under any name.
     pub fn is_standard(&self) -> bool {
         STANDARD.contains(&self.slot)
     }
 
-    /// Whether one of the two is made of the constant that names the other: then they are meant to be related.
+    /// Whether one is derived from the other's constant, in which case an overlap is intended.
     pub fn is_related_to(&self, other: &Self) -> bool {
         let is_made_of =
             |one: &Self, other: &Self| other.constant.is_some_and(|constant| one.roots.contains(&constant));
@@ -52,7 +52,7 @@ impl StatedSlot {
     }
 }
 
-/// The names of a build.
+/// A cache of inheritance chains, for name resolution.
 pub(super) struct Names<'a> {
     build: &'a Build,
     lineages: RefCell<HashMap<(SourceId, &'a str), Rc<Lineage<'a>>>>,
@@ -63,7 +63,7 @@ impl<'a> Names<'a> {
         Self { build, lineages: RefCell::default() }
     }
 
-    /// A contract with its bases; none of them outside of contracts.
+    /// A contract and its bases; empty at file level.
     pub(super) fn lineage(&self, source: SourceId, contract: &'a str) -> Rc<Lineage<'a>> {
         let mut lineages = self.lineages.borrow_mut();
         let made = || Rc::new(Lineage::of(self.build, source, contract));
@@ -71,7 +71,7 @@ impl<'a> Names<'a> {
     }
 }
 
-/// Where an expression stands.
+/// The scope of an expression.
 #[derive(Clone)]
 pub(super) struct Scope<'n, 'a> {
     names: &'n Names<'a>,
@@ -80,7 +80,7 @@ pub(super) struct Scope<'n, 'a> {
     contract: &'a str,
     /// That contract and its bases.
     lexical: Rc<Lineage<'a>>,
-    /// The contract that is deployed, with its bases: what it overrides counts.
+    /// The deployed contract and its bases, for resolving overrides.
     deployed: Rc<Lineage<'a>>,
 }
 
@@ -93,7 +93,7 @@ impl<'n, 'a> Scope<'n, 'a> {
         Self::of(self.names, source, contract, &self.deployed)
     }
 
-    /// The slot that an expression gives; none if it is known only when it runs.
+    /// Evaluates a slot expression; `None` if it is not constant.
     pub(super) fn slot(&self, expression: &SlotExpression) -> Option<StatedSlot> {
         let mut roots = BTreeSet::new();
         let slot = self.value(expression, &mut roots, 0)?.word()?;
@@ -126,7 +126,7 @@ impl<'n, 'a> Scope<'n, 'a> {
         })
     }
 
-    /// The constant that an expression is, or is computed from alone; of one that only stands for another, that other.
+    /// The only constant in an expression, with aliases resolved.
     fn constant_of(&self, expression: &SlotExpression, depth: usize) -> Option<SourceRange> {
         let names: BTreeSet<&str> = expression.names().into_iter().collect();
         let only = names.iter().next().filter(|_| names.len() == 1 && depth <= MAX_DEPTH)?;
@@ -138,7 +138,7 @@ impl<'n, 'a> Scope<'n, 'a> {
         Some(other.unwrap_or((source, constant.span)))
     }
 
-    /// The constant of this name, as the code sees it.
+    /// Resolves a constant by name.
     fn find(&self, name: &str) -> Option<(SourceId, &'a SlotConstant)> {
         if let Some((contract, name)) = name.split_once('.') {
             let of_contract = |source: &SourceId| Some((*source, self.constant_in(*source, contract, name)?));

@@ -1,16 +1,17 @@
-//! A [`SlotWatch`] is what is looked at while a program runs: the instructions that may write where two things are kept, and those slots.
+//! A [`SlotWatch`] holds a program's colliding slots and the instructions that may write them, for checking at run
+//! time.
 
 use super::owner::ProgramClaims;
 use crate::code::layout::{Derivation, DerivationStep, MAX_STEPS};
 use alloy_primitives::{U256, keccak256};
 
-/// Slots between a hash and what is meant that are taken to belong to it, at most; chosen by hand. Lists may be long, and hashes are further
-/// from each other.
+/// The largest offset from a hash at which a slot still counts as derived from it. Heuristic: arrays may be long, but
+/// hashes are much further apart.
 const MAX_DISTANCE: u32 = 1 << 20;
-/// Contested slots of which it is looked up whether a list is in them; chosen by hand.
+/// The most colliding slots whose array data slot is precomputed. Heuristic.
 const MAX_LISTS: u64 = 64;
 
-/// Slots from the first to the last.
+/// An inclusive range of slots.
 pub(super) type SlotRange = (U256, U256);
 
 /// A hash that was computed.
@@ -18,67 +19,68 @@ pub(super) type SlotRange = (U256, U256);
 pub struct HashedSlot {
     /// The hash.
     pub hash: U256,
-    /// The last word of what was hashed.
+    /// The last word of the preimage.
     pub parent: U256,
-    /// Whether something stood before it.
+    /// Whether a key precedes that word.
     pub has_key: bool,
-    /// Whether the code computes it by itself, and not the compiler for a mapping or a list.
+    /// Whether the hash is explicit in the source, rather than generated for a mapping or an array.
     pub by_hand: bool,
 }
 
-/// What is looked at while a program runs.
+/// The slots and instructions to watch while a program runs.
 #[derive(Debug, Default)]
 pub struct SlotWatch {
-    /// Whether an SSTORE or a TSTORE at a byte offset is looked at.
+    /// By pc: whether the SSTORE or TSTORE is watched.
     pub(super) sites: Vec<bool>,
-    /// Whether a KECCAK256 at a byte offset is computed by the code itself.
+    /// By pc: whether the KECCAK256 is explicit in the source.
     pub(super) by_hand: Vec<bool>,
-    /// The slots that two have.
+    /// The colliding slots.
     pub(super) contested: Vec<SlotRange>,
     /// The same in transient storage.
     pub(super) transient: Vec<SlotRange>,
-    /// The slots of variables that a hash computed by hand should not lead to.
+    /// The slots of variables whose data an explicit hash should not address.
     pub(super) roots: Vec<SlotRange>,
-    /// The hashes of contested slots, each with its slot: the compiler may have computed where a list begins.
+    /// The hashes of colliding slots, since the compiler may have constant-folded an array's data slot.
     pub(super) lists: Vec<HashedSlot>,
-    /// What the code says.
+    /// The program's slot uses.
     pub(super) claims: ProgramClaims,
 }
 
 impl SlotWatch {
-    /// What the code says.
+    /// The program's slot uses.
     pub fn claims(&self) -> &ProgramClaims {
         &self.claims
     }
 
-    /// Whether a write at a byte offset is looked at.
+    /// Whether the write at `pc` is watched.
     #[inline]
     pub fn looks_at(&self, pc: usize) -> bool {
         self.sites.get(pc).copied().unwrap_or(false)
     }
 
-    /// Whether the code computes the hash at a byte offset by itself.
+    /// Whether the hash at `pc` is explicit in the source.
     pub fn is_by_hand(&self, pc: usize) -> bool {
         self.by_hand.get(pc).copied().unwrap_or(false)
     }
 
-    /// Whether a transaction may write to transient slots that two have.
+    /// Whether any transient slots collide.
     pub fn looks_at_transient(&self) -> bool {
         !self.transient.is_empty()
     }
 
-    /// Whether two have a slot.
+    /// Whether two uses collide at `slot`.
     pub fn is_contested(&self, slot: U256, is_transient: bool) -> bool {
         is_in(if is_transient { &self.transient } else { &self.contested }, slot)
     }
 
-    /// How a slot was hashed from one that two have, given the hashes that were computed, and whether the last hash was computed by hand.
+    /// Traces `slot` back through `hashes` to a watched slot. Also returns whether the last hash is explicit in the
+    /// source.
     pub fn derive(&self, slot: U256, hashes: &[HashedSlot]) -> Option<(Derivation, bool)> {
         let is_root = |at, by_hand| is_in(&self.contested, at) || (by_hand && is_in(&self.roots, at));
         derivation_of(slot, hashes.iter().rev().chain(&self.lists), is_root)
     }
 
-    /// Computes where the lists begin that may be in contested slots.
+    /// Precomputes the data slots of dynamic arrays at the colliding slots.
     pub(super) fn find_lists(&mut self) {
         let of_range = |(first, last): &SlotRange| {
             let count = last.wrapping_sub(*first).saturating_to::<u64>().min(MAX_LISTS);
@@ -95,8 +97,8 @@ impl SlotWatch {
     }
 }
 
-/// How a slot was hashed from one that is looked for, given the hashes that were computed, and whether the last hash was computed by
-/// hand, which decides what is looked for as well.
+/// Traces `slot` back through `hashes` to a slot that satisfies `is_root`. The flag, which is passed to `is_root` and
+/// returned, is whether the last hash is explicit in the source.
 pub fn derivation_of<'a>(
     slot: U256,
     hashes: impl Iterator<Item = &'a HashedSlot> + Clone,
@@ -130,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slot_is_followed_to_where_it_was_hashed_from() {
+    fn a_hashed_slot_is_traced_to_its_root() {
         let word = U256::from::<u64>;
         let hashed = |hash: u64, parent: u64, has_key, by_hand| HashedSlot {
             hash: word(hash),

@@ -1,7 +1,7 @@
-//! Compares two layouts as one that is upgraded to the other, by the rules of OpenZeppelin's upgrades-core: the variables of both are
-//! aligned so that the least was changed, and each change counts that words which are stored already do not survive. Variables may be
-//! appended, gaps may shrink by what is put in front of their end, and a new name or type may be annotated. Unlike there, a struct may
-//! grow wherever no stored byte moves, and no annotation excuses members that change places.
+//! Checks a storage upgrade by the rules of OpenZeppelin's upgrades-core: the variables are aligned by minimal edit
+//! distance, and each edit that corrupts existing storage is reported. Variables may be appended, a gap may shrink if
+//! its end stays put, and renames and retypes may be annotated. Unlike in upgrades-core, a struct may grow wherever no
+//! stored byte moves, and no annotation excuses reordered members.
 
 use super::{
     model::{Field, Layout},
@@ -10,23 +10,23 @@ use super::{
 use alloy_primitives::U512;
 use std::{cell::RefCell, collections::BTreeSet};
 
-/// A change that stored words do not survive.
+/// An upgrade-unsafe layout change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
-    /// The namespace whose variables they are; none for the contract's own.
+    /// The affected namespace; `None` for ordinary state variables.
     pub namespace: Option<String>,
     /// What happened.
     pub kind: ChangeKind,
-    /// The index of the variable before, as far as it is about one.
+    /// The variable's index in the old layout, if any.
     pub before: Option<usize>,
-    /// The index of the variable after, as far as it is about one.
+    /// The variable's index in the new layout, if any.
     pub after: Option<usize>,
 }
 
 /// The kinds of changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ChangeKind {
-    /// A variable was put where others are.
+    /// A new variable overlaps existing ones.
     Inserted,
     /// A variable is gone.
     Deleted,
@@ -36,16 +36,16 @@ pub enum ChangeKind {
     Renamed,
     /// A variable has another type.
     Retyped,
-    /// A variable is somewhere else.
+    /// A variable has another slot or offset.
     Moved,
     /// A namespace is gone.
     NamespaceDeleted,
 }
 
-/// A step from one list of items to another.
+/// A step of an edit script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
-    /// The same variable, or a gap that gave room to what ends where it ended.
+    /// The same variable, or a gap replaced by a variable with the same end.
     Keep,
     Change(ChangeKind, usize, usize),
     Insert(usize),
@@ -53,17 +53,17 @@ enum Step {
     Delete(usize),
 }
 
-/// What an edit costs: a change that is not nearly the same variable, an insertion and a deletion.
+/// Edit costs: substituting a different variable, inserting and deleting.
 const CHANGE: u32 = 3;
 const INSERTION: u32 = 2;
 const DELETION: u32 = 2;
-/// What a change costs that leaves the variable what it is.
+/// The cost of a change that keeps the variable's identity.
 const SMALL_CHANGE: u32 = 1;
-/// Types within each other that are followed: a struct may contain itself.
+/// The deepest type nesting followed, since a struct may be recursive.
 const MAX_DEPTH: usize = 6;
 
 impl Layout {
-    /// The changes to `after` that stored words do not survive, in order. None is a safe upgrade.
+    /// The unsafe changes in an upgrade to `after`, in order. Empty for a safe upgrade.
     pub fn changes_to(&self, after: &Self) -> Vec<Change> {
         let comparison = Comparison { before: self, after, open: RefCell::default() };
         let of = |namespace: Option<&String>, before: &[Field], after: &[Field]| {
@@ -110,7 +110,7 @@ impl Layout {
 struct Comparison<'a> {
     before: &'a Layout,
     after: &'a Layout,
-    /// The pairs of structs that are being compared: one that contains itself is taken to be what it is found to be.
+    /// The struct pairs being compared. A recursive occurrence is assumed to be compatible.
     open: RefCell<BTreeSet<(String, String)>>,
 }
 
@@ -137,8 +137,8 @@ impl Comparison<'_> {
         steps.into_iter().filter_map(unsafe_step).collect()
     }
 
-    /// How a variable became another one, and what that costs; `None` if it is the same. A gap may become shorter, or another
-    /// variable, if that ends where the gap ended: no change, but not for nothing. One that `has_room` behind it may grow.
+    /// The change between two variables and its cost; `None` if they match. A gap may shrink if its end stays put.
+    /// Replacing it by a variable with the same end is safe too, but has a cost. A variable that `has_room` may grow.
     fn field(&self, before: &Field, after: &Field, has_room: bool) -> Option<(Option<ChangeKind>, u32)> {
         let is_annotated = after.renamed_from.as_ref() == Some(&before.name);
         let is_renamed = !is_annotated
@@ -165,7 +165,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// How words of one type are not words of another; `None` if they are.
+    /// The incompatibility between two types, if any.
     fn ty(&self, before: &Type, after: &Type, may_grow: bool) -> Option<TypeChange> {
         let differs = |differs: bool| differs.then_some(TypeChange::Other);
         match (before, after) {
@@ -181,7 +181,7 @@ impl Comparison<'_> {
             (Type::Enum(one), Type::Enum(other)) => differs(!is_enum_grown(one, other)),
             (Type::Struct(one), Type::Struct(other)) => differs(!self.is_same_struct(one, other, may_grow)),
             (Type::Mapping(key, value), Type::Mapping(new_key, new_value)) => {
-                // Values of a mapping have room behind them.
+                // Mapping values have room to grow.
                 self.ty(key, new_key, false).or_else(|| self.ty(value, new_value, true)).map(|_| TypeChange::Other)
             }
             (Type::Array(item, length), Type::Array(new_item, new_length)) => match (length, new_length) {
@@ -194,7 +194,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// Whether a member of a struct within these types keeps its name and changes its place.
+    /// Whether a struct member within these types keeps its name but changes its offset.
     fn moves_members(&self, before: &Type, after: &Type, depth: usize) -> bool {
         let inside = |before, after| depth > 0 && self.moves_members(before, after, depth - 1);
         match (before, after) {
@@ -225,10 +225,10 @@ impl Comparison<'_> {
     }
 }
 
-/// How words of one type are not words of another.
+/// An incompatibility between two types.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum TypeChange {
-    /// A list of fixed length is shorter.
+    /// A fixed-size array is shorter.
     ArrayShrunk,
     Other,
 }
@@ -248,14 +248,14 @@ fn is_retyped_from(before: &Field, after: &Field) -> bool {
     after.retyped_from.as_ref().is_some_and(|annotated| plain(annotated) == plain(&before.type_name))
 }
 
-/// Whether members were added at the end of an enum at most, and its values still take as many bytes.
+/// Whether an enum has the same size, and at most has members appended.
 fn is_enum_grown(before: &[String], after: &[String]) -> bool {
     let is_large = |members: &[String]| members.len() > 256;
     after.starts_with(before) && is_large(before) == is_large(after)
 }
 
-/// The cheapest steps from a list of so many items to another one. `change` tells how an item becomes another one, and what that
-/// costs. What comes beyond the length of the first list costs nothing.
+/// The cheapest edit script between lists of these lengths. `change` gives the kind and cost of a substitution.
+/// Appending is free.
 fn align(before: usize, after: usize, change: impl Fn(usize, usize) -> Option<(Option<ChangeKind>, u32)>) -> Vec<Step> {
     let width = after + 1;
     // The cost of coming from the first `i` items to the first `j`, and the last step of it.
@@ -303,7 +303,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// The steps from one text to another, letter by letter: another letter is another name.
+    /// The edit script between two strings, in which each letter is a variable name.
     fn steps(before: &str, after: &str) -> String {
         let (before, after): (Vec<char>, Vec<char>) = (before.chars().collect(), after.chars().collect());
         let change = |i: usize, j: usize| (before[i] != after[j]).then_some((Some(ChangeKind::Renamed), CHANGE));
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_is_changed() {
+    fn the_edit_script_is_minimal() {
         for (before, after, expected) in [
             ("abc", "abc", "==="),
             ("ab", "abcd", "==>>"),
@@ -334,14 +334,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn steps_lead_from_one_to_the_other(before in "[a-d]{0,8}", after in "[a-d]{0,8}") {
+        fn the_edit_script_covers_both_lists(before in "[a-d]{0,8}", after in "[a-d]{0,8}") {
             let steps = steps(&before, &after);
             let of = |kinds: &str| steps.chars().filter(|step| kinds.contains(*step)).count();
             prop_assert_eq!((of("=~-"), of("=~+>")), (before.len(), after.len()));
         }
 
         #[test]
-        fn what_is_appended_is_safe_and_costs_nothing(before in "[a-z]{0,8}", more in "[a-z]{0,8}") {
+        fn appending_is_safe_and_free(before in "[a-z]{0,8}", more in "[a-z]{0,8}") {
             prop_assert_eq!(steps(&before, &format!("{before}{more}")), "=".repeat(before.len()) + &">".repeat(more.len()));
         }
     }

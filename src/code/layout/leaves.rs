@@ -1,5 +1,5 @@
-//! A [`Leaf`] is a part of a variable that is stored in one slot: a member of a struct, an item of a list, a value of a mapping. A
-//! [`Clash`] is a leaf of a new layout that is read where a leaf of the old one was written.
+//! A [`Leaf`] is a part of a variable that fits one slot: a struct member, an array element or a mapping value. A
+//! [`Clash`] is a leaf of the new layout that overlaps a leaf of the old one.
 
 use super::{
     compare::Change,
@@ -9,28 +9,28 @@ use super::{
 use crate::compile::SourceRange;
 use alloy_primitives::{U256, U512, keccak256};
 
-/// Structs, lists and mappings within each other that are followed; chosen by hand.
+/// The deepest nesting of structs, arrays and mappings followed. Heuristic.
 const MAX_DEPTH: usize = 5;
-/// Items of a list that are looked at; chosen by hand.
+/// The most elements examined per array. Heuristic.
 const MAX_ITEMS: u64 = 4;
-/// Leaves of one variable that are looked at; chosen by hand.
+/// The most leaves examined per variable. Heuristic.
 const MAX_LEAVES: usize = 256;
 
-/// A step from a slot to words that are kept elsewhere.
+/// A hashing step from a slot to its data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Hop {
     /// The value of a mapping in this slot, for a key of this type.
     Key(U256, Type),
-    /// The first item of the list in this slot.
+    /// The first element of the dynamic array in this slot.
     Item(U256),
 }
 
-/// What a getter takes to return a part of a variable.
+/// An argument of a public variable's getter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GetterArgument {
     /// A key of a mapping.
     Key,
-    /// An index of a list.
+    /// An array index.
     Index(u64),
 }
 
@@ -39,19 +39,19 @@ pub enum GetterArgument {
 pub struct Leaf {
     /// Its name: `positions[…].amount`.
     pub name: String,
-    /// The variable that it is a part of, under the name that it had before, if an annotation says so.
+    /// The name of the enclosing variable; its old name if a rename is annotated.
     pub variable: String,
     /// Its type.
     pub ty: Type,
-    /// The same as the compiler writes it; empty for what lies within a list or a mapping.
+    /// The compiler's name of the type; empty for array elements and mapping values.
     pub type_name: String,
-    /// The slots that lead to it, where it is not in one of its own.
+    /// The hashing steps that lead to it; empty if it is stored in place.
     pub route: Vec<Hop>,
-    /// Its first byte; behind a route from the slot that this leads to.
+    /// Its first byte, relative to the end of `route` if there is one.
     pub begin: U512,
     /// The byte after its last.
     pub end: U512,
-    /// What the variable's getter takes.
+    /// The getter arguments that select it.
     pub arguments: Vec<GetterArgument>,
     /// The declaration of the variable.
     pub declaration: Option<SourceRange>,
@@ -62,14 +62,14 @@ pub struct Leaf {
 /// Two parts of variables that share bytes, and are not the same.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Clash {
-    /// What was written.
+    /// The leaf of the old layout.
     pub before: Leaf,
-    /// What is read there now.
+    /// The leaf of the new layout.
     pub after: Leaf,
 }
 
 impl Layout {
-    /// What reads, after a change, what another variable or another type wrote.
+    /// The leaves that, after `change`, read bytes written as another variable or type.
     pub fn clashes(&self, after: &Self, change: &Change) -> Vec<Clash> {
         let namespace = change.namespace.as_deref();
         let all = |layout: &Self, only: Option<usize>| -> Vec<Leaf> {
@@ -88,7 +88,7 @@ impl Layout {
         clashes
     }
 
-    /// The parts of a variable that was moved, or has another type: before, and after.
+    /// Pairs the old and new leaves of a moved or retyped variable.
     pub fn kept(&self, after: &Self, change: &Change) -> Vec<Clash> {
         let namespace = change.namespace.as_deref();
         let (Some(i), Some(j)) = (change.before, change.after) else { return Vec::new() };
@@ -100,7 +100,7 @@ impl Layout {
         written.into_iter().filter_map(|before| Some(Clash { after: same(&before)?, before })).collect()
     }
 
-    /// The first slots that its variables are in, at most this many of each.
+    /// The first `most` slots of each variable.
     pub fn slots(&self, most: usize) -> Vec<U256> {
         let of_field = |field: &Field| {
             let first = slot_and_byte(field.begin).0;
@@ -110,8 +110,8 @@ impl Layout {
         self.fields.iter().filter(|field| !field.is_gap()).flat_map(of_field).collect()
     }
 
-    /// The first two variables that are in the same bytes of a slot in two layouts of one storage, and are not the same: of this one, and
-    /// of the other.
+    /// The first two different variables that overlap within the mask `bytes` of `slot`: a leaf of `self` and one of
+    /// `other`.
     pub fn collision(&self, other: &Self, slot: U256, bytes: U256) -> Option<(Leaf, Leaf)> {
         let is_there = |leaf: &Leaf| {
             leaf.route.is_empty() && slot_and_byte(leaf.begin).0 == slot && !(leaf.mask() & bytes).is_zero()
@@ -166,7 +166,7 @@ impl Layout {
         found
     }
 
-    /// Splits what takes several words, or keeps them elsewhere.
+    /// Splits structs, arrays and mappings into leaves.
     fn split(&self, leaf: Leaf, depth: usize, found: &mut Vec<Leaf>) {
         if depth > MAX_DEPTH || found.len() > MAX_LEAVES {
             return;
@@ -230,7 +230,7 @@ impl Leaf {
         }
     }
 
-    /// What it leads to.
+    /// The mapping value or array element reached by `hop`.
     fn beyond(&self, name: &str, hop: Hop, argument: GetterArgument, ty: &Type) -> Self {
         let mut part = self.part(name, ty, "");
         part.route.push(hop);
@@ -245,12 +245,12 @@ impl Leaf {
         self.route == after.route && self.begin < after.end && after.begin < self.end && !is_same
     }
 
-    /// The slot that holds it, for these keys, and the slots of lists on the way, which have to have an item. `None` if there are too
-    /// few keys.
+    /// Its slot for these mapping keys, and the length slots of the arrays on its route, which must not be empty.
+    /// `None` if there are too few keys.
     pub fn slot(&self, keys: &[U256]) -> Option<(U256, Vec<U256>)> {
         let (mut start, mut lists, mut keys) = (None, Vec::new(), keys.iter());
         for hop in &self.route {
-            // Within what a hop leads to, the next hop's slot counts from there.
+            // Each hop's slot is relative to the previous hop's result.
             let at = |slot: &U256| start.map_or(*slot, |start: U256| start.wrapping_add(*slot));
             start = Some(match hop {
                 Hop::Key(slot, _) => {
@@ -289,7 +289,7 @@ impl Leaf {
         self.name.split(['.', '[']).next().unwrap_or_default()
     }
 
-    /// A mask of its bytes in its slot. What takes more than one slot is not a leaf.
+    /// A mask of its bytes in its slot. A leaf never spans slots.
     pub fn mask(&self) -> U256 {
         let (_, byte) = slot_and_byte(self.begin);
         let bytes = (self.end - self.begin).to::<u64>().min(32) as usize;
@@ -299,7 +299,7 @@ impl Leaf {
 }
 
 impl Type {
-    /// Whether words of this type mean the same as words of another.
+    /// Whether stored values keep their meaning when read as `after`.
     fn reads(&self, after: &Self) -> bool {
         match (self, after) {
             (Self::Contract, Self::Value(name, _)) | (Self::Value(name, _), Self::Contract) => name == "address",

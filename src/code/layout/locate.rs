@@ -1,5 +1,5 @@
-//! A [`Part`] is what a layout keeps in one slot: a value, or the length of a list, with the names that lead to it. A slot within a
-//! mapping or a list is found by its [`Derivation`]: the slot that it was hashed from, and the steps from there.
+//! A [`Part`] is a value or an array length in one slot, with its access path. A slot in a mapping or a dynamic array
+//! is located by its [`Derivation`]: a root slot and the hashing steps from it.
 
 use super::{
     model::{Field, Layout, slot_and_byte},
@@ -8,9 +8,9 @@ use super::{
 use crate::compile::SourceRange;
 use alloy_primitives::{U256, U512};
 
-/// Structs, lists and mappings within each other that are followed; chosen by hand.
+/// The deepest nesting of structs, arrays and mappings followed. Heuristic.
 const MAX_DEPTH: usize = 16;
-/// Hashes on the way to a slot that are followed; chosen by hand: a mapping in a struct in a mapping in a mapping has three.
+/// The most hashes in a derivation. Heuristic: a mapping in a struct in a double mapping needs three.
 pub const MAX_STEPS: usize = 4;
 
 /// How a slot was hashed from another one.
@@ -22,16 +22,16 @@ pub struct Derivation {
     pub steps: [Option<DerivationStep>; MAX_STEPS],
 }
 
-/// A step from a slot to what is kept elsewhere.
+/// One hashing step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DerivationStep {
-    /// Whether a key was hashed with the slot, as for a mapping; else only the slot was, as for a list.
+    /// Whether a key was hashed with the slot (a mapping) or not (an array).
     pub has_key: bool,
-    /// Slots between the hash and what is hashed next, or what is meant.
+    /// The offset from the hash to the next hashed slot, or to the final one.
     pub distance: u32,
 }
 
-/// What is kept in a slot.
+/// A value stored in a slot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Part {
     /// Its name: `positions[…].amount`.
@@ -40,7 +40,7 @@ pub struct Part {
     pub label: String,
     /// Its type.
     pub ty: Type,
-    /// The structs on the way, each with its member.
+    /// The struct and member names on its access path.
     pub members: Vec<(String, String)>,
     /// The bytes that it takes in the slot.
     pub mask: U256,
@@ -48,11 +48,11 @@ pub struct Part {
     pub declaration: Option<SourceRange>,
 }
 
-/// Where the walk to a part is.
+/// The state of the search for a part.
 struct Step<'a> {
-    /// The first byte of what it is at.
+    /// The first byte of the current value.
     begin: U512,
-    /// The slot that is looked for, counted as the bytes are.
+    /// The target slot, relative to the same base as `begin`.
     slot: U256,
     /// The hashes that are left.
     steps: &'a [Option<DerivationStep>],
@@ -60,7 +60,7 @@ struct Step<'a> {
 }
 
 impl Layout {
-    /// What is kept in a slot, given how it was hashed if it is within a mapping or a list.
+    /// The values in a slot. A slot in a mapping or a dynamic array needs its `derivation`.
     pub fn parts_in(&self, slot: U256, derivation: Option<&Derivation>) -> Vec<Part> {
         let (slot, steps) = derivation.map_or((slot, &[][..]), |derivation| (derivation.root, &derivation.steps[..]));
         let mut found = Vec::new();
@@ -78,7 +78,7 @@ impl Layout {
         found
     }
 
-    /// The same in a namespace that a struct is kept in: what is found there is a member of it.
+    /// Like `parts_in`, for a namespace: each part is marked as a member of `structure`.
     pub fn members_in(&self, structure: &str, slot: U256, derivation: Option<&Derivation>) -> Vec<Part> {
         let mut parts = self.parts_in(slot, derivation);
         for part in &mut parts {
@@ -88,8 +88,8 @@ impl Layout {
         parts
     }
 
-    /// The declarations of two variables of which values are in the same bytes of a slot that was hashed, in two layouts of one storage,
-    /// and which are not the same: of this one, and of the other.
+    /// The declarations of two different variables whose values overlap within the mask `bytes` of a hashed slot: one
+    /// of `self` and one of `other`.
     pub fn derived_collision(
         &self,
         other: &Self,
@@ -159,7 +159,7 @@ impl Layout {
         }
     }
 
-    /// Walks to the items of a list that are in the slot which is so many slots behind the first of them.
+    /// Visits the array elements in the slot at offset `from`.
     fn walk_items(&self, list: &Part, item: &Type, from: U256, at: Step<'_>, found: &mut Vec<Part>) {
         let of_item = || list.named("[…]", &list.label, item);
         let (start, _) = slot_and_byte(at.begin);
@@ -175,7 +175,7 @@ impl Layout {
         }
     }
 
-    /// The slots that something takes which begins a slot of its own.
+    /// The size in slots of an unpacked type.
     fn slots_of(&self, ty: &Type, depth: usize) -> Option<U256> {
         let slot = U512::from(32);
         match ty {
@@ -198,7 +198,7 @@ impl Part {
         Self { name: format!("{}{end}", self.name), label: label.to_owned(), ty: ty.clone(), ..self.clone() }
     }
 
-    /// Whether it is the same as another part, as far as names tell: a member of the same struct, or something of the same name and type.
+    /// Whether two parts appear to be the same: the same struct member, or equal in name, type and mask.
     pub fn is_alike(&self, other: &Self) -> bool {
         let plain = |part: &Self| part.label.trim_matches('_').to_lowercase();
         let shares = self.members.iter().any(|member| other.members.contains(member));
@@ -206,7 +206,7 @@ impl Part {
     }
 }
 
-/// Whether a part of what lies between two bytes is in a slot.
+/// Whether the byte range `begin..end` overlaps `slot`.
 fn covers(begin: U512, end: U512, slot: U256) -> bool {
     let start = U512::from(slot) << 5;
     begin < start + U512::from(32) && start < end
@@ -235,7 +235,7 @@ mod tests {
         }
     }
 
-    /// A number, a packed address beside a flag, a list, and a mapping of structs that hold a mapping and a number.
+    /// An integer, an address packed with a flag, arrays, and a mapping of structs that hold a mapping and an integer.
     fn layout() -> Layout {
         let flag = Type::Value("bool".to_owned(), 1);
         let balances = Type::Mapping(Box::new(word("address")), Box::new(word("uint256")));
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_in_a_slot() {
+    fn slots_resolve_to_variable_paths() {
         for (slot, steps, expected) in [
             (0, &[][..], &["total"][..]),
             (1, &[], &["owner", "open"]),

@@ -1,7 +1,6 @@
-//! A [`Layout`] says where a contract keeps each of its variables: in its own storage, and in its namespaces (ERC-7201). It is read from
-//! what the compiler says, and from the declarations in the sources, which have the namespaces, the annotations and the members of
-//! enums. Two layouts are compared as one that is upgraded to the other. Nothing is run here, and nothing is known of words that are
-//! stored.
+//! A [`Layout`] is a contract's storage layout, including ERC-7201 namespaces. It combines solc's output with the
+//! source declarations, which supply namespaces, annotations and enum members. Two layouts can be checked for upgrade
+//! safety. The analysis is static and never sees stored values.
 
 mod compare;
 mod deployed;

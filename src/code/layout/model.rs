@@ -1,4 +1,4 @@
-//! The types of a [`Layout`]: variables with their types and places.
+//! The data model of a [`Layout`]: variables with their types and offsets.
 
 use super::types::Type;
 use crate::compile::{SourceRange, is_gap};
@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 /// The storage of a contract.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Layout {
-    /// Its state variables, in the order of their places.
+    /// Its state variables, in storage order.
     pub fields: Vec<Field>,
     /// The variables of each namespace, by its annotation: `erc7201:vault.main`.
     pub namespaces: BTreeMap<String, Vec<Field>>,
-    /// The members of each struct, with places relative to its beginning.
+    /// The members of each struct, with offsets relative to its start.
     pub structs: BTreeMap<String, Vec<Field>>,
 }
 
@@ -54,7 +54,7 @@ pub struct Field {
     pub retyped_from: Option<String>,
     /// Its declaration, if it was found.
     pub declaration: Option<SourceRange>,
-    /// Whether it is an array of fixed length that no code names, and so a gap by any name.
+    /// Whether it is an unreferenced fixed-size array, which counts as a gap under any name.
     pub(super) is_unused: bool,
 }
 
@@ -64,12 +64,12 @@ impl Field {
         matches!(self.ty, Type::Array(..)) && (self.is_unused || is_gap(&self.name, &self.type_name))
     }
 
-    /// Whether it is a single word or less, and no struct, list, mapping or text.
+    /// Whether it has a value type.
     pub fn is_value(&self) -> bool {
         self.ty.packed_bytes().is_some()
     }
 
-    /// Whether it is the same variable of another contract: in the same place, of the same type, and under the same name, or one struct.
+    /// Whether both have the same offset and type, and the same name unless they are structs.
     pub fn is_same(&self, other: &Self) -> bool {
         let is_alike = self.name == other.name || matches!(self.ty, Type::Struct(_));
         self.begin == other.begin && self.type_name == other.type_name && is_alike
@@ -81,7 +81,7 @@ impl Field {
     }
 }
 
-/// The slot and the byte in it, from the right, of a place.
+/// Splits a byte offset into a slot and an offset from the slot's low-order end.
 pub(super) fn slot_and_byte(place: U512) -> (U256, usize) {
     let slot: U512 = place >> 5;
     (slot.to::<U256>(), (place & U512::from(31)).to::<usize>())

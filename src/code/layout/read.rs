@@ -1,5 +1,5 @@
-//! Reads the [`Layout`] of a contract of a build. Where what the compiler says and what the sources say does not fit together, there is
-//! none: no verdict is better than one on a guess.
+//! Reads a contract's [`Layout`]. If solc's output and the sources disagree there is no layout, so that no verdict
+//! rests on a guess.
 
 use super::{
     model::{Field, Layout},
@@ -13,7 +13,7 @@ use alloy_primitives::{U256, U512, keccak256};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const RENAMED_FROM: &str = "@custom:oz-renamed-from";
-/// Structs within structs that are followed; chosen by hand.
+/// The deepest struct nesting followed. Heuristic.
 const MAX_DEPTH: usize = 16;
 
 impl Layout {
@@ -73,13 +73,13 @@ impl Layout {
         self
     }
 
-    /// The layout of a struct, by its name as a source knows it, that begins at a slot: its members are the variables. `None` if something in
-    /// it is not understood.
+    /// Lays out the struct `name`, as resolved from `source`, at `slot`. Its members become the variables. `None` if a
+    /// type is not understood.
     pub fn of_struct(build: &Build, source: SourceId, name: &str, slot: U256) -> Option<Self> {
         let mut reader = Reader::of(build, &closure(build, source));
         let (of, definition) = *reader.declared.get(name)?;
         let fields = reader.members(of, definition, U512::from(slot) << 5, 0)?;
-        // What begins in the last slots may go around.
+        // A struct in the last slots would wrap around.
         if fields.last().is_some_and(|last| last.end > U512::from(32) << 256_usize) {
             return None;
         }
@@ -124,7 +124,7 @@ impl Layout {
         Some(layout)
     }
 
-    /// The contracts that are deployed behind a proxy, as far as something marks them so, each with the sources that it knows.
+    /// The project's deployable contracts that are marked as upgradeable, each with its source and transitive imports.
     pub fn upgradeable(build: &Build) -> Vec<(ContractId, Vec<SourceId>)> {
         let is_own = |id: &ContractId| {
             let contract = build.contract(*id);
@@ -156,7 +156,7 @@ fn namespace_slot(annotation: &str) -> Option<U256> {
     }
 }
 
-/// A contract with its bases, bases first, and the sources that they know, the nearest first.
+/// A contract and its bases, bases first, with its source and transitive imports, nearest first.
 pub(crate) struct Lineage<'a> {
     pub(crate) contracts: Vec<(SourceId, &'a ContractDeclaration)>,
     pub(crate) sources: Vec<SourceId>,
@@ -190,7 +190,7 @@ impl<'a> Lineage<'a> {
             .flat_map(|(source, contract)| contract.variables.iter().map(|variable| (*source, variable)))
     }
 
-    /// Whether the files of its contracts have a name only where they declare a variable.
+    /// Whether `name` occurs only in variable declarations in the files of these contracts.
     fn never_uses(&self, build: &Build, name: &str) -> bool {
         let files = BTreeSet::from_iter(self.contracts.iter().map(|(source, _)| *source));
         files.into_iter().map(|id| build.source(id)).filter(|source| source.text.contains(name)).all(|source| {
@@ -226,7 +226,7 @@ fn closure(build: &Build, source: SourceId) -> Vec<SourceId> {
 struct Reader<'a> {
     definitions: Definitions<'a>,
     declared: BTreeMap<&'a str, (SourceId, &'a StructDeclaration)>,
-    /// Those that were laid out.
+    /// The structs laid out so far.
     structs: BTreeMap<String, Vec<Field>>,
 }
 
@@ -246,7 +246,7 @@ impl<'a> Reader<'a> {
         Self { definitions, declared, structs: BTreeMap::new() }
     }
 
-    /// The bytes that a variable of this type takes, to the end of its last slot where nothing else may share that.
+    /// The size of a type in bytes, rounded up to whole slots unless it can be packed.
     fn bytes(&mut self, ty: &Type, depth: usize) -> Option<U512> {
         let slot = U512::from(32);
         match ty {
@@ -336,7 +336,7 @@ impl<'a> Reader<'a> {
         Some(layout)
     }
 
-    /// Lays out the structs that are only reached through mappings and lists.
+    /// Lays out the structs that are only reached through mappings and arrays.
     fn add_structs_of(&mut self, layout: &Layout) -> Option<()> {
         let mut open: Vec<Type> =
             layout.fields.iter().chain(layout.namespaces.values().flatten()).map(|field| field.ty.clone()).collect();
@@ -363,7 +363,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_slot_of_a_namespace_is_that_of_the_standard() {
+    fn namespace_slots_follow_erc7201() {
         // The example of ERC-7201.
         let slot = "0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500".parse().ok();
         assert_eq!(namespace_slot("erc7201:example.main"), slot);

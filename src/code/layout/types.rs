@@ -1,5 +1,5 @@
-//! A [`Type`] is the type of something that is kept in storage, read from the compiler's name for it. Structs are referred to by name:
-//! one may contain itself, in a mapping.
+//! A [`Type`] is a storage type, parsed from solc's type name. Structs are referred to by name, since they may be
+//! recursive through a mapping.
 
 use crate::compile::{Declarations, value_bytes};
 use alloy_primitives::U256;
@@ -12,9 +12,9 @@ pub enum Type {
     Value(String, u32),
     /// The address of a contract.
     Contract,
-    /// A function of this contract, or one of another contract.
+    /// A function pointer.
     Function {
-        /// Whether it can be of another contract.
+        /// Whether it is `external`.
         external: bool,
     },
     /// `bytes` or `string`: its name.
@@ -27,7 +27,7 @@ pub enum Type {
     Struct(String),
     /// A mapping from keys to values.
     Mapping(Box<Type>, Box<Type>),
-    /// A list of items; none for its length if that can change.
+    /// An array and its length; `None` if it is dynamic.
     Array(Box<Type>, Option<U256>),
 }
 
@@ -83,7 +83,7 @@ impl<'a> Definitions<'a> {
 }
 
 impl Type {
-    /// The length of a value that is packed with others; `None` for what begins a slot of its own.
+    /// The size in bytes of a packable type; `None` if the type starts a new slot.
     pub(crate) fn packed_bytes(&self) -> Option<u32> {
         match self {
             Self::Value(_, bytes) | Self::Alias(bytes) => Some(*bytes),
@@ -94,7 +94,7 @@ impl Type {
         }
     }
 
-    /// Whether it may keep something where a hash leads: a mapping, a list, a text, or a struct.
+    /// Whether it may use hashed slots: a mapping, a dynamic array, `bytes`, `string` or a struct.
     pub(in crate::code) fn may_lead_elsewhere(&self) -> bool {
         match self {
             Self::Array(item, Some(_)) => item.may_lead_elsewhere(),
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_types() {
+    fn type_names_are_parsed() {
         let declarations = Declarations {
             enums: vec![("Vault.State".to_owned(), vec!["Open".to_owned(), "Closed".to_owned()])],
             value_types: vec![("Shares".to_owned(), "uint128".to_owned())],
