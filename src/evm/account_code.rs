@@ -1,9 +1,9 @@
-//! [`AccountCode`] is the code of an account, with what the EVM finds out about it before it runs it.
+//! [`AccountCode`] is an account's analysed bytecode.
 
 use alloy_primitives::{B256, Bytes};
 use revm::bytecode::Bytecode;
 
-/// The code of an account. Its jumps are found and its hash is taken once; copies share both.
+/// An account's code. Its jump table and hash are computed once and shared by clones.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AccountCode {
     pub(super) bytecode: Bytecode,

@@ -17,13 +17,13 @@ pub struct AccountState {
 }
 
 impl AccountState {
-    /// Puts this code in place of the one that it has.
+    /// Replaces the code.
     pub(super) fn set_code(&mut self, code: AccountCode) {
         self.info.code_hash = code.hash;
         self.info.code = Some(code.bytecode);
     }
 
-    /// A copy to be changed.
+    /// A copy-on-write clone.
     pub(super) fn share(&self) -> Self {
         Self { info: self.info.clone(), storage: self.storage.share(), ..*self }
     }

@@ -1,10 +1,8 @@
-//! A [`BlockHistory`] is the list of blocks that a frame entered lately. It holds the last [`LENGTH`] entries and does not know
-//! what the blocks do.
+//! A [`BlockHistory`] is a ring buffer of the last [`LENGTH`] basic blocks that a frame entered.
 
 use crate::code::BlockId;
 
-/// Entries that are kept; chosen by hand. Conditions are followed back at most this far (`decide`), and the place of a failure
-/// is found in fewer.
+/// The capacity. Heuristic. `decide` traces conditions back at most this far; locating a failure needs fewer entries.
 const LENGTH: usize = 128;
 
 /// One entry into a block.

@@ -1,16 +1,16 @@
-//! A [`CallTree`] is the calls of one transaction, each below the call that made it, with the storage that was touched and the logs that
-//! were emitted inside of it. It holds facts about accounts and words; which program ran, and what the facts mean, it does not say.
+//! A [`CallTree`] holds the nested calls of one transaction, each with its storage accesses and logs. It records them
+//! without interpreting them.
 
 use crate::code::ProgramId;
 use alloy_primitives::{Address, Bytes, Log, U256};
 
-/// Calls that are kept of one transaction; chosen by hand, above what any real transaction makes.
+/// The most calls recorded per transaction. Heuristic, meant to exceed any real transaction.
 const MAX_CALLS: usize = 4096;
-/// Reads and writes of storage that are kept of one transaction, over all calls; chosen by hand.
+/// The most storage accesses recorded per transaction. Heuristic.
 const MAX_ACCESSES: usize = 4096;
-/// Logs that are kept of one transaction, over all calls; chosen by hand.
+/// The most logs recorded per transaction. Heuristic.
 const MAX_LOGS: usize = 4096;
-/// Bytes of calldata and log data that are kept of one transaction: a loop can send a megabyte for the gas of a call.
+/// Bytes of calldata and log data recorded per transaction: a loop can send a megabyte for the gas of a call.
 const MAX_BYTES: usize = 1 << 22;
 
 /// How code was called.
@@ -33,16 +33,16 @@ pub enum CallKind {
 pub struct StorageAccess {
     /// The slot.
     pub slot: U256,
-    /// The word that was stored there; none for a read.
+    /// The word that was stored there; `None` for a read.
     pub stored: Option<U256>,
 }
 
-/// One call of a transaction, or the transaction's own.
+/// One call of a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CallNode {
-    /// The call that made it, as an index into [`CallTree::nodes`]; none for the transaction's own, and where that call was not kept.
+    /// The parent's index in [`CallTree::nodes`]; `None` for the top-level call, or if the parent was not recorded.
     pub parent: Option<usize>,
-    /// The number of calls around it: 0 for the transaction's own.
+    /// The call depth: 0 for the top-level call.
     pub depth: u32,
     /// How the code was called.
     pub kind: CallKind,
@@ -54,11 +54,11 @@ pub struct CallNode {
     pub code: Address,
     /// The value of CALLVALUE, in wei: a DELEGATECALL has that of the call that made it.
     pub value: U256,
-    /// Its calldata; empty for a creation, and where the transaction's calls had more data than is kept.
+    /// Its calldata; empty for a creation, or if the tree's byte limit was reached.
     pub input: Bytes,
-    /// Whether it came to its end without failing.
+    /// Whether it succeeded.
     pub success: bool,
-    /// What it reverted with, or in a detailed run what it returned; empty where the transaction's calls had more data than is kept.
+    /// Its revert data, or in a detailed run also its return data; empty if the tree's byte limit was reached.
     pub output: Bytes,
     /// Its own reads and writes of storage, in order, without those of the calls that it made.
     pub storage: Vec<StorageAccess>,
@@ -99,7 +99,7 @@ pub(crate) struct Constructor {
 pub struct CallTree {
     nodes: Vec<CallNode>,
     pub(crate) constructors: Vec<Constructor>,
-    /// What happens in which call, in order; empty where that is not kept.
+    /// The events with their call indices, in order; empty unless `keeps_events`.
     events: Vec<(usize, CallEvent)>,
     keeps_events: bool,
     /// The revert data of the last `vm.assert*` that failed. It is kept without any instrument.
@@ -110,18 +110,18 @@ pub struct CallTree {
 }
 
 impl CallTree {
-    /// The calls in the order in which they began, the transaction's own first.
+    /// The calls in pre-order.
     pub fn nodes(&self) -> &[CallNode] {
         &self.nodes
     }
 
-    /// Whether what a call did lasts: neither it nor any call around it failed.
+    /// Whether a call's effects persist: neither it nor an ancestor failed.
     pub fn lasts(&self, index: usize) -> bool {
         let mut around = std::iter::successors(Some(index), |index| self.nodes[*index].parent);
         around.all(|index| self.nodes[index].success)
     }
 
-    /// What happens in each call, in order: by the indices of the calls, and only for a detailed run.
+    /// The ordered events of each call, by call index. Recorded only in a detailed run.
     pub fn events(&self) -> Vec<Vec<CallEvent>> {
         let mut events = vec![Vec::new(); self.nodes.len()];
         for (call, event) in &self.events {
@@ -130,7 +130,7 @@ impl CallTree {
         events
     }
 
-    /// Keeps in what order things happen, or not.
+    /// Sets whether the order of events is recorded.
     pub(super) fn keep_events(&mut self, keeps_events: bool) {
         self.keeps_events = keeps_events;
     }
@@ -149,12 +149,12 @@ impl CallTree {
         (self.accesses, self.logs, self.bytes) = (0, 0, 0);
     }
 
-    /// Whether this many more bytes are kept.
+    /// Whether `bytes` more fit within the byte limit.
     pub(super) fn has_room_for(&self, bytes: usize) -> bool {
         bytes <= MAX_BYTES - self.bytes
     }
 
-    /// Adds a call that begins. None where no more calls are kept.
+    /// Records the start of a call. `None` if the tree is full.
     pub(super) fn open(&mut self, call: CallNode) -> Option<usize> {
         if self.nodes.len() >= MAX_CALLS || !self.has_room_for(call.input.len()) {
             return None;
@@ -168,7 +168,7 @@ impl CallTree {
         Some(index)
     }
 
-    /// Notes how a call ended, and what it returned or reverted with.
+    /// Records a call's result and output.
     pub(super) fn close(&mut self, index: usize, success: bool, output: &Bytes) {
         self.nodes[index].success = success;
         if (!success || self.keeps_events) && self.has_room_for(output.len()) {
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_call_did_lasts_unless_a_call_around_it_failed() {
+    fn effects_persist_unless_an_ancestor_fails() {
         let mut tree = CallTree::default();
         for (parent, success) in [(None, true), (Some(0), false), (Some(1), true), (Some(0), true)] {
             let index = tree.open(call(parent, Bytes::new())).unwrap();
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_happens_in_a_call_is_kept_in_order_where_it_is_asked_for() {
+    fn event_order_is_recorded_on_request() {
         let (log, access) = (Log::default(), StorageAccess { slot: U256::ZERO, stored: None });
         let events = |keeps: bool| {
             let mut tree = CallTree::default();

@@ -13,9 +13,9 @@ pub(crate) struct Changes {
     slots: Vec<(Address, U256)>,
     balances: Vec<Address>,
     code: Vec<Address>,
-    /// Whether the block is another one.
+    /// Whether the block environment changed.
     block: bool,
-    /// Whether cheatcodes keep something else, such as a mocked call.
+    /// Whether cheatcode state, such as a mocked call, changed.
     cheats: bool,
 }
 
@@ -52,7 +52,7 @@ pub(crate) struct ReadSet {
     accounts: HashSet<Address>,
     pub(crate) reads_balances: bool,
     pub(crate) reads_block: bool,
-    /// Then the journal lacks the earlier reads.
+    /// Whether a call switched forks, which drops earlier reads from the journal.
     pub(super) changes_fork: bool,
 }
 

@@ -29,7 +29,8 @@ pub(crate) enum CheckResult {
     Held {
         is_changed: bool,
     },
-    /// No clause was evaluated: each had a false antecedent or an empty range. Or it called a stand-in, whose answer proves nothing.
+    /// No clause was evaluated: each had a false antecedent or an empty range. Or it called a mock, whose result proves
+    /// nothing.
     Vacuous,
     /// With the values of its operands by number, and the last write to storage that it reads.
     Broken {
@@ -103,7 +104,7 @@ pub(super) struct Fork {
     pub(super) is_static: bool,
     pub(super) checkpoint: JournalCheckpoint,
     pub(super) shadow: Option<Frame>,
-    /// What a test expects and records, which must not see the evaluation.
+    /// The test's expected calls and storage recording flag, suspended during the evaluation.
     pub(super) cheats: Option<(Vec<ExpectedCall>, bool)>,
 }
 
@@ -131,10 +132,10 @@ pub(super) struct Call {
 
 #[derive(Debug, Default)]
 pub(super) struct Checker {
-    /// Those of calls that reverted are dropped.
+    /// The checks so far, except those in reverted calls.
     pub(super) checks: Vec<Check>,
     pub(super) keys: Option<Keys>,
-    /// Accounts whose answers the fuzzer makes up.
+    /// Mocks whose return values the fuzzer generates.
     pub(super) stand_ins: Vec<Address>,
     pub(super) calls: Vec<Call>,
     /// An entry, an evaluation, or an evaluation inside of an entry.

@@ -7,7 +7,7 @@ use crate::code::{Program, StackEffect, Test, WordOrigin};
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
-/// Blocks and tests that are looked at for one branch; chosen by hand.
+/// The most blocks and tests examined per branch. Heuristic.
 const MAX_LOOKUPS: u32 = 192;
 
 /// The operands that an instruction saw last, and when.
@@ -32,7 +32,7 @@ pub(super) struct DecidingComparison {
 }
 
 impl DecidingComparison {
-    /// The comparison that a word stands for if it is compared with nothing: `x + n` is zero where `x` is `-n`.
+    /// The comparison implied by testing a sum directly: `x + n` is zero if `x` is `-n`.
     fn of_sum(word: U256, addend: U256) -> Self {
         let (left, right) = (word.wrapping_sub(addend), U256::ZERO.wrapping_sub(addend));
         Self { operator: Operator::Differ, left, right, negated: false, boolean: false }
@@ -64,13 +64,13 @@ impl DecidingComparison {
 #[derive(Debug)]
 pub(super) struct ConditionTable {
     tests: Vec<Test>,
-    /// The site of each test that has one, else an index outside of every frame. No lookup asks for those.
+    /// The site of each test, or an out-of-range index if it has none.
     sites: Vec<usize>,
     stack_effects: Vec<StackEffect>,
 }
 
 impl ConditionTable {
-    /// `site` knows the site of an instruction, if it has one.
+    /// `site` maps a pc to its site, if any.
     pub(super) fn new(program: &Program, site: impl Fn(u32) -> Option<u32>) -> Self {
         let tests = program.conditions.tests.clone();
         let sites = tests.iter().map(|test| match test {
@@ -97,7 +97,7 @@ fn operator(byte: u8) -> Operator {
 struct TracePoint {
     /// The position of the block in the history; `None` for the running block.
     position: Option<usize>,
-    /// The recorder's clock when the block was left. Operands that were noted later belong to a later round of a loop.
+    /// The recorder's clock when the block was left. Operands recorded later belong to a later loop iteration.
     left: u64,
 }
 
@@ -194,7 +194,7 @@ impl<'a> ConditionTracer<'a> {
             }
             Test::Not(of) => Some(self.look(of, point, truth.map(|truth| !truth))?.flipped().boolean(true)),
             Test::Both { words, bitwise } => self.both(words, bitwise, point, truth),
-            // Either holds unless both of their opposites do.
+            // De Morgan: `a || b` is `!(!a && !b)`.
             Test::Either(words) => {
                 let [left, right] = words.map(|word| {
                     let truth = truth.filter(|truth| !truth);

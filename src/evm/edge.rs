@@ -1,4 +1,4 @@
-//! An [`Edge`] is one side of a conditional jump: where it stands, and whether the jump was taken.
+//! An [`Edge`] is one side of a conditional jump: its location, and whether it is taken.
 
 use super::observation::Branch;
 use crate::code::ProgramId;

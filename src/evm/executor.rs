@@ -41,7 +41,7 @@ use revm::{
 };
 use std::{cell::OnceCell, convert::Infallible, sync::Arc};
 
-/// Gas limit of one call; chosen by hand. It is enough for real transactions, and an endless loop ends within milliseconds.
+/// Gas limit of one call. Heuristic. It is enough for real transactions, and an endless loop ends within milliseconds.
 pub(crate) const CALL_GAS: u64 = 10_000_000;
 /// The gas limit with which a call is repeated if it runs out of [`CALL_GAS`]: more than a mainnet transaction may use (EIP-7825).
 const RETRY_GAS: u64 = 30_000_000;
@@ -49,7 +49,7 @@ const RETRY_GAS: u64 = 30_000_000;
 pub(crate) const DRAWN_CONSTRUCTOR_GAS: u64 = 3_000_000;
 /// The price of a byte of init code: its calldata and its deposit.
 const CODE_BYTE_GAS: u64 = 220;
-/// Gas limit of one creation; chosen by hand. It also pays for code above the size limit, at 200 gas a byte.
+/// Gas limit of one creation. Heuristic. It also pays for code above the size limit, at 200 gas a byte.
 pub(crate) const CREATE_GAS: u64 = 400_000_000;
 
 /// The basic blocks that take as long as starting and ending a transaction. Heuristic.
@@ -77,7 +77,7 @@ pub struct Call {
     pub value: U256,
     /// The block in which it runs.
     pub moment: Moment,
-    /// The account of a person that is a contract during it.
+    /// An EOA that has code during this transaction.
     pub scripted: Option<Box<Scripted>>,
 }
 
@@ -87,13 +87,13 @@ type Error = EVMError<Infallible, InvalidTransaction>;
 pub struct Executor {
     evm: Observed,
     tape: Option<Vec<(Snapshot, Call)>>,
-    /// The calls that it ran.
+    /// The number of calls run.
     runs: u64,
     /// The last call.
     call: Option<Call>,
-    /// The state after it, once it was asked for.
+    /// The state after it, computed lazily.
     after: OnceCell<Snapshot>,
-    /// Whether it came to its end.
+    /// Whether it succeeded.
     succeeded: bool,
     /// The gas limit of calls.
     call_gas: u64,
@@ -180,7 +180,7 @@ impl Executor {
         self.evm.inner.ctx.chain.recorder.preferred = Some(contract);
     }
 
-    /// Switches on these instruments, and off those that were asked for before.
+    /// Replaces the set of enabled instruments.
     pub fn set_instruments(&mut self, instruments: &Instruments) {
         self.evm.inner.ctx.chain.recorder.set_instruments(instruments);
         if self.evm.instruments {
@@ -195,8 +195,8 @@ impl Executor {
         }
     }
 
-    /// Makes the results of one instruction as near to the exact ones as their type has room for, where they do not fit it, or leaves
-    /// all as they are again. It has to be among those that the instruments look at.
+    /// Makes one instruction saturate instead of wrapping; `None` turns this off. It must be an instrumented arithmetic
+    /// site.
     pub fn saturate(&mut self, instruction: Option<(ProgramId, u32)>) {
         self.evm.inner.ctx.chain.recorder.saturates = instruction;
     }
@@ -211,7 +211,7 @@ impl Executor {
         self.evm.inner.ctx.chain.checker = None;
     }
 
-    /// Names the accounts whose answers can neither break nor confirm an annotation.
+    /// Sets the mocks whose return values can neither break nor confirm an annotation.
     pub(crate) fn set_stand_ins(&mut self, addresses: impl Iterator<Item = Address>) {
         if let Some(checker) = &mut self.evm.inner.ctx.chain.checker {
             checker.stand_ins = addresses.collect();
@@ -223,13 +223,13 @@ impl Executor {
         self.evm.inner.ctx.chain.checker.as_ref().map_or(&[], |checker| &checker.checks)
     }
 
-    /// Creates other code in place of the init code that runs ask for.
+    /// Sets a hook that replaces the init code of creations.
     pub(crate) fn substitute(&mut self, substitute: Substitute) {
         self.evm.substitute = Some(substitute);
     }
 
-    /// Switches cheatcodes on or off. With them, a run begins with what its state keeps of them ([`Snapshot::with_cheatcodes`]), and the
-    /// state after it is at the moment to which the run moved the block.
+    /// Enables or disables cheatcodes (see [`Snapshot::with_cheatcodes`]). When enabled, a run starts from the
+    /// snapshot's cheatcode state, and its changes to the block environment persist.
     pub fn set_cheatcodes(&mut self, on: bool) {
         let machine = &mut self.evm.inner.ctx;
         if machine.chain.cheats.is_some() == on {
@@ -245,14 +245,14 @@ impl Executor {
         }
     }
 
-    /// Gives tests the contracts that they can ask for by name, or none any more. Cheatcodes have to be on.
+    /// Sets the artifacts for `getCode` and `deployCode`. Cheatcodes have to be on.
     pub fn set_artifacts(&mut self, artifacts: Option<Arc<dyn Artifacts>>) {
         if let Some(cheats) = &mut self.evm.inner.ctx.chain.cheats {
             cheats.artifacts = artifacts;
         }
     }
 
-    /// Whether a revert that tests expect may be one of the test itself. Cheatcodes have to be on.
+    /// Sets whether `expectRevert` accepts a revert of the test itself. Cheatcodes have to be on.
     pub fn allow_internal_expect_revert(&mut self, allows: bool) {
         if let Some(cheats) = &mut self.evm.inner.ctx.chain.cheats {
             cheats.allows_internal_reverts = allows;
@@ -271,14 +271,14 @@ impl Executor {
         self.call_gas = gas;
     }
 
-    /// Switches detailed runs on or off. They keep hashes, the trace, and what any instrument keeps, and are slower.
+    /// Enables or disables detailed runs, which are slower and record preimages, the trace and the full call tree.
     pub fn set_detailed(&mut self, detailed: bool) {
         let recorder = &mut self.evm.inner.ctx.chain.recorder;
         recorder.detailed = detailed;
         recorder.observation.calls.keep_events(detailed);
     }
 
-    /// Makes runs keep their hashes, as detailed runs do, or no longer.
+    /// Sets whether hash preimages are recorded outside detailed runs.
     pub(crate) fn keep_preimages(&mut self, keeps: bool) {
         self.evm.inner.ctx.chain.recorder.keeps_preimages = keeps;
     }
@@ -293,12 +293,12 @@ impl Executor {
         self.tape.take().unwrap_or_default()
     }
 
-    /// Runs `call` on `state`, which stays as it is. The account that is a contract during it stays one afterwards.
+    /// Runs `call` on `state` without modifying it. A scripted account keeps its code in the resulting state.
     pub fn run(&mut self, state: &Snapshot, call: &Call) -> Outcome {
         let gas = state.chain().map_or(self.call_gas, |chain| chain.call_gas);
         let outcome = self.run_with_gas(state, call, gas);
         let is_default = gas == CALL_GAS && state.chain().is_none() && matches!(call.target, CallTarget::Account(..));
-        // A loop that computes has more branches than real work of this cost, which is mostly storage.
+        // A runaway loop has more branches than legitimate work of this cost, which is mostly storage.
         let is_work =
             (1..MAX_BRANCHES).contains(&self.observation().branches.len()) && !self.observation().writes.is_empty();
         if is_default && is_work && call.scripted.is_none() && !self.succeeded && self.lacks_gas(&outcome, gas) {
@@ -364,7 +364,7 @@ impl Executor {
             ctx.journaled_state.state.clear();
             ctx.journaled_state.database = before;
         } else if ctx.chain.replaced.is_some() {
-            // The journal has only the changes since then.
+            // The journal only has the changes since the state was replaced.
             self.after();
         }
         outcome
@@ -429,7 +429,7 @@ impl Executor {
         }
     }
 
-    /// The state after the last call, at its moment.
+    /// Commits the last call, and returns the resulting state.
     pub fn commit(&mut self) -> Snapshot {
         if self.after.get().is_none() {
             let changes = self.evm.inner.ctx.journaled_state.finalize();
@@ -438,12 +438,12 @@ impl Executor {
         self.after().clone()
     }
 
-    /// The same without an end to the call. It is made when it is asked for first, which takes somewhat longer than a commit.
+    /// The state after the last call, without committing. It is computed lazily, and is somewhat slower than a commit.
     pub fn after(&self) -> &Snapshot {
         self.after.get_or_init(|| self.with(self.evm.inner.ctx.journaled_state.state.clone()))
     }
 
-    /// The value of a storage slot after the last call. Unlike [`after`](Self::after) it costs no more than a look.
+    /// The value of a storage slot after the last call. Cheaper than building [`after`](Self::after).
     pub fn slot_after(&self, address: Address, slot: U256) -> U256 {
         match self.change_of(address) {
             Ok(Some(change)) if change.is_created() || change.storage.contains_key(&slot) => {
@@ -454,7 +454,7 @@ impl Executor {
         }
     }
 
-    /// The balance of an account after the last call, in wei. Unlike [`after`](Self::after) it costs no more than a look.
+    /// The balance of an account after the last call, in wei. Cheaper than building [`after`](Self::after).
     pub fn balance_after(&self, address: Address) -> U256 {
         match self.change_of(address) {
             Ok(Some(change)) => change.info.balance,
@@ -463,7 +463,8 @@ impl Executor {
         }
     }
 
-    /// What the last call left of an account, if it looked at it; the whole state where the journal does not have that any more.
+    /// The journal's entry for an account, if the last call touched it. `Err` holds the resulting state if that must be
+    /// read instead.
     fn change_of(&self, address: Address) -> Result<Option<&Account>, &Snapshot> {
         let change = self.evm.inner.ctx.journaled_state.state.get(&address);
         match self.after.get() {
@@ -510,12 +511,12 @@ impl Executor {
         self.runs
     }
 
-    /// The last call; none before the first.
+    /// The last call; `None` before the first.
     pub fn call(&self) -> Option<&Call> {
         self.call.as_ref()
     }
 
-    /// The state after the last call, which made these changes. A call that fails takes back what its cheatcodes did.
+    /// The state after applying the last call's `changes`. A failed call's cheatcode effects are discarded.
     fn with(&self, changes: EvmState) -> Snapshot {
         let (machine, before) = (&self.evm.inner.ctx, &self.evm.inner.ctx.journaled_state.database);
         let keys = machine.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref());
@@ -538,7 +539,7 @@ impl Executor {
     }
 }
 
-/// The rules of an EVM version; none older than Byzantium, whose opcodes every supported solc uses.
+/// The rules of an EVM version; `None` older than Byzantium, whose opcodes every supported solc uses.
 fn spec(version: EvmVersion) -> SpecId {
     match version {
         EvmVersion::Constantinople | EvmVersion::Petersburg => SpecId::PETERSBURG,

@@ -2,10 +2,10 @@
 
 use revm::interpreter::{Interpreter, interpreter::EthInterpreter, interpreter_types::InputsTr};
 
-/// The function that a frame was called for.
+/// The selector in a frame's calldata.
 pub(super) fn selector_of(interpreter: &Interpreter<EthInterpreter>) -> Option<[u8; 4]> {
     let input = interpreter.input.input();
-    // The place of empty calldata may be outside of memory.
+    // The offset of empty calldata may be outside memory.
     if input.len() < 4 {
         return None;
     }

@@ -16,7 +16,7 @@ struct Entry {
     input: [u8; MAX_INPUT],
 }
 
-/// Each input has one place, and replaces whatever is there.
+/// A direct-mapped cache: a colliding input evicts the entry.
 struct HashCache {
     entries: Vec<Entry>,
     hasher: DefaultHashBuilder,

@@ -1,5 +1,5 @@
-//! [`Hooks`] ride in the slot that the EVM's context has for data of a chain: the recorder, and, where a harness needs them, the
-//! cheatcodes.
+//! [`Hooks`] occupies the `chain` field of revm's context. It holds the recorder and, if a harness needs it, the
+//! cheatcode state.
 
 use super::{cheats::Cheats, checker::Checker, recorder::Recorder, snapshot::Snapshot};
 use revm::{
@@ -10,12 +10,12 @@ use revm::{
 /// The context of our EVM.
 pub(super) type Machine = Context<BlockEnv, TxEnv, CfgEnv, Snapshot, Journal<Snapshot>, Hooks>;
 
-/// What the context carries beside the state.
+/// The engine's extensions to the EVM context.
 pub(super) struct Hooks {
     pub(super) recorder: Recorder,
-    /// None for most executors: then no frame asks for them.
+    /// `None` for most executors, which then skip the cheatcode hooks.
     pub(super) cheats: Option<Box<Cheats>>,
-    /// None unless the build has annotations.
+    /// `None` unless the build has annotations.
     pub(super) checker: Option<Box<Checker>>,
     /// The blocks that may run before the budget is drawn on again. It stays 0 once the budget has run out, so that every frame halts.
     pub(super) credit: u16,

@@ -1,5 +1,5 @@
-//! Instruments are instructions that note their operands and then do what the original does. Only a few opcodes have one, and
-//! the rest run at the EVM's own speed. Gas is not affected.
+//! Instruments are opcode handlers that record their operands and then run the original handler. Only a few opcodes are
+//! instrumented; the rest run at full speed. Gas is not affected.
 
 use super::{
     annotations, cheatcodes,
@@ -33,16 +33,16 @@ const MULTI_BATCH_TRANSFER: [u8; 4] = [0x2e, 0xb2, 0xc2, 0xd6];
 /// The hashes of its events `TransferSingle` and `TransferBatch`.
 pub(crate) const TRANSFER_SINGLE: B256 = b256!("c3d58168c5ae7397731d063d5bbf3d657854427343f4c083240f7aacaa2d0f62");
 pub(crate) const TRANSFER_BATCH: B256 = b256!("4a39dc06d4c0dbc64b70af90fd698a233a518aa5d07e595d983b8c0526c8f7fb");
-/// Bytes of such a call that are looked at: the selector and three words.
+/// The decoded prefix of a token call, in bytes: the selector and three words.
 const TOKEN_CALL: usize = 4 + 3 * 32;
 /// The hash of `Transfer(address,address,uint256)`, the event of ERC-20 and ERC-721.
 pub(super) const TRANSFER_EVENT: U256 =
     U256::from_limbs([0x28f5_5a4d_f523_b3ef, 0x952b_a7f1_63c4_a116, 0x69c2_b068_fc37_8daa, 0xddf2_52ad_1be2_c89b]);
 
-/// Gas that comes with ether by itself (EVM: `Gcallstipend`): too little to call anybody.
+/// The gas stipend of a call with value (`Gcallstipend`): too little to reenter.
 const STIPEND: u64 = 2300;
 
-/// What `gasleft()` gives while it is steady. Calls forward it, so it must be ample.
+/// The constant result of `gasleft()` under `steady_gas`. Calls forward it, so it must be ample.
 const STEADY_GAS: u64 = 1 << 23;
 
 /// Blocks that are drawn from the budget at once. Every loop passes a JUMPDEST, so none runs for long unchecked.
@@ -50,8 +50,8 @@ const CREDIT: u16 = 256;
 
 type At<'a> = InstructionContext<'a, Machine, EthInterpreter>;
 
-/// Bytes of a hashed text up to which it is noted. Chosen by hand: a slot of a mapping is the hash of 64 bytes, and an order or a
-/// proposal, which is known by the hash of all of its fields, has several hundred.
+/// The longest recorded preimage, in bytes. Heuristic: a mapping slot hashes 64 bytes, and an order or proposal id
+/// several hundred.
 const MAX_PREIMAGE: usize = 2_048;
 
 /// Replaces the opcodes that have an instrument.
@@ -84,8 +84,8 @@ pub(super) fn install(table: &mut InstructionTable<EthInterpreter, Machine>) {
     table[opcode::LOG4 as usize] = Instruction::new(log::<4>);
 }
 
-/// Has the opcodes that compute look at their results, or not any more. Most contracts compute nothing that nobody checks, and theirs run
-/// at the EVM's own speed.
+/// Enables or disables overflow detection. Most contracts have no unchecked arithmetic, and keep the faster original
+/// handlers.
 pub(super) fn look_at_results(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
     let mut set = |opcode: u8, looking, plain| table[opcode as usize] = if looks { looking } else { plain };
     set(opcode::ADD, Instruction::new(add), Instruction::new(arithmetic::add));
@@ -97,13 +97,12 @@ pub(super) fn look_at_results(table: &mut InstructionTable<EthInterpreter, Machi
     set(opcode::SIGNEXTEND, Instruction::new(signextend), Instruction::new(arithmetic::signextend));
 }
 
-/// Has the JUMPs look at where they lead, or not any more: only contracts with function types can be made to jump anywhere else than
-/// the compiler meant.
+/// Enables or disables the detection of invalid JUMP targets, which only contracts with function pointers can have.
 pub(super) fn look_at_jumps(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
     table[opcode::JUMP as usize] = if looks { Instruction::new(jump) } else { Instruction::new(control::jump) };
 }
 
-/// Has GAS give the same amount everywhere, or the real one again.
+/// Makes GAS return a constant, or restores it.
 pub(super) fn steady_gas(table: &mut InstructionTable<EthInterpreter, Machine>, is_steady: bool) {
     let steady: fn(At<'_>) -> InstructionExecResult = |at| match at.interpreter.stack.push(U256::from(STEADY_GAS)) {
         true => Ok(()),
@@ -112,12 +111,13 @@ pub(super) fn steady_gas(table: &mut InstructionTable<EthInterpreter, Machine>, 
     table[opcode::GAS as usize] = Instruction::new(if is_steady { steady } else { system::gas });
 }
 
-/// Has the TSTOREs look at where they write, or not any more: few contracts have two things in one transient slot.
+/// Enables or disables the TSTORE instrument. Few contracts have transient slot collisions.
 pub(super) fn look_at_transient(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
     table[opcode::TSTORE as usize] = if looks { Instruction::new(tstore) } else { Instruction::new(host::tstore) };
 }
 
-/// Has the opcodes looked at that cheatcodes are about, or not any more. `IS_INSTRUMENTED` says whether they have instruments beside.
+/// Installs or removes the opcode handlers that cheatcodes need. `IS_INSTRUMENTED` says whether the instruments are
+/// installed too.
 pub(super) fn look_for_cheatcodes<const IS_INSTRUMENTED: bool>(
     table: &mut InstructionTable<EthInterpreter, Machine>,
     looks: bool,
@@ -213,7 +213,7 @@ with_results! {
     signextend: SIGNEXTEND => arithmetic::signextend,
 }
 
-/// Computes, and notes where the result does not fit its type.
+/// Runs an arithmetic instruction, and records an overflow.
 fn compute(at: At<'_>, opcode: u8, original: impl FnOnce(At<'_>) -> InstructionExecResult) -> InstructionExecResult {
     let pc = pc(&at);
     let wrap = match (peek(&at, 0), peek(&at, 1)) {
@@ -329,7 +329,7 @@ fn tstore(mut at: At<'_>) -> InstructionExecResult {
     host::tstore(at)
 }
 
-/// Notes a write that changes a slot which two have.
+/// Records a write that changes a colliding slot.
 fn note_placed(at: &mut At<'_>, pc: usize, write: PlacedWrite) {
     if let Some(write) = at.host.chain.recorder.placed(write) {
         let selector = selector(at);
@@ -396,7 +396,7 @@ fn invalid(at: At<'_>) -> InstructionExecResult {
     Err(InstructionResult::InvalidFEOpcode)
 }
 
-/// Whether the first word of the data that is logged is another one than zero.
+/// Whether the first word of the log's data is nonzero.
 fn logs_some(at: &At<'_>) -> bool {
     let offset = peek(at, 0).unwrap_or_default();
     memory(at, offset, U256::from(32), 32).is_some_and(|word| word.iter().any(|byte| *byte != 0))
@@ -410,7 +410,7 @@ fn log<const TOPICS: usize>(mut at: At<'_>) -> InstructionExecResult {
 && let operator = usize::from(TOPICS == 4 && [TRANSFER_SINGLE, TRANSFER_BATCH].contains(&event.into()))
 && (operator == 1 || event == TRANSFER_EVENT)
 && let (Some(from), Some(to)) = (peek(&at, 3 + operator), peek(&at, 4 + operator))
-        // The amount is data, and the number of a token is a topic.
+        // An ERC-20 amount is in the data; an ERC-721 token id is a topic.
         && (TOPICS > 3 || logs_some(&at))
     {
         let token = at.interpreter.input.target_address();
@@ -485,7 +485,7 @@ fn chosen_blockhash(at: At<'_>) -> InstructionExecResult {
     result
 }
 
-/// Notes where a call is made from, as far as somebody asks what becomes of it.
+/// Records the call site, if failed calls are tracked.
 fn note_call(at: &mut At<'_>, to: Address, pays: bool) {
     let made = at.host.chain.recorder.keeps_failed_call(to).then(|| {
         let account = at.interpreter.input.target_address();
@@ -516,7 +516,7 @@ fn code_size(mut at: At<'_>) -> InstructionExecResult {
     host::extcodesize(at)
 }
 
-/// Notes an account that has no code although it is asked for it, or called with data.
+/// Records the target of an EXTCODESIZE or of a call with calldata, if it has no code.
 fn note_codeless(at: &mut At<'_>, account: Address) {
     if at.host.chain.recorder.keeps_codeless()
         && !is_precompile(account)
@@ -552,7 +552,7 @@ fn call_out(mut at: At<'_>) -> InstructionExecResult {
     contract::call::<{ opcode::CALL }, _, _>(at)
 }
 
-/// Notes a call that moves tokens, as far as it is one.
+/// Records the call if it is a token transfer.
 fn note_token_call(at: &mut At<'_>, token: Address) {
     let (Some(offset), Some(length)) = (peek(at, 3), peek(at, 4)) else { return };
     let Some(data) = memory(at, offset, length.min(U256::from(TOKEN_CALL)), TOKEN_CALL) else { return };
@@ -572,7 +572,7 @@ fn note_token_call(at: &mut At<'_>, token: Address) {
     }
 }
 
-/// Notes a token that goes from somebody else to the sender of the transaction. What is minted was nobody's.
+/// Records a token transfer from another account to the transaction's sender. Ignores mints.
 fn note_token_move(at: &mut At<'_>, token: Address, from: Address, to: Address) {
     if to == at.host.tx.caller && from != to && !from.is_zero() {
         let (pc, selector) = (pc(at), selector(at));
@@ -581,7 +581,7 @@ fn note_token_move(at: &mut At<'_>, token: Address, from: Address, to: Address) 
     }
 }
 
-/// Notes a payment for which the running contract has too little ether.
+/// Records a payment that exceeds the running contract's balance.
 fn note_unpaid(at: &mut At<'_>, value: U256) {
     let payer = at.interpreter.input.target_address();
     let has = at.host.balance(payer).map(|balance| balance.data);
@@ -605,13 +605,13 @@ fn run_foreign<const OPCODE: u8>(at: At<'_>) -> InstructionExecResult {
     contract::call::<OPCODE, _, _>(at)
 }
 
-/// Whether no contract of the build has the code of an account: it has none, or somebody else's.
+/// Whether an account has no code, or code from outside the build.
 fn is_foreign(machine: &mut Machine, account: Address) -> bool {
     let state = &machine.journaled_state.database;
     !state.has_code(account) || !machine.chain.recorder.knows(state.code_hash(account), &state.code(account))
 }
 
-/// Whether an account is none of a person or a contract: there are fewer precompiles than that on every chain.
+/// Whether an address is in the low range that is treated as precompiles.
 fn is_precompile(account: Address) -> bool {
     U256::from_be_slice(account.as_slice()) < U256::from(0x200)
 }
@@ -628,7 +628,7 @@ fn destroy(at: At<'_>) -> InstructionExecResult {
     host::selfdestruct(at)
 }
 
-/// The function that the running frame was called for.
+/// The selector of the running frame.
 fn selector(at: &At<'_>) -> Option<[u8; 4]> {
     selector_of(at.interpreter)
 }

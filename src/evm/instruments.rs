@@ -1,4 +1,4 @@
-//! [`Instruments`] names what a recorder keeps beside what it keeps of every run.
+//! [`Instruments`] selects the optional data that a recorder collects.
 
 use super::call_tree::CallKind;
 use crate::code::{Arithmetic, Contests};
@@ -6,45 +6,43 @@ use alloy_primitives::U256;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// The instruments that are switched on beside those of every run. They take time, so each is asked for; a detailed run has
-/// them all.
+/// The optional instruments. They cost time, so each is opt-in. A detailed run implies `calls`, `storage` and `logs`.
 #[derive(Debug, Clone, Default)]
 pub struct Instruments {
-    /// Keep the call tree, with calldata.
+    /// Record the call tree, with calldata.
     pub calls: bool,
-    /// Keep the reads and writes of storage inside of each call; takes the call tree along.
+    /// Record each call's storage accesses. Implies the call tree.
     pub storage: bool,
-    /// Keep the logs of each call; takes the call tree along.
+    /// Record each call's logs. Implies the call tree.
     pub logs: bool,
     /// The writes to watch for.
     pub watches: Vec<WriteWatch>,
-    /// Keep each DELEGATECALL and CALLCODE of code that the transaction may have chosen, as a failure: of an account that the
-    /// calldata names, or that has no code. Those of a constructor are not kept.
+    /// Record a `Failure` for each DELEGATECALL or CALLCODE whose target the sender may control: an address in the
+    /// calldata, or one without code of the build. Deployments are excluded.
     pub delegates: bool,
-    /// Keep each CALL of an account without code, or of the scripted one, as a failure, and the accounts without code that would have to
-    /// have some. Those of precompiles are not kept.
+    /// Record a `Failure` for each CALL to an EOA or to the scripted account, and list the accounts that were expected
+    /// to have code. Precompiles are excluded.
     pub calls_out: bool,
-    /// Keep each call and each event by which a token goes from somebody else to the sender of the transaction, as a failure.
+    /// Record a `Failure` for each call or event that transfers tokens from another account to the sender.
     pub token_moves: bool,
-    /// Keep each CALL of a contract that fails, as a failure of the caller. Those of the scripted account are not kept.
+    /// Record a `Failure` in the caller for each failed CALL, except to the scripted account.
     pub failed_calls: bool,
-    /// Keep each CALL and STATICCALL of a contract of the build that refuses by itself, as a failure of the caller.
+    /// Record a `Failure` in the caller for each CALL or STATICCALL whose revert originates in a callee of the build.
     pub refusals: bool,
-    /// Keep each JUMP to where no block begins, as a failure.
+    /// Record a `Failure` for each JUMP to an invalid destination.
     pub jumps: bool,
-    /// Keep each SELFDESTRUCT of a contract that was there before, as a failure.
+    /// Record a `Failure` for each SELFDESTRUCT of a contract that predates the transaction.
     pub destructions: bool,
-    /// Keep each write to one of these slots, or to one that is hashed from them, by code that runs in the place of another account, as a
-    /// failure.
+    /// Record a `Failure` for each write by delegatecalled code to one of these slots, or to a slot hashed from one.
     pub delegated_writes: BTreeSet<U256>,
-    /// Keep what these instructions compute where it does not fit its type, as failures.
+    /// Record a `Failure` for each overflow at these sites.
     pub arithmetic: Option<Arc<Arithmetic>>,
-    /// Keep each write that changes a slot which two have, by code that says by itself where it writes, as a failure.
+    /// Record a `Failure` for each explicit-slot write that changes a colliding slot.
     pub contests: Option<Arc<Contests>>,
 }
 
 impl Instruments {
-    /// All instruments that keep facts of any transaction, without those that name slots, and what a build computes or has twice.
+    /// All instruments that need neither a list of slots nor an analysis of the build.
     pub const ALL: Self = Self {
         calls: true,
         storage: true,

@@ -13,11 +13,11 @@ use std::{
     ops::Range,
 };
 
-/// The most hashes that are kept of one transaction. Heuristic.
+/// The most hashes recorded per transaction. Heuristic.
 const MAX_HASHES: usize = 1 << 20;
-/// The most mappings and arrays within each other.
+/// The deepest nesting of mappings and arrays followed.
 const MAX_DEPTH: usize = 8;
-/// A slot belongs to a hash that is less than 2 to this power below it.
+/// The bit length of the largest offset from a hash to a slot derived from it.
 const OFFSET_BITS: usize = 32;
 /// The small numbers that are tried as constant keys.
 const SMALL_KEYS: u64 = 32;

@@ -1,4 +1,4 @@
-//! A [`Moment`] is the block in which a transaction runs, as far as code can read it.
+//! A [`Moment`] is the block environment of a transaction.
 
 use alloy_primitives::{Address, U256};
 

@@ -5,14 +5,14 @@ use super::{call_tree::CallTree, placed_write::PlacedWrite, wrap::Wrap};
 use crate::code::{BlockId, Derivation, ProgramId};
 use alloy_primitives::{Address, B256, U256};
 
-/// Branches that are kept of one transaction; chosen by hand. Further ones count in the path hash only, so that a loop cannot
-/// fill the memory.
+/// Branches recorded per transaction. Heuristic. Further ones count in the path hash only, so that a loop cannot fill
+/// the memory.
 pub const MAX_BRANCHES: usize = 8192;
-/// Steps of the trace that are kept of one transaction: the length to which the paper bounds its prefixes, in instructions
+/// Steps of the trace recorded per transaction: the length to which the paper bounds its prefixes, in instructions
 /// (§5). A block has at least one instruction.
 pub const MAX_TRACE: usize = 8192;
 
-/// Comparisons that are kept of one transaction, the latest ones; chosen by hand.
+/// Comparisons recorded per transaction, the latest ones. Heuristic.
 pub(super) const MAX_COMPARISONS: usize = 1024;
 
 /// How the operands of a branch were compared.
@@ -35,15 +35,15 @@ pub enum Operator {
 /// One executed JUMPI.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Branch {
-    /// In which program.
+    /// The program.
     pub program: ProgramId,
-    /// Where.
+    /// The byte offset of the JUMPI.
     pub pc: u32,
     /// Whether it jumped.
     pub taken: bool,
     /// The comparison; `negated` tells whether a true comparison means "not taken".
     pub operator: Operator,
-    /// Whether the comparison was turned around before the JUMPI.
+    /// Whether the comparison was negated before the JUMPI.
     pub negated: bool,
     /// Whether the source contains it: false in the dispatcher and in code that the compiler adds.
     pub in_source: bool,
@@ -105,9 +105,9 @@ fn by_sign(word: U256) -> U256 {
 /// The first time that a transaction entered a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BlockVisit {
-    /// In which program.
+    /// The program.
     pub program: ProgramId,
-    /// Which block.
+    /// The block.
     pub block: BlockId,
 }
 
@@ -118,7 +118,7 @@ pub enum TraceStep {
     Enter(Option<ProgramId>),
     /// The frame entered a block, the first one included.
     Block(BlockId),
-    /// The frame ended, and whether it did without failing.
+    /// The frame ended; `true` if it succeeded.
     Leave(bool),
     /// A call returned without a frame of its own, as calls of precompiles and of accounts without code do. The flag tells
     /// whether it succeeded.
@@ -128,22 +128,22 @@ pub enum TraceStep {
 /// A storage slot that was read or written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SlotAccess {
-    /// Whose storage.
+    /// The account.
     pub address: Address,
-    /// Which slot.
+    /// The slot.
     pub slot: U256,
 }
 
 /// A word that was stored, whether or not the transaction was reverted later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SlotWrite {
-    /// Whose storage.
+    /// The account.
     pub address: Address,
-    /// Which slot.
+    /// The slot.
     pub slot: U256,
     /// The word that is stored.
     pub value: U256,
-    /// The SSTORE; none in code that is not of the build.
+    /// The SSTORE; `None` in code that is not of the build.
     pub at: Option<(ProgramId, u32)>,
     /// The number of branches before it.
     pub branches: u32,
@@ -158,129 +158,127 @@ pub struct Preimage {
     pub bytes: Vec<u8>,
 }
 
-/// A payment that cannot be made.
+/// A payment that exceeds the payer's balance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Unpaid {
-    /// Who has too little ether.
+    /// The paying contract.
     pub payer: Address,
-    /// How much more ether it takes, in wei.
+    /// The shortfall, in wei.
     pub missing: U256,
 }
 
 /// A comparison that was executed, whatever its result was used for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Comparison {
-    /// In which program.
+    /// The program.
     pub program: ProgramId,
-    /// The EQ, LT, GT, SLT, SGT, or what else compares.
+    /// The byte offset of the comparing instruction.
     pub pc: u32,
-    /// The upper word.
+    /// The top stack operand.
     pub left: U256,
-    /// The one below.
+    /// The second stack operand.
     pub right: U256,
 }
 
-/// Why a frame failed, as far as oracles care.
+/// A trace event for the oracles: a failure, or a successful operation of interest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FailureKind {
-    /// It reverted with a `Panic(code)` that it made itself, as opposed to one that it passed on from a call.
+    /// The frame raised `Panic(code)`, as opposed to bubbling it up from a callee.
     Panic(u64),
     /// INVALID.
     Invalid,
-    /// It emitted `AssertionFailed`, and no frame around it was reverted.
+    /// An `AssertionFailed` event. Dropped on revert.
     Event,
-    /// It made a write that the watch of this name looks for ([`WriteWatch`](super::WriteWatch)), and no frame around it was reverted.
+    /// A write that matches the [`WriteWatch`](super::WriteWatch) of this name. Dropped on revert.
     Write(&'static str),
-    /// It called an account that has no code, or only that of a [`Scripted`](super::Scripted) account, and no frame around it was
-    /// reverted.
+    /// A call to an EOA or to a [`Scripted`](super::Scripted) account. Dropped on revert.
     CallOut {
-        /// Who calls.
+        /// The caller.
         account: Address,
-        /// Who is called.
+        /// The callee.
         to: Address,
-        /// Whether ether comes with the call.
+        /// Whether the call sends ether.
         pays: bool,
-        /// Whether data comes with it: what is called then is a function.
+        /// Whether the call has calldata.
         speaks: bool,
-        /// Whether who is called has gas to do something: `transfer` and `send` give enough for a log.
+        /// Whether the callee gets more gas than the stipend of `transfer` and `send`.
         may_act: bool,
     },
-    /// It moved tokens to the sender of the transaction ([`Instruments::token_moves`](super::Instruments::token_moves)), by a call of the
-    /// token or by its event, and no frame around it was reverted.
+    /// A token transfer to the sender, seen as a call or an event
+    /// ([`Instruments::token_moves`](super::Instruments::token_moves)). Dropped on revert.
     TokenMove {
-        /// Whose code does it.
+        /// The contract that made the call or emitted the event.
         account: Address,
         /// The token.
         token: Address,
-        /// Who had it.
+        /// The previous holder.
         from: Address,
-        /// Who gets it.
+        /// The recipient.
         to: Address,
     },
-    /// It called a contract that failed, and went on ([`Instruments::failed_calls`](super::Instruments::failed_calls)); no frame around it
-    /// was reverted.
+    /// A failed call after which the caller continued
+    /// ([`Instruments::failed_calls`](super::Instruments::failed_calls)). Dropped on revert.
     FailedCall {
-        /// Who calls.
+        /// The caller.
         account: Address,
-        /// Who is called.
+        /// The callee.
         to: Address,
-        /// Whether ether comes with the call.
+        /// Whether the call sends ether.
         pays: bool,
     },
-    /// It called a contract of the build that refused by itself ([`Instruments::refusals`](super::Instruments::refusals)): it reverted,
-    /// not with a panic, and nothing that it called in turn had failed.
+    /// A callee of the build reverted without a panic, and none of its own calls had failed
+    /// ([`Instruments::refusals`](super::Instruments::refusals)).
     Refused {
-        /// Who calls.
+        /// The caller.
         account: Address,
-        /// Who refuses.
+        /// The reverting callee.
         by: Address,
     },
-    /// It jumped to where no block begins ([`Instruments::jumps`](super::Instruments::jumps)).
+    /// A jump to an invalid destination ([`Instruments::jumps`](super::Instruments::jumps)).
     WildJump {
         /// The offset in its code.
         to: U256,
     },
-    /// It let foreign code work on its storage ([`Instruments::delegates`](super::Instruments::delegates)), and no frame around it was
-    /// reverted.
+    /// A delegatecall to untrusted code ([`Instruments::delegates`](super::Instruments::delegates)). Dropped on revert.
     Delegate {
-        /// Whose storage.
+        /// The account whose storage is used.
         account: Address,
-        /// Whose code.
+        /// The account whose code runs.
         code: Address,
     },
-    /// It destroyed a contract that was there before the transaction, and no frame around it was reverted.
+    /// A SELFDESTRUCT of a contract that predates the transaction. Dropped on revert.
     Destroy {
         /// The contract.
         account: Address,
-        /// Who got its ether.
+        /// The beneficiary.
         heir: Address,
     },
-    /// It wrote to a slot of another account, in whose place it runs
-    /// ([`Instruments::delegated_writes`](super::Instruments::delegated_writes)), and no frame around it was reverted.
+    /// A write to a watched slot by delegatecalled code
+    /// ([`Instruments::delegated_writes`](super::Instruments::delegated_writes)). Dropped on revert.
     DelegatedWrite {
-        /// Whose storage.
+        /// The account whose storage is written.
         account: Address,
         /// The slot.
         slot: U256,
-        /// How the slot was hashed from one that is watched; none if it is one itself.
+        /// How the slot was hashed from one that is watched; `None` if it is one itself.
         derivation: Option<Derivation>,
     },
-    /// It called a cheatcode that is not there, which reverted.
+    /// A call of an unsupported cheatcode, which reverted.
     Cheatcode {
         /// The cheatcode; empty if its name is not known.
         name: &'static str,
         /// The first four bytes of the calldata.
         selector: [u8; 4],
     },
-    /// It computed what does not fit its type and nobody checks ([`Instruments::arithmetic`](super::Instruments::arithmetic)), and no
-    /// frame around it was reverted.
+    /// An overflow in unchecked arithmetic ([`Instruments::arithmetic`](super::Instruments::arithmetic)). Dropped on
+    /// revert.
     Wrap(Wrap),
-    /// It changed a slot that two have ([`Instruments::contests`](super::Instruments::contests)), and no frame around it was reverted.
+    /// A change to a colliding slot ([`Instruments::contests`](super::Instruments::contests)). Dropped on revert.
     PlacedWrite(PlacedWrite),
 }
 
 impl FailureKind {
-    /// Whether it counts only if no frame around it was reverted: then what it did lasts.
+    /// Whether the event is dropped if its frame or an enclosing one reverts.
     pub(super) fn has_to_last(self) -> bool {
         match self {
             Self::Panic(_) | Self::Invalid | Self::WildJump { .. } | Self::Refused { .. } | Self::Cheatcode { .. } => {
@@ -299,12 +297,12 @@ impl FailureKind {
         }
     }
 
-    /// Whether it is the same at the same instruction: what is computed differs from time to time.
+    /// Whether two events at one instruction are duplicates, ignoring computed values.
     pub(super) fn is_like(self, other: Self) -> bool {
         match (self, other) {
             (Self::Wrap(_), Self::Wrap(_)) | (Self::WildJump { .. }, Self::WildJump { .. }) => true,
             (Self::PlacedWrite(one), Self::PlacedWrite(other)) => one.is_like(&other),
-            // Another value of the same mapping is written in the same way.
+            // Writes to different keys of one mapping are duplicates.
             (
                 Self::DelegatedWrite { account: one, derivation: Some(derivation), .. },
                 Self::DelegatedWrite { account: other, derivation: Some(other_derivation), .. },
@@ -313,7 +311,7 @@ impl FailureKind {
         }
     }
 
-    /// The same for every account, and wherever it leads: of what kind it is.
+    /// The event with addresses and jump targets zeroed, for comparing by kind.
     pub fn without_accounts(self) -> Self {
         let (account, code, heir, token, from, to) = Default::default();
         match self {
@@ -335,7 +333,7 @@ impl FailureKind {
         }
     }
 
-    /// The account that it happens to.
+    /// The affected account.
     pub fn affected(self) -> Option<Address> {
         match self {
             Self::CallOut { account, .. }
@@ -356,7 +354,7 @@ impl FailureKind {
         }
     }
 
-    /// The account that decides what happens: whose code runs, or who is paid.
+    /// The counterparty: the callee, the delegatecall target or the recipient.
     pub fn decisive(self) -> Option<Address> {
         match self {
             Self::CallOut { to, .. } | Self::TokenMove { to, .. } | Self::FailedCall { to, .. } => Some(to),
@@ -379,9 +377,9 @@ impl FailureKind {
 /// A failure in a frame of the build's own code, at any depth.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
-    /// Why.
+    /// The kind of event.
     pub kind: FailureKind,
-    /// In which program.
+    /// The program.
     pub program: ProgramId,
     /// At which instruction.
     pub pc: u32,
@@ -420,10 +418,10 @@ pub struct Observation {
     pub trace: Vec<TraceStep>,
     /// Its latest comparisons, in order; only in detailed runs.
     pub comparisons: std::collections::VecDeque<Comparison>,
-    /// What it said to the console, as far as it is kept; only with cheatcodes.
+    /// Its `console.log` lines, up to a limit; only with cheatcodes.
     pub console: Vec<String>,
-    /// The first accounts without code that the build's code asked for their code, or called with data; only with
-    /// [`Instruments::calls_out`](super::Instruments::calls_out). What was reverted counts.
+    /// The first accounts without code on which the build's code ran EXTCODESIZE or a call with calldata, even in
+    /// reverted frames; only with [`Instruments::calls_out`](super::Instruments::calls_out).
     pub codeless: Vec<Address>,
     /// The first payment that failed since its payer has too little ether; only with
     /// [`Instruments::calls_out`](super::Instruments::calls_out).
@@ -431,7 +429,7 @@ pub struct Observation {
 }
 
 impl Observation {
-    /// Blocks of the build's code in the order in which they were entered, each time, as far as the trace goes.
+    /// Every block of the build's code in the trace, in execution order and with repetitions.
     pub fn entered(&self) -> Vec<(ProgramId, BlockId)> {
         let (mut open, mut entered) = (Vec::new(), Vec::new());
         for step in &self.trace {
@@ -447,7 +445,7 @@ impl Observation {
         entered
     }
 
-    /// Whether a cheatcode was called that is not there.
+    /// Whether an unsupported cheatcode was called.
     pub fn lacks_cheatcode(&self) -> bool {
         self.failures.iter().any(|failure| matches!(failure.kind, FailureKind::Cheatcode { .. }))
     }
@@ -478,7 +476,7 @@ mod tests {
     }
 
     #[test]
-    fn costs_at_the_edges() {
+    fn costs_are_exact_at_boundary_values() {
         use Operator::{Differ, Equal, Greater, Less, SignedGreater, SignedLess};
         let word = U256::from::<u64>;
         let minus = |n: u64| U256::ZERO.wrapping_sub(word(n));
@@ -521,7 +519,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// Moving one operand by the cost is the least that turns the comparison around.
+        /// The cost is the smallest change to one operand that flips the comparison.
         #[test]
         fn a_cost_is_the_least_move_that_flips(
             operator in proptest::sample::select(vec![

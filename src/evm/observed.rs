@@ -54,7 +54,7 @@ impl Observed {
         }
     }
 
-    /// A frame would open. Returns the end of the call, if there is none.
+    /// Runs the cheatcode hook for a new frame. Returns a result if the call is intercepted.
     fn open(&mut self, init: &mut FrameInit) -> Option<FrameResult> {
         match cheatcodes::open(&mut self.inner.ctx, init) {
             Opened::Frame => None,
@@ -82,7 +82,7 @@ impl Observed {
         })
     }
 
-    /// The running frame called a cheatcode that is not there.
+    /// Records that the running frame called an unsupported cheatcode.
     fn note_missing(&mut self, MissingCheatcode { name, selector }: MissingCheatcode) {
         let caller = &self.inner.frame_stack.get().interpreter;
         // The instruction pointer has already moved on by one.
@@ -90,7 +90,7 @@ impl Observed {
         self.inner.ctx.chain.recorder.fail(FailureKind::Cheatcode { name, selector }, pc, own);
     }
 
-    /// Opens a frame, unless its call has an answer. A call without a frame ends at once.
+    /// Opens a frame, unless the call was intercepted. A call without a frame ends at once.
     fn start(
         &mut self,
         init: FrameInit,
@@ -158,7 +158,7 @@ impl Observed {
         (&mut self.inner.ctx, Running { interpreter, depth: *depth, checkpoint: *checkpoint, is_creation, shadow })
     }
 
-    /// A frame or a call without one ends. Cheatcodes may change its end.
+    /// Runs the cheatcode hook at the end of a call. It may change `result`.
     fn close(&mut self, ending: Ending, checkpoint: Option<JournalCheckpoint>, result: &mut FrameResult) {
         let succeeded = result.interpreter_result().result.is_ok();
         cheatcodes::close(&mut self.inner.ctx, ending, result);
@@ -166,7 +166,7 @@ impl Observed {
             && succeeded
             && !result.interpreter_result().result.is_ok()
         {
-            // The transaction's own call fails after all.
+            // An unmet expectation fails the top-level call, so undo its changes.
             self.inner.ctx.journaled_state.checkpoint_revert(checkpoint);
         }
     }
@@ -292,7 +292,7 @@ impl EvmTr for Observed {
     }
 }
 
-/// A call that begins, as the call tree keeps it.
+/// The call tree node for a starting call.
 fn opened(input: &FrameInput, depth: u32, machine: &Machine) -> Option<CallNode> {
     let kind = kind(input)?;
     let (caller, target, code, value, input) = match input {
@@ -310,7 +310,7 @@ fn opened(input: &FrameInput, depth: u32, machine: &Machine) -> Option<CallNode>
     Some(CallNode { parent: None, depth, kind, caller, target, code, value, input, success, output, storage, logs })
 }
 
-/// How a frame is called; none for a frame of nothing.
+/// The kind of call; `None` for an empty input.
 fn kind(input: &FrameInput) -> Option<CallKind> {
     match input {
         FrameInput::Call(call) => Some(match call.scheme {

@@ -1,4 +1,4 @@
-//! An [`Outcome`] is the end of a call: how it ended, and what it returned.
+//! An [`Outcome`] is the result of a call: its status and output.
 
 use super::{
     cheats::{ASSUME, SKIP},
@@ -8,13 +8,13 @@ use super::{
 use alloy_primitives::{Address, Bytes, Log, U256, hex};
 use revm::context::result::HaltReason;
 
-/// Characters of a revert reason that are shown; chosen by hand.
+/// Characters of a revert reason that are shown. Heuristic.
 const MAX_REASON: usize = 200;
 
 /// How a call ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Status {
-    /// It came to its end.
+    /// It succeeded.
     Success,
     /// REVERT.
     Revert,
@@ -24,7 +24,7 @@ pub enum Status {
     Refused,
 }
 
-/// The end of a call.
+/// The result of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     /// How it ended.
@@ -35,12 +35,12 @@ pub struct Outcome {
     pub created: Option<Address>,
     /// Gas used.
     pub gas: u64,
-    /// Its logs, in order; none if it failed.
+    /// Its logs, in order; `None` if it failed.
     pub logs: Vec<Log>,
 }
 
 impl Outcome {
-    /// Whether a test gave it up: an assumption does not hold, or the test skips itself.
+    /// Whether `vm.assume` or `vm.skip` rejected the run.
     pub fn is_given_up(&self) -> bool {
         self.status == Status::Revert && (self.output.as_ref() == ASSUME || self.output.starts_with(SKIP))
     }
@@ -55,12 +55,12 @@ impl Outcome {
         self.status == Status::Revert && self.output.starts_with(SKIP)
     }
 
-    /// Whether an account gets more of a token than it gives, as the token's `Transfer` events tell (ERC-20 and ERC-721).
+    /// Whether an account is a net recipient of a token, according to its `Transfer` events (ERC-20 and ERC-721).
     pub fn gives_tokens(&self, token: Address, account: Address) -> bool {
         let moves = self.logs.iter().filter(|log| log.address == token).filter_map(|log| match log.topics() {
             [event, from, to, number @ ..] if U256::from_be_bytes(event.0) == TRANSFER_EVENT => {
                 let amount = || log.data.data.get(..32).map(U256::from_be_slice);
-                // The number of a token is a topic, and the amount is data.
+                // An ERC-721 token id is a topic; an ERC-20 amount is in the data.
                 let amount = if number.is_empty() { amount()? } else { U256::from(1) };
                 Some((Address::from_word(*from), Address::from_word(*to), amount))
             }
@@ -73,12 +73,12 @@ impl Outcome {
         gets > gives
     }
 
-    /// The end of a call that changed nothing.
+    /// The outcome of a failed call.
     pub(crate) fn failed(status: Status, output: Bytes, gas: u64) -> Self {
         Self { status, output, created: None, gas, logs: Vec::new() }
     }
 
-    /// The end for people: as [`told`](Self::told), and what a panic means.
+    /// Like [`told`](Self::told), with the meaning of a panic code appended.
     pub fn told_in_words(&self, error: impl FnOnce([u8; 4]) -> Option<String>) -> String {
         let told = self.told(error);
         let code = told.strip_prefix("panic 0x").and_then(|code| u64::from_str_radix(code, 16).ok());
@@ -88,8 +88,8 @@ impl Outcome {
         }
     }
 
-    /// The end in words, as the JSON output has them: `ok`, `panic 0x01`, `revert "reason"`, `revert Error`, `invalid`.
-    /// `error` tells the name of a custom error by its selector.
+    /// Formats the outcome as in the JSON output: `ok`, `panic 0x01`, `revert "reason"`, `revert Error`, `invalid`.
+    /// `error` resolves a custom error's selector to its name.
     pub fn told(&self, error: impl FnOnce([u8; 4]) -> Option<String>) -> String {
         match &self.status {
             Status::Success => "ok".to_owned(),
@@ -104,7 +104,7 @@ impl Outcome {
                 Some(([0x4e, 0x48, 0x7b, 0x71], code)) if code.len() == 32 => {
                     format!("panic {:#04x}", U256::from_be_slice(code))
                 }
-                // The second one is how cheatcodes revert.
+                // `Error(string)` or `CheatcodeError(string)`.
                 Some(([0x08, 0xc3, 0x79, 0xa0] | [0xee, 0xaa, 0x9e, 0x6f], message)) => {
                     let decoded = alloy_dyn_abi::DynSolType::Bytes.abi_decode(message);
                     let bytes = decoded.ok().and_then(|value| value.as_bytes().map(<[u8]>::to_vec)).unwrap_or_default();
@@ -122,7 +122,7 @@ impl Outcome {
     }
 }
 
-/// The beginning of a reason, which can be as long as gas allows.
+/// Truncates a revert reason, which can be as long as gas allows.
 fn shortened(text: &str) -> String {
     match text.char_indices().nth(MAX_REASON) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reason_is_text_if_it_can_be_read() {
+    fn revert_reasons_are_shown_as_utf8_or_hex() {
         for (reason, told) in [(&b"early"[..], "revert \"early\""), (&[0x92, 0x2c, 0x1e, 0x6f], "revert 0x922c1e6f")] {
             let mut output = vec![0x08, 0xc3, 0x79, 0xa0];
             output.extend(U256::from(32).to_be_bytes::<32>());
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_is_told_in_words() {
+    fn known_panic_codes_are_described() {
         for (code, told) in [
             (0x01, "panic 0x01: assertion failed"),
             (0x11, "panic 0x11: arithmetic overflow"),

@@ -1,6 +1,6 @@
-//! What the codes of `Panic(uint256)` mean, in words.
+//! Descriptions of `Panic(uint256)` codes.
 
-/// The codes that compilers give, with what is wrong.
+/// The panic codes that solc emits.
 const PANICS: [(u64, &str); 10] = [
     (0x00, "a check of the compiler failed"),
     (0x01, "assertion failed"),
@@ -14,7 +14,7 @@ const PANICS: [(u64, &str); 10] = [
     (0x51, "call of an uninitialised function pointer"),
 ];
 
-/// What is wrong, if a compiler gives this code.
+/// The description of a known panic code.
 pub(super) fn words(code: u64) -> Option<&'static str> {
     PANICS.iter().find(|(known, _)| *known == code).map(|(_, words)| *words)
 }

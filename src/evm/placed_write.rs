@@ -1,12 +1,12 @@
-//! A [`PlacedWrite`] is a write to a slot that two have, by code that says by itself where it writes.
+//! A [`PlacedWrite`] is a write to a colliding slot by code that chooses the slot explicitly.
 
 use crate::code::Derivation;
 use alloy_primitives::{Address, U256};
 
-/// A write that changes a slot which two have.
+/// A write that changes a colliding slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PlacedWrite {
-    /// Whose storage.
+    /// The account whose storage is written.
     pub account: Address,
     /// The slot.
     pub slot: U256,
@@ -16,9 +16,9 @@ pub struct PlacedWrite {
     pub before: U256,
     /// The word that is stored.
     pub after: U256,
-    /// How the slot was hashed, if it is within a mapping or a list.
+    /// How the slot was hashed, if it is in a mapping or a dynamic array.
     pub derivation: Option<Derivation>,
-    /// Whether the code computed the last hash by itself.
+    /// Whether the last hash is explicit in the source.
     pub by_hand: bool,
 }
 
@@ -28,13 +28,13 @@ impl PlacedWrite {
         self.before ^ self.after
     }
 
-    /// Whether it writes to the same place: the same slot, or another value of the same mapping or list.
+    /// Whether both write the same slot, or entries of the same mapping or array.
     pub(super) fn is_like(&self, other: &Self) -> bool {
         let place = |write: &Self| (write.account, write.is_transient, write.derivation, write.by_hand);
         place(self) == place(other) && (self.derivation.is_some() || self.slot == other.slot)
     }
 
-    /// Any such write.
+    /// A zeroed placeholder.
     pub(super) fn any() -> Self {
         Self {
             account: Address::ZERO,

@@ -32,8 +32,7 @@ pub(super) struct Table {
 pub(super) struct BranchSite {
     /// The origin of the word that it tests.
     pub(super) tested: WordOrigin,
-    /// Whether the block behind it starts without a JUMPDEST: then no instrument sees that the block is entered, and the JUMPI
-    /// has to note it.
+    /// Whether the fall-through block lacks a JUMPDEST, so that the JUMPI has to record its entry.
     pub(super) falls_through: bool,
     /// Whether the source contains it.
     pub(super) in_source: bool,

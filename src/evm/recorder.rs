@@ -1,5 +1,5 @@
-//! The [`Recorder`] collects an [`Observation`] while instruments call it. It is part of the EVM's context and reuses its
-//! buffers from run to run. Of programs it knows only small tables, which are made once for each.
+//! The [`Recorder`] builds an [`Observation`] from the instruments' callbacks. It is part of the EVM context, reuses
+//! its buffers between runs, and reads programs through small cached tables.
 
 use super::{
     block_history::{BlockEntry, BlockHistory},
@@ -22,26 +22,26 @@ use alloy_primitives::{Address, B256, Bytes, Log, U256, map::HashMap};
 use revm::bytecode::opcode;
 use std::{hash::BuildHasher, sync::Arc};
 
-/// Reads, writes and hashes that are kept of one run, each; chosen by hand.
+/// The most reads, writes or hashes recorded per run. Heuristic.
 const MAX_SLOT_ACCESSES: usize = 4096;
-/// Failures that are kept of one run; chosen by hand. Each has a block history and is judged by the oracles.
+/// The most failures recorded per run. Heuristic. Each has a block history and is judged by the oracles.
 const MAX_FAILURES: usize = 256;
-/// Sites for which the operand buffer keeps its capacity between runs; chosen by hand. A deep recursion allocates more, which
-/// is freed afterwards.
+/// Sites for which the operand buffer keeps its capacity between runs. Heuristic. A deep recursion allocates more,
+/// which is freed afterwards.
 const MAX_SEEN: usize = 1 << 16;
-/// Frames whose block histories keep their allocation between runs; chosen by hand.
+/// Frames whose block histories keep their allocation between runs. Heuristic.
 const MAX_HISTORIES: usize = 16;
-/// Code hashes whose programs are remembered; chosen by hand. Init code has another hash for each word of its arguments, so
-/// that without a bound a long run would fill the memory.
+/// The most code hashes cached. Heuristic. Init code has a new hash for each set of constructor arguments, so the cache
+/// needs a bound.
 const MAX_KNOWN: usize = 1024;
-/// Two failures of the same kind at the same instruction are one if this many blocks at the end of their histories are equal:
-/// all that the place of a failure is looked for in.
+/// Failures of one kind at one instruction are duplicates if their histories end in this many equal blocks. Locating a
+/// failure looks no further back.
 const DISTINGUISHING_BLOCKS: usize = 13;
-/// Lines that a run says to the console and that are kept; chosen by hand.
+/// The most console lines recorded per run. Heuristic.
 const MAX_LINES: usize = 256;
-/// Bytes of such a line at most; chosen by hand.
+/// The longest console line, in bytes. Heuristic.
 const MAX_LINE: usize = 1_024;
-/// Accounts without code that are kept of one run; chosen by hand: one of each person, and some that nobody has.
+/// The most codeless accounts recorded per run. Heuristic: one per sender, and a few others.
 const MAX_CODELESS: usize = 8;
 
 /// A program, with the number of the run in which each of its parts was last seen.
@@ -66,31 +66,31 @@ struct FrameRecord {
     kind: CallKind,
     /// Its index in the call tree, if it is kept there.
     call: Option<usize>,
-    /// The CALL or STATICCALL that it made last, as far as those that fail are asked for.
+    /// Its latest CALL or STATICCALL, if failed calls are tracked.
     called: Option<MadeCall>,
     /// Whether a call that it made failed.
     is_failed_by_callee: bool,
 }
 
-/// A CALL or STATICCALL, as the frame that makes it sees it.
+/// The call site of a CALL or STATICCALL.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct MadeCall {
-    /// Where.
+    /// The byte offset of the instruction.
     pub(super) pc: usize,
-    /// The function of the frame.
+    /// The selector of the calling frame.
     pub(super) selector: Option<[u8; 4]>,
-    /// Who calls.
+    /// The caller.
     pub(super) account: Address,
-    /// Who is called.
+    /// The callee.
     pub(super) to: Address,
-    /// Whether ether comes with the call.
+    /// Whether the call sends ether.
     pub(super) pays: bool,
 }
 
 /// How a frame ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FrameEnd {
-    /// It came to its end.
+    /// It succeeded.
     Success,
     /// REVERT.
     Revert,
@@ -103,7 +103,7 @@ pub(super) enum FrameEnd {
 pub struct Recorder {
     /// The record since the last [`Recorder::begin`].
     pub(super) observation: Observation,
-    /// Whether this is a detailed run, which keeps hashes, the trace, and what any instrument keeps.
+    /// Whether this is a detailed run, which records preimages, the trace and the full call tree.
     pub(super) detailed: bool,
     /// Whether hashes are kept in a run that is not detailed.
     pub(super) keeps_preimages: bool,
@@ -111,17 +111,17 @@ pub struct Recorder {
     pub(super) keeps_reverted_events: bool,
     /// The code and the selector of the frames that returned without a revert.
     pub(super) returned: Vec<(ProgramId, [u8; 4])>,
-    /// The instruments that were asked for.
+    /// The enabled instruments.
     instruments: Instruments,
     pub(super) programs: Arc<Programs>,
-    /// The programs that ran, in the order of their first run. Of a large build few do.
+    /// The programs that have run, in order of first use. In a large build most never run.
     seen_programs: Vec<Stamped>,
     /// The index of a program in `seen_programs`.
     places: HashMap<u32, u32>,
     known: HashMap<B256, Vec<ProgramId>>,
     /// The contract to choose where several have the same code.
     pub(super) preferred: Option<ContractId>,
-    /// The account of a person that has code in this transaction.
+    /// The EOA that has code in this transaction.
     pub(super) scripted: Option<Address>,
     frames: Vec<FrameRecord>,
     /// The program of the running frame, or [`NONE`], and its index in `seen_programs`.
@@ -134,13 +134,13 @@ pub struct Recorder {
     epoch: u32,
     /// One history for each frame, reused from run to run.
     histories: Vec<BlockHistory>,
-    /// The instructions of the running frame's program that compute what nobody checks, as far as they are asked for.
+    /// The running program's unchecked arithmetic sites, if instrumented.
     arithmetic: Option<Arc<ProgramArithmetic>>,
-    /// The slots that two in the running frame's program have, as far as they are asked for.
+    /// The running program's slot collisions, if instrumented.
     watch: Option<Arc<SlotWatch>>,
-    /// The hashes that such programs computed, or all if writes in the place of others are looked at.
+    /// The hashes computed by programs with a watch, or by all if delegated writes are tracked.
     hashes: Vec<HashedSlot>,
-    /// The instruction whose results are as near to the exact ones as their type has room for.
+    /// The instruction that saturates instead of wrapping.
     pub(super) saturates: Option<(ProgramId, u32)>,
     /// The forks of annotations that are open. In them only branches, blocks and reads are recorded.
     forks: u32,
@@ -206,7 +206,7 @@ impl Recorder {
         }
     }
 
-    /// What stands for the hash of init code, which is much cheaper: Keccak-256 took a fifth of a large `setUp()`.
+    /// A cheap cache key for init code. Keccak-256 would take a fifth of a large `setUp()`.
     pub(super) fn digest(&self, code: &[u8]) -> B256 {
         U256::from_limbs([self.known.hasher().hash_one(code), code.len() as u64, 0, 0]).into()
     }
@@ -228,7 +228,7 @@ impl Recorder {
         self.recognise(hash, code, Stage::Runtime) != NONE
     }
 
-    /// Whether the call tree is kept: also where an account reacts, since what happens then stands in it.
+    /// Whether the call tree is recorded. A scripted account needs it, since its callbacks appear there.
     pub(super) fn keeps_calls(&self) -> bool {
         let Instruments { calls, storage, logs, .. } = self.instruments;
         (calls || storage || logs || self.detailed || self.scripted.is_some()) && self.forks == 0
@@ -245,7 +245,7 @@ impl Recorder {
         self.observation.calls.open(CallNode { parent, ..call })
     }
 
-    /// A frame begins. `call` is where it is in the call tree, if it is kept there.
+    /// Records the start of a frame. `call` is its index in the call tree, if any.
     pub(super) fn enter(&mut self, kind: CallKind, depth: u32, hash: B256, code: &[u8], call: Option<usize>) {
         let stage = if kind == CallKind::Create { Stage::Creation } else { Stage::Runtime };
         let program = self.recognise(hash, code, stage);
@@ -256,7 +256,7 @@ impl Recorder {
         }
         self.push_frame(program, kind, depth, call);
         self.trace(TraceStep::Enter((program != NONE).then_some(ProgramId(program))));
-        // A JUMPDEST notes by itself that its block is entered.
+        // A JUMPDEST records its own block entry.
         if program != NONE && code.first() != Some(&opcode::JUMPDEST) {
             self.arrive(0);
         }
@@ -305,7 +305,7 @@ impl Recorder {
         }
     }
 
-    /// The running frame ends, with what it returns or reverts with.
+    /// Records the end of the running frame, with its return or revert data.
     pub(super) fn leave(&mut self, end: FrameEnd, output: &Bytes, selector: Option<[u8; 4]>) {
         let success = end == FrameEnd::Success;
         let Some(frame) = self.frames.pop() else { return };
@@ -331,7 +331,7 @@ impl Recorder {
         }
     }
 
-    /// A call that the running frame made failed.
+    /// Records that a callee of the running frame failed.
     fn is_failed_by(&mut self, callee: &FrameRecord, end: FrameEnd, output: &Bytes) {
         let Some(caller) = self.frames.last_mut() else { return };
         caller.is_failed_by_callee = true;
@@ -387,13 +387,13 @@ impl Recorder {
         self.watch = contests.and_then(|contests| contests.of_program(ProgramId(program))).cloned();
     }
 
-    /// Whether a write of the running frame is one that says by itself where it writes.
+    /// Whether the write at `pc` may address an explicit slot.
     #[inline]
     pub(super) fn looks_at_write(&self, pc: usize) -> bool {
         self.watch.as_ref().is_some_and(|watch| watch.looks_at(pc))
     }
 
-    /// A write of the running frame with what is known of its slot, if it changes one that two have.
+    /// The write with its slot's derivation, if it changes a colliding slot.
     pub(super) fn placed(&self, write: PlacedWrite) -> Option<PlacedWrite> {
         let watch = self.watch.as_ref().filter(|_| write.before != write.after)?;
         if watch.is_contested(write.slot, write.is_transient) {
@@ -409,23 +409,23 @@ impl Recorder {
         self.detailed || self.keeps_preimages || self.watch.is_some() || !self.instruments.delegated_writes.is_empty()
     }
 
-    /// Whether results are looked at in the running frame.
+    /// Whether overflow detection is active in the running frame.
     #[inline]
     pub(super) fn looks_at_results(&self) -> bool {
         self.arithmetic.is_some()
     }
 
-    /// What the instruction at `pc` computes from these words, if it does not fit its type.
+    /// The overflow of the instruction at `pc` on these operands, if any.
     pub(super) fn wraps(&self, pc: usize, opcode: u8, top: U256, below: U256) -> Option<Wrap> {
         Wrap::of(self.arithmetic.as_ref()?.site(pc)?, opcode, top, below)
     }
 
-    /// Whether the result of the instruction at `pc` is to be as near to the exact one as its type has room for.
+    /// Whether the instruction at `pc` saturates instead of wrapping.
     pub(super) fn is_saturated(&self, pc: usize) -> bool {
         self.saturates == Some((ProgramId(self.program), pc as u32))
     }
 
-    /// A comparison looked at two words.
+    /// Records the operands of a comparison.
     #[inline]
     pub(super) fn compare(&mut self, pc: usize, left: U256, right: U256) {
         let Some(table) = &self.table else { return };
@@ -443,7 +443,7 @@ impl Recorder {
         }
     }
 
-    /// A JUMPI looked at `condition`.
+    /// Records a JUMPI and its `condition`.
     #[inline]
     pub(super) fn branch(&mut self, pc: usize, condition: U256) {
         let Some(table) = &self.table else { return };
@@ -476,7 +476,7 @@ impl Recorder {
         }
     }
 
-    /// Notes that control goes on at `pc` without a jump, where there is no JUMPDEST to note it.
+    /// Records entry into a block that does not start with a JUMPDEST.
     #[inline]
     fn arrive(&mut self, pc: usize) {
         self.visit(pc);
@@ -516,7 +516,7 @@ impl Recorder {
         }
     }
 
-    /// The REVERT at `pc` belongs to a panic of the running program.
+    /// Whether the REVERT at `pc` raises a panic of the running program.
     #[inline]
     pub(super) fn is_panic(&self, pc: usize) -> bool {
         self.table.as_ref().is_some_and(|table| table.panic.get(pc) == Some(&true))
@@ -537,22 +537,22 @@ impl Recorder {
         self.instruments.delegates && self.frames.first().is_some_and(|frame| frame.kind != CallKind::Create)
     }
 
-    /// Whether a call of this account is kept as a failure, given whether it has code.
+    /// Whether a call to `to` is recorded as a `CallOut`.
     pub(super) fn keeps_call_out(&self, to: Address, has_code: impl FnOnce() -> bool) -> bool {
         self.instruments.calls_out && (self.scripted == Some(to) || !has_code())
     }
 
-    /// Whether tokens that go to the sender are kept.
+    /// Whether token transfers to the sender are recorded.
     pub(super) fn keeps_token_moves(&self) -> bool {
         self.instruments.token_moves && self.is_ours()
     }
 
-    /// Whether accounts without code that are asked for it are kept.
+    /// Whether accounts that lack expected code are recorded.
     pub(super) fn keeps_codeless(&self) -> bool {
         self.instruments.calls_out && self.is_ours() && self.forks == 0
     }
 
-    /// An account has no code where the running frame wants some, in or below the build's code.
+    /// Records an account that lacks expected code, if a frame of the build is on the call stack.
     pub(super) fn is_codeless(&mut self, account: Address) {
         let known = &mut self.observation.codeless;
         if known.len() < MAX_CODELESS
@@ -564,25 +564,25 @@ impl Recorder {
         }
     }
 
-    /// A payment of the running frame cannot be made.
+    /// Records the first payment that exceeds its payer's balance.
     pub(super) fn is_unpaid(&mut self, unpaid: Unpaid) {
         if self.program != NONE {
             self.observation.unpaid.get_or_insert(unpaid);
         }
     }
 
-    /// Whether a call of this account is kept as a failure if it fails.
+    /// Whether a failed call to `to` is recorded.
     pub(super) fn keeps_failed_call(&self, to: Address) -> bool {
         let Instruments { failed_calls, refusals, .. } = self.instruments;
         (failed_calls || refusals) && self.is_ours() && self.scripted != Some(to)
     }
 
-    /// Whether JUMPs to where no block begins are kept.
+    /// Whether JUMPs to invalid destinations are recorded.
     pub(super) fn keeps_jumps(&self) -> bool {
         self.instruments.jumps
     }
 
-    /// The running frame makes a CALL or STATICCALL; none if nobody asks what becomes of it.
+    /// Sets the running frame's latest call site; `None` if the call's failure is not tracked.
     pub(super) fn calls(&mut self, call: Option<MadeCall>) {
         if let Some(frame) = self.frames.last_mut() {
             frame.called = call;
@@ -594,7 +594,7 @@ impl Recorder {
         self.instruments.destructions
     }
 
-    /// A write of the running frame to this slot, if it is kept since the frame runs in the place of another account.
+    /// The event for a write to `slot`, if the slot is watched and the frame is a DELEGATECALL or CALLCODE.
     pub(super) fn delegated_write(&self, account: Address, slot: U256) -> Option<FailureKind> {
         let slots = &self.instruments.delegated_writes;
         let is_delegated = |frame: &FrameRecord| matches!(frame.kind, CallKind::Delegate | CallKind::CallCode);
@@ -614,14 +614,14 @@ impl Recorder {
         self.instruments.watches.len()
     }
 
-    /// The name of a watch, if a write of the running frame is one that it watches for.
+    /// The name of watch `index`, if this write matches it.
     pub(super) fn watched(&self, index: usize, slot: U256, value: U256) -> Option<&'static str> {
         let watch = &self.instruments.watches[index];
         self.frames.last().filter(|frame| (watch.matches)(frame.kind, slot, value)).map(|_| watch.name)
     }
 
-    /// Notes that the running frame fails. A loop can fail in the same way in each round: that counts as one failure, so that
-    /// it leaves room for others.
+    /// Records a failure of the running frame. Duplicates, as from a loop, are dropped so that they do not crowd out
+    /// others.
     pub(super) fn fail(&mut self, kind: FailureKind, pc: usize, selector: Option<[u8; 4]>) {
         if self.program == NONE || self.forks > 0 || self.observation.failures.len() >= MAX_FAILURES {
             return;
@@ -683,7 +683,7 @@ impl Recorder {
         }
     }
 
-    /// The run said something to the console.
+    /// Records a `console.log` line.
     pub(super) fn say(&mut self, mut text: String) {
         if self.observation.console.len() >= MAX_LINES {
             return;
@@ -726,7 +726,7 @@ mod tests {
     use super::*;
     use crate::compile::{Build, Bytecode, Contract, ContractKind, SourceId, Span};
 
-    /// The programs of a contract without a source, whose runtime code these bytes are.
+    /// The programs of a sourceless contract with this runtime code.
     fn programs(code: &'static [u8]) -> Arc<Programs> {
         let contract = Contract {
             name: "A".to_owned(),
@@ -762,7 +762,7 @@ mod tests {
     const TWO: &[u8] = &[0x5b, 0xfe, 0x5b, 0xfe];
 
     #[test]
-    fn failures_of_one_kind_at_one_place_are_one_and_leave_room_for_others() {
+    fn duplicate_failures_do_not_crowd_out_others() {
         let mut recorder = recorder(TWO);
         for _ in 0..2 * MAX_FAILURES {
             enter(&mut recorder, B256::ZERO, TWO);
@@ -777,7 +777,7 @@ mod tests {
     }
 
     #[test]
-    fn what_failed_in_a_frame_that_was_reverted_fails_again_outside_of_it() {
+    fn a_reverted_event_can_be_recorded_again() {
         let mut recorder = recorder(TWO);
         enter(&mut recorder, B256::ZERO, TWO);
         recorder.visit(0);
@@ -790,7 +790,7 @@ mod tests {
     }
 
     #[test]
-    fn code_hashes_are_not_remembered_without_end() {
+    fn the_code_hash_cache_is_bounded() {
         let mut recorder = recorder(TWO);
         for number in 1..=10 * MAX_KNOWN {
             enter(&mut recorder, U256::from(number).into(), TWO);

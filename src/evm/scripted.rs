@@ -1,9 +1,9 @@
-//! A [`Scripted`] account is that of a person who is a contract during one transaction.
+//! A [`Scripted`] account is an EOA that is given code for a transaction, so that it can run callbacks.
 
 use super::account_code::AccountCode;
 use alloy_primitives::{Address, U256};
 
-/// The account of a person that is a contract, with its script.
+/// An EOA with injected code and its callback script.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Scripted {
     /// The account.

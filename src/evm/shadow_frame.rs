@@ -1,4 +1,4 @@
-//! What a shadow knows of one call [`Frame`].
+//! The symbolic state of one call [`Frame`].
 
 use super::formula::NodeId;
 use std::collections::BTreeMap;

@@ -15,10 +15,9 @@ use std::{
 /// entries 100 ns and 1 KiB, of 32 entries 350 ns and 4 KiB; a trie of 32 entries 1,200 ns and 600 bytes, of 10,000 entries 2 KiB, both with 64 children
 /// to a node).
 const MAX_TABLE: usize = 16;
-/// Children of a node of a trie, chosen by hand: the fewer there are, the less a change copies, and the deeper is the trie. What it
-/// costs in a world of ten thousand slots is measured by `cargo bench --bench world`.
+/// The trie's branching factor. Heuristic: a lower one copies less per change, but deepens the trie.
 const DEGREE: u8 = 16;
-/// Bytes of a node without its children: its counter, and what it says of them.
+/// The size of a node without its children, in bytes: its reference count and child index.
 const NODE: u64 = 56;
 
 type Trie<K, V> = HashTrieMap<K, V, ArcK, DefaultHashBuilder>;
@@ -112,7 +111,7 @@ impl<K: Eq + Hash + Clone, V: Clone> SharedMap<K, V> {
         }
     }
 
-    /// The approximate number of bytes that this takes beside the map that it was copied from, without what entries point to.
+    /// The approximate bytes not shared with the map that it was copied from, excluding the entries' heap data.
     pub(super) fn own_bytes(&self) -> u64 {
         let entry = size_of::<(K, V)>() as u64;
         match &self.entries {
@@ -155,9 +154,9 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
-        /// A map and its copies hold what as many maps of the standard library hold, whatever is changed in which of them.
+        /// Under any interleaving of changes, a map and its copies behave like independent `HashMap`s.
         #[test]
-        fn copies_change_by_themselves(
+        fn copies_are_independent(
             changes in prop::collection::vec((any::<prop::sample::Index>(), 0..48_u8, prop::option::of(0..9_u32), any::<bool>()), 0..200),
         ) {
             let mut maps = vec![(SharedMap::default(), HashMap::default())];
@@ -189,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_map_takes_little_beside_the_one_that_it_was_copied_from() {
+    fn a_copy_of_a_large_map_shares_most_memory() {
         let mut map = SharedMap::default();
         (0..10_000_u64).for_each(|key| map.insert([key; 4], [key; 4]));
         let mut copy = map.share();

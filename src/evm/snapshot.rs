@@ -24,13 +24,13 @@ use revm::{
 };
 use std::{convert::Infallible, sync::Arc};
 
-/// State at a moment.
+/// The accounts and the block environment.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Snapshot {
     accounts: SharedMap<Address, Arc<AccountState>>,
     moment: Moment,
     created: Option<Arc<Created>>,
-    /// What cheatcodes keep; none where they kept nothing.
+    /// The cheatcode state; `None` for the default.
     cheats: Option<Arc<CheatState>>,
     /// The chain settings, if a configuration gives any.
     chain: Option<Arc<ChainConfig>>,
@@ -52,7 +52,7 @@ struct Created {
     count: usize,
 }
 
-/// Created contracts that a state lists at most; chosen by hand. A factory may create without end.
+/// The most created contracts listed, since a factory may create any number. Heuristic.
 const MAX_CREATED: usize = 64;
 
 impl Snapshot {
@@ -70,12 +70,12 @@ impl Snapshot {
         }
     }
 
-    /// The moment.
+    /// The block environment.
     pub fn moment(&self) -> Moment {
         self.moment
     }
 
-    /// The contracts that runs created and that are still there, the latest first, as far as they are listed.
+    /// The listed created contracts that still have code, latest first.
     pub fn created(&self) -> impl Iterator<Item = Address> {
         let all = std::iter::successors(self.created.as_deref(), |created| created.earlier.as_deref());
         all.map(|created| created.address).filter(|address| self.has_code(*address))
@@ -167,7 +167,7 @@ impl Snapshot {
         self.mapping_paths.as_ref()?.get(&slot)
     }
 
-    /// The keys of one word under which a mapping holds something, as far as their paths are known.
+    /// The one-word keys of a mapping's stored entries whose paths are known.
     pub(crate) fn mapping_keys(&self, address: Address, mapping: U256) -> impl Iterator<Item = U256> {
         let steps =
             self.storage_of(address).filter_map(|(slot, _)| self.mapping_path(slot)).flat_map(|path| path.iter());
@@ -244,7 +244,7 @@ impl Snapshot {
         })
     }
 
-    /// The same with the account of a person that is a contract.
+    /// A copy with a scripted account's code and storage installed.
     pub(super) fn with_scripted(&self, scripted: &Scripted) -> Self {
         self.with_account(scripted.account, |account| {
             account.set_code(scripted.code.clone());
@@ -288,8 +288,9 @@ impl Snapshot {
         self.accounts.own_bytes() + accounts.sum::<u64>() + cheats
     }
 
-    /// The state that forge's tests begin in: block 1 at second 1, a sender with ether, the cheatcodes' account and the console's, and the
-    /// contract that deploys for others by CREATE2. The test contract is deployed from [`DEFAULT_SENDER`] at [`TEST_ADDRESS`](super::TEST_ADDRESS).
+    /// The initial state of forge tests: block 1 at timestamp 1, a funded sender, the cheatcode and console accounts,
+    /// and the CREATE2 factory. The test contract is deployed from [`DEFAULT_SENDER`] at
+    /// [`TEST_ADDRESS`](super::TEST_ADDRESS).
     pub fn for_tests() -> Self {
         Self { chain: None, chain_id: 1, ..Self::for_tests_on(Arc::default()) }
     }
@@ -346,7 +347,7 @@ impl Snapshot {
         self.chain.as_deref().unwrap_or(&FORGE)
     }
 
-    /// The same with a byte of code at the accounts of cheatcodes and of the console, as callers look for code before they call.
+    /// A copy with one byte of code at the cheatcode and console addresses, to pass EXTCODESIZE checks.
     #[must_use]
     pub fn with_cheatcodes(&self) -> Self {
         let code = Bytes::from_static(&[0]);
@@ -361,7 +362,7 @@ impl Snapshot {
         cheats.pranks.at(1).map(|_| "stopPrank").or(cheats.broadcast.map(|_| "stopBroadcast"))
     }
 
-    /// Whether a test noted that it failed.
+    /// Whether a test has set the global failure flag.
     pub fn has_failed(&self) -> bool {
         !self.slot(CHEATCODE_ADDRESS, FAILED_SLOT).is_zero()
     }
@@ -371,23 +372,23 @@ impl Snapshot {
         self.cheats.as_ref()?.labels.get(&address).map(String::as_str)
     }
 
-    /// What cheatcodes keep.
+    /// The cheatcode state.
     pub(super) fn cheats(&self) -> Option<&Arc<CheatState>> {
         self.cheats.as_ref()
     }
 
-    /// The same with what cheatcodes keep now.
+    /// Replaces the cheatcode state.
     pub(super) fn with_cheats(mut self, cheats: Option<Arc<CheatState>>) -> Self {
         self.cheats = cheats;
         self
     }
 
-    /// Whether it shares what cheatcodes keep with `other`.
+    /// Whether its cheatcode state is the same allocation as `other`.
     pub(super) fn has_cheats(&self, other: Option<&Arc<CheatState>>) -> bool {
         self.cheats.as_ref().map(Arc::as_ptr) == other.map(Arc::as_ptr)
     }
 
-    /// Its accounts, to be kept for a test that goes back to them.
+    /// Its accounts, for `snapshotState`.
     pub(super) fn accounts(&self) -> &SharedMap<Address, Arc<AccountState>> {
         &self.accounts
     }
@@ -422,7 +423,7 @@ impl Snapshot {
             }
             accounts.insert(address, Arc::new(account));
         }
-        // The journal is a map.
+        // The journal's iteration order is arbitrary.
         new.sort_unstable();
         let mut created = self.created.clone();
         for address in new {
@@ -466,7 +467,7 @@ impl Database for Snapshot {
     }
 }
 
-/// The hash of a block, which nobody made.
+/// A synthetic, deterministic block hash.
 pub(crate) fn block_hash(number: u64) -> B256 {
     alloy_primitives::keccak256(number.to_be_bytes())
 }

@@ -1,5 +1,5 @@
-//! A [`Wrap`] is an operation whose exact result does not fit its type, so that it went around. It knows the numbers and not what they
-//! are for.
+//! A [`Wrap`] is an overflow or a truncation: an operation whose exact result does not fit its type. Oracles decide
+//! whether it matters.
 
 use crate::{
     code::ArithmeticSite,
@@ -8,12 +8,12 @@ use crate::{
 use alloy_primitives::{U256, U512};
 use revm::bytecode::opcode;
 
-/// A number of any size.
+/// A wide integer in sign-magnitude form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Exact {
     /// Whether it is below zero.
     pub negative: bool,
-    /// Its distance from zero; the largest number here stands for all above it.
+    /// Its absolute value, saturating at the maximum.
     pub magnitude: U512,
 }
 
@@ -31,7 +31,7 @@ pub struct Wrap {
 }
 
 impl Exact {
-    /// The number that a word of this type is.
+    /// Interprets a word as an integer of type `ty`.
     pub fn of(word: U256, ty: IntegerType) -> Self {
         let word = cut(word, ty);
         let negative = ty.signed && word.bit(255);
@@ -62,7 +62,7 @@ impl Exact {
         Self { negative: self.negative && exponent.magnitude.bit(0), magnitude }
     }
 
-    /// Whether a type has it.
+    /// Whether it is in the range of `ty`.
     fn fits(self, ty: IntegerType) -> bool {
         let bits = usize::from(ty.bits) - usize::from(ty.signed);
         match self.negative {
@@ -73,7 +73,7 @@ impl Exact {
 }
 
 impl Wrap {
-    /// What an instruction computes from the two words on top of the stack, if it does not fit its type.
+    /// The overflow of an instruction on the top two stack words, if any.
     pub(super) fn of(site: &ArithmeticSite, opcode: u8, top: U256, below: U256) -> Option<Self> {
         let ArithmeticSite { kind, ty, from, .. } = *site;
         if fits_a_word(ty, opcode, top, below) {
@@ -88,7 +88,7 @@ impl Wrap {
                 let narrowed = if top == mask { below } else { top };
                 (top == mask || below == mask).then_some([narrowed, U256::ZERO])?
             }
-            // A constant is subtracted by adding what it lacks to zero.
+            // A constant is subtracted by adding its two's complement.
             (OperationKind::Subtract, opcode::ADD) => {
                 let (constant, other) = if top.bit(255) { (top, below) } else { (below, top) };
                 constant.bit(255).then_some([other, U256::ZERO.wrapping_sub(constant)])?
@@ -111,7 +111,7 @@ impl Wrap {
         self.operands.map(|word| Exact::of(word, self.from))
     }
 
-    /// The result as it should be.
+    /// The mathematical result.
     pub fn exact(&self) -> Exact {
         let [left, right] = self.numbers();
         match self.kind {
@@ -123,7 +123,7 @@ impl Wrap {
         }
     }
 
-    /// The result as it is, as a word.
+    /// The wrapped result.
     pub fn word(&self) -> U256 {
         let [left, right] = self.operands;
         let word = match self.kind {
@@ -136,7 +136,7 @@ impl Wrap {
         cut(word, self.ty)
     }
 
-    /// The number of its type that is nearest to the exact one: comparisons with others of that type come out as they should.
+    /// The exact result clamped to its type, so that comparisons keep their intended outcome.
     pub fn saturated(&self) -> U256 {
         let largest = U256::MAX >> (256 - usize::from(self.ty.bits) + usize::from(self.ty.signed));
         match (self.exact().negative, self.ty.signed) {
@@ -147,7 +147,7 @@ impl Wrap {
     }
 }
 
-/// Whether the result is one of the usual ones, that fit: this runs each time, and the rest almost never.
+/// The fast path: whether a `uint256` operation clearly does not overflow.
 #[inline]
 fn fits_a_word(ty: IntegerType, opcode: u8, top: U256, below: U256) -> bool {
     ty == IntegerType { bits: 256, signed: false }
@@ -159,7 +159,7 @@ fn fits_a_word(ty: IntegerType, opcode: u8, top: U256, below: U256) -> bool {
         }
 }
 
-/// A word of this type, without what the compiler left in front of it.
+/// Cleans the dirty high bits of a value, by zero or sign extension.
 fn cut(word: U256, ty: IntegerType) -> U256 {
     let rest = 256 - usize::from(ty.bits);
     let word = (word << rest) >> rest;
@@ -179,7 +179,7 @@ mod tests {
         IntegerType { bits, signed: true }
     }
 
-    /// The word that comes out and the one that is nearest to the exact result, if it does not fit.
+    /// The wrapped and the saturated result, if the operation overflows.
     fn wraps(kind: OperationKind, ty: IntegerType, opcode: u8, top: U256, below: U256) -> Option<(U256, U256)> {
         let from = if kind == OperationKind::Narrow { unsigned(256) } else { ty };
         let site = ArithmeticSite { kind, ty, from, place: None };
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_does_not_fit_wraps() {
+    fn only_out_of_range_results_wrap() {
         use OperationKind::{Add, Multiply, Narrow, Power, Subtract};
         let word = U256::from::<u64>;
         let max = U256::MAX;
@@ -197,7 +197,7 @@ mod tests {
             (Add, unsigned(256), opcode::ADD, max, word(1), Some((word(0), max))),
             (Add, unsigned(256), opcode::ADD, max, word(0), None),
             (Add, unsigned(8), opcode::ADD, word(200), word(56), Some((word(0), word(255)))),
-            // What is left in front of a narrow number does not count.
+            // Dirty high bits are ignored.
             (Add, unsigned(8), opcode::ADD, word(0x1c8), word(55), None),
             (Add, signed(8), opcode::ADD, word(100), word(100), Some((minus(56), word(127)))),
             (Add, signed(8), opcode::ADD, minus(100), minus(100), Some((word(56), minus(128)))),
@@ -224,7 +224,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn bytes_wrap_as_they_do_here(left: u8, right: u8) {
+        fn uint8_wraps_like_u8(left: u8, right: u8) {
             let word = |n: u8| U256::from(n);
             let expected = |checked: Option<u8>, wrapped: u8, nearest: u8| checked.is_none().then(|| (word(wrapped), word(nearest)));
             let of = |kind, opcode| wraps(kind, unsigned(8), opcode, word(left), word(right));

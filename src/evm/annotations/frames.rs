@@ -24,7 +24,7 @@ use revm::{
 
 /// The most evaluations that are skipped after one ran out of gas. Heuristic.
 const MAX_PAUSE: u32 = 4_096;
-/// The most checks that are kept of one transaction, apart from the first failure of each annotation. Heuristic.
+/// The most checks recorded per transaction, apart from the first failure of each annotation. Heuristic.
 const MAX_CHECKS: usize = 4_096;
 /// The most values that one call keeps. An annotated statement that ends with `continue` leaves its own behind.
 const MAX_SAVED: usize = 1_024;

@@ -13,9 +13,9 @@ use alloy_primitives::{Address, Bytes, U256};
 use revm::{bytecode::Bytecode, context_interface::journaled_state::account::JournaledAccountTr};
 use std::sync::Arc;
 
-/// Longest label that is kept, in bytes; chosen by hand.
+/// Longest label that is kept, in bytes. Heuristic.
 const MAX_LABEL: usize = 256;
-/// Slots that `copyStorage` copies at most; chosen by hand.
+/// Slots that `copyStorage` copies at most. Heuristic.
 const MAX_COPIED: usize = 1 << 16;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {

@@ -1,5 +1,5 @@
-//! [`Arguments`] reads the arguments of a cheatcode from its calldata: words where they stand, and what they point to. Nothing is copied.
-//! Calldata is anybody's bytes: whatever it is, a read gives a value or an error.
+//! [`Arguments`] decodes a cheatcode's ABI-encoded arguments in place. Calldata is untrusted: every read returns a
+//! value or an error, and never panics.
 
 use super::error::CheatError;
 use alloy_primitives::{Address, B256, Bytes, I256, U256};
@@ -12,7 +12,7 @@ pub(super) struct Arguments<'a> {
 }
 
 impl<'a> Arguments<'a> {
-    /// The arguments behind a selector.
+    /// Wraps the calldata after the selector.
     pub(super) fn new(data: &'a [u8]) -> Self {
         Self { data }
     }
@@ -36,45 +36,45 @@ impl<'a> Arguments<'a> {
         self.word(index).map(I256::from_raw)
     }
 
-    /// An argument that is an account.
+    /// An `address` argument.
     pub(super) fn address(&self, index: usize) -> Result<Address, CheatError> {
         self.b256(index).map(Address::from_word)
     }
 
-    /// An argument that is true or false.
+    /// A `bool` argument.
     pub(super) fn boolean(&self, index: usize) -> Result<bool, CheatError> {
         self.word(index).map(|word| !word.is_zero())
     }
 
-    /// A number of 64 bits.
+    /// A `uint64` argument.
     pub(super) fn u64(&self, index: usize) -> Result<u64, CheatError> {
         u64::try_from(self.word(index)?).map_err(|_| CheatError::MALFORMED)
     }
 
-    /// An argument of four bytes.
+    /// A `bytes4` argument.
     pub(super) fn selector(&self, index: usize) -> Result<Bytes, CheatError> {
         self.bytes_at(index * 32).map(|word| Bytes::copy_from_slice(&word[..4]))
     }
 
-    /// An offset or a length: one that is larger than the calldata is wrong.
+    /// An offset or a length, which must not exceed the size of the calldata.
     fn size_at(&self, at: usize) -> Result<usize, CheatError> {
         let word = U256::from_be_bytes(*self.bytes_at(at)?);
         usize::try_from(word).ok().filter(|size| *size <= self.data.len()).ok_or(CheatError::MALFORMED)
     }
 
-    /// Where an argument of variable length stands.
+    /// The data of a dynamic argument.
     fn tail(&self, index: usize) -> Result<Self, CheatError> {
         let at = self.size_at(index * 32)?;
         Ok(Self { data: &self.data[at..] })
     }
 
-    /// The bytes that stand here behind their length.
+    /// The length-prefixed bytes at the start of the data.
     fn here(&self) -> Result<&'a [u8], CheatError> {
         let length = self.size_at(0)?;
         self.data.get(32..).and_then(|rest| rest.get(..length)).ok_or(CheatError::MALFORMED)
     }
 
-    /// The elements that stand here behind their number.
+    /// The elements and the length of the array at the start of the data.
     fn elements(&self) -> Result<(Self, usize), CheatError> {
         let count = self.size_at(0)?;
         let elements = self.data.get(32..).ok_or(CheatError::MALFORMED)?;
@@ -85,24 +85,24 @@ impl<'a> Arguments<'a> {
         Ok((Self { data: elements }, count))
     }
 
-    /// An argument of bytes.
+    /// A `bytes` argument.
     pub(super) fn bytes(&self, index: usize) -> Result<&'a [u8], CheatError> {
         self.tail(index)?.here()
     }
 
-    /// An argument that is a text. What is not UTF-8 is replaced.
+    /// A `string` argument. Invalid UTF-8 is replaced.
     pub(super) fn text(&self, index: usize) -> Result<Cow<'a, str>, CheatError> {
         self.bytes(index).map(String::from_utf8_lossy)
     }
 
-    /// A list of words.
+    /// An array of words.
     pub(super) fn words(&self, index: usize) -> Result<Vec<U256>, CheatError> {
         let (elements, count) = self.tail(index)?.elements()?;
         (0..count).map(|at| elements.word(at)).collect()
     }
 
-    /// A list of bytes or texts. All together are no longer than the calldata, unless several are at one place, which no compiler makes
-    /// of different ones: that would be a way to have a few bytes read a million times.
+    /// A `bytes[]` or `string[]` argument. Its total size must not exceed the calldata: overlapping offsets, which no
+    /// compiler emits, could otherwise amplify a small input.
     pub(super) fn many(&self, index: usize) -> Result<Vec<&'a [u8]>, CheatError> {
         let (elements, count) = self.tail(index)?.elements()?;
         let many: Vec<&[u8]> = (0..count).map(|at| elements.bytes(at)).collect::<Result<_, _>>()?;
@@ -110,12 +110,12 @@ impl<'a> Arguments<'a> {
         if total <= self.data.len() { Ok(many) } else { Err(CheatError::MALFORMED) }
     }
 
-    /// A struct with a field of variable length.
+    /// A dynamic struct.
     pub(super) fn fields(&self, index: usize) -> Result<Self, CheatError> {
         self.tail(index)
     }
 
-    /// A list of structs with a field of variable length each.
+    /// An array of dynamic structs.
     pub(super) fn structs(&self, index: usize) -> Result<Vec<Self>, CheatError> {
         let (elements, count) = self.tail(index)?.elements()?;
         (0..count).map(|at| elements.fields(at)).collect()
@@ -132,7 +132,7 @@ mod tests {
         #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn what_was_encoded_is_read(number: u64, text: String, list: Vec<u64>, many: Vec<Vec<u8>>) {
+        fn encoded_arguments_round_trip(number: u64, text: String, list: Vec<u64>, many: Vec<Vec<u8>>) {
             let words = |list: &[u64]| list.iter().map(|word| DynSolValue::Uint(U256::from(*word), 256)).collect();
             let value = DynSolValue::Tuple(vec![
                 DynSolValue::Uint(U256::from(number), 256),
@@ -149,9 +149,9 @@ mod tests {
             prop_assert_eq!(arguments.many(3).unwrap(), many);
         }
 
-        /// Offsets and lengths that are near the edges, and any bytes around them.
+        /// Boundary offsets and lengths, followed by arbitrary bytes.
         #[test]
-        fn whatever_the_bytes_are_nothing_panics(
+        fn arbitrary_calldata_does_not_panic(
             words in prop::collection::vec(prop_oneof![0..300_u64, Just(u64::MAX), any::<u64>()], 0..12),
             rest: Vec<u8>,
         ) {
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_few_bytes_are_not_read_a_million_times() {
+    fn amplification_by_overlapping_offsets_is_rejected() {
         let word = |number: u64| U256::from(number).to_be_bytes::<32>();
         let mut data = [word(32), word(100)].concat();
         // A hundred elements, all of them at the same thousand bytes.

@@ -1,4 +1,4 @@
-//! Assertions that compare two values. One that fails reverts with Foundry's words.
+//! Assertions that compare two values. A failure reverts with Foundry's message.
 
 use super::{
     arguments::Arguments,
@@ -11,7 +11,7 @@ use alloy_primitives::{
     utils::{ParseUnits, Unit},
 };
 
-/// What the two have to be to each other.
+/// The asserted relation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Relation {
     Equal,
@@ -34,7 +34,7 @@ impl Relation {
         }
     }
 
-    /// What they are instead.
+    /// The negated operator, for failure messages.
     fn opposite(self) -> &'static str {
         match self {
             Self::Equal => "!=",
@@ -59,7 +59,7 @@ enum Kind {
     Bytes,
 }
 
-/// A value, or the elements of a list.
+/// A value or an array element.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Compared<'a> {
     Word(U256),
@@ -106,7 +106,7 @@ fn read_list(arguments: Arguments<'_>, index: usize, kind: Kind) -> Result<Vec<C
     }
 }
 
-/// The failure of an assertion; `message` is where the test's own words stand, if it has some.
+/// An assertion failure. `message` is the index of the custom message argument, if any.
 pub(super) fn failed(arguments: Arguments<'_>, message: Option<usize>, why: Option<&str>) -> CheatError {
     let own = message.and_then(|index| arguments.text(index).ok());
     let mut text = own.map_or_else(|| "assertion failed".to_owned(), std::borrow::Cow::into_owned);
@@ -126,7 +126,7 @@ fn values(arguments: Arguments<'_>, relation: Relation, kind: Kind, message: Opt
     Err(failed(arguments, message, Some(&why)))
 }
 
-/// Compares two lists.
+/// Compares two arrays.
 fn lists(arguments: Arguments<'_>, relation: Relation, kind: Kind, message: Option<usize>) -> Answer {
     let (left, right) = (read_list(arguments, 0, kind)?, read_list(arguments, 1, kind)?);
     if relation.holds(left.cmp(&right)) {
@@ -140,7 +140,7 @@ fn lists(arguments: Arguments<'_>, relation: Relation, kind: Kind, message: Opti
     Err(failed(arguments, message, Some(&why)))
 }
 
-/// A number with so many decimals.
+/// Formats a number with `decimals` decimal places.
 pub(super) fn decimal(word: U256, is_signed: bool, decimals: U256) -> String {
     let number = if is_signed { ParseUnits::I256(I256::from_raw(word)) } else { ParseUnits::U256(word) };
     match Unit::new(decimals.saturating_to()) {
@@ -149,7 +149,7 @@ pub(super) fn decimal(word: U256, is_signed: bool, decimals: U256) -> String {
     }
 }
 
-/// Compares two numbers that are told with decimals.
+/// Compares two numbers, and formats them as decimals on failure.
 fn decimals(arguments: Arguments<'_>, relation: Relation, kind: Kind, message: Option<usize>) -> Answer {
     let (left, right) = (read(arguments, 0, kind)?, read(arguments, 1, kind)?);
     if relation.holds(left.cmp(&right)) {
@@ -180,7 +180,7 @@ fn is_false_told(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     truth(arguments, false, Some(1))
 }
 
-/// The four forms of an assertion on one type: values and lists, without and with a message.
+/// The four overloads for one type: values and arrays, with and without a message.
 macro_rules! forms {
     ($name:literal, $relation:ident, $type:literal, $kind:ident, $docs:expr) => {
         [
@@ -212,7 +212,7 @@ macro_rules! forms {
     };
 }
 
-/// The two forms of an assertion on numbers of one type that are told with decimals, without and with a message.
+/// The two `*Decimal` overloads for one type, with and without a message.
 macro_rules! decimal_forms {
     ($name:literal, $relation:ident, $type:literal, $kind:ident, $docs:expr) => {
         [
@@ -232,7 +232,7 @@ macro_rules! decimal_forms {
     };
 }
 
-/// The forms of an assertion on an order, of numbers of both types.
+/// All overloads of an ordering assertion, signed and unsigned.
 macro_rules! order_forms {
     ($name:literal, $relation:ident, $docs:expr) => {
         [
@@ -244,7 +244,7 @@ macro_rules! order_forms {
     };
 }
 
-/// The two plain forms of an assertion on numbers of one type, without and with a message.
+/// The two plain overloads for one integer type, with and without a message.
 macro_rules! number_forms {
     ($name:literal, $relation:ident, $type:literal, $kind:ident, $docs:expr) => {
         [

@@ -1,4 +1,4 @@
-//! Assertions that two numbers are near each other: by a difference, or by a share of the second one.
+//! Assertions of approximate equality, with an absolute or a relative tolerance.
 
 use super::{
     arguments::Arguments,
@@ -9,12 +9,12 @@ use super::{
 };
 use alloy_primitives::{I256, U256, U512};
 
-/// A share of 1 as a number: 1e18 is 100 %.
+/// A relative delta of 100 %.
 const WHOLE: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
-/// Decimals of a share that is told in percent.
+/// The decimals of a relative delta that is formatted as a percentage.
 const PERCENT: U256 = U256::from_limbs([16, 0, 0, 0]);
 
-/// What stands where in the calldata.
+/// The parameters of an overload.
 #[derive(Clone, Copy)]
 struct Form {
     is_signed: bool,
@@ -22,7 +22,7 @@ struct Form {
     message: Option<usize>,
 }
 
-/// The difference of two numbers; the largest number where it is larger.
+/// The absolute difference of the operands, saturating.
 fn difference(arguments: Arguments<'_>, is_signed: bool) -> Result<U256, CheatError> {
     let (left, right) = (arguments.word(0)?, arguments.word(1)?);
     if !is_signed {
@@ -33,7 +33,7 @@ fn difference(arguments: Arguments<'_>, is_signed: bool) -> Result<U256, CheatEr
     Ok(if one == other { left.abs_diff(right) } else { left.saturating_add(right) })
 }
 
-/// A number as the assertion tells it.
+/// Formats a number for the failure message.
 fn told(arguments: Arguments<'_>, word: U256, is_signed: bool, form: Form) -> Result<String, CheatError> {
     Ok(match form.has_decimals {
         true => decimal(word, is_signed, arguments.word(3)?),
@@ -53,7 +53,7 @@ fn by_difference(arguments: Arguments<'_>, form: Form) -> Answer {
     Err(failed(arguments, form.message, Some(&why)))
 }
 
-/// The difference as a share of the second number; none if that is zero and the other is not.
+/// The difference relative to the right operand; `None` if only that operand is zero.
 fn share(arguments: Arguments<'_>, is_signed: bool) -> Result<Option<U256>, CheatError> {
     let right = arguments.word(1)?;
     let right = if is_signed { I256::from_raw(right).unsigned_abs() } else { right };
@@ -86,7 +86,7 @@ fn by_share(arguments: Arguments<'_>, form: Form) -> Answer {
     Err(failed(arguments, form.message, Some(&why)))
 }
 
-/// The forms of an assertion on numbers of one type: plain and with decimals, without and with a message.
+/// The overloads for one integer type: plain and `*Decimal`, with and without a message.
 macro_rules! forms {
     ($name:literal, $compare:ident, $type:literal, $is_signed:literal, $docs:expr, $decimals:expr) => {
         [

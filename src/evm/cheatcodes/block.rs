@@ -1,4 +1,4 @@
-//! Cheatcodes that change the block and the transaction, as far as code can read them.
+//! Cheatcodes that change the block and transaction environment.
 
 use super::{
     arguments::Arguments,
@@ -22,9 +22,9 @@ use revm::{
 };
 use std::sync::Arc;
 
-/// The power of e that is the highest fee of blobs: about 10^17 wei for each unit.
+/// Caps the blob base fee at e to this power: about 10^17 wei per unit of blob gas.
 const MAX_FEE_POWER: u64 = 40;
-/// Hashes of blobs that a transaction has at most.
+/// The most blob hashes per transaction.
 const MAX_BLOBS: usize = 64;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -76,7 +76,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 
 const EVM_VERSION: &str = "the hard fork cannot change during a test; set `evm_version` instead";
 
-/// The block of the machine, as far as states keep it.
+/// The block environment fields that snapshots store.
 pub(in crate::evm) fn moment(machine: &Machine) -> Moment {
     let block = &machine.block;
     Moment {
@@ -95,14 +95,15 @@ pub(in crate::evm) fn set_block(block: &mut BlockEnv, moment: Moment) {
     (block.basefee, block.beneficiary) = (moment.base_fee, moment.coinbase);
 }
 
-/// Moves to another block. If it is the same, what a state does not keep of it stays too.
+/// Sets the block environment. Does nothing if it is unchanged, which preserves values that a snapshot cannot
+/// represent.
 pub(super) fn set_moment(machine: &mut Machine, to: Moment) {
     if moment(machine) != to {
         set_block(&mut machine.block, to);
     }
 }
 
-/// Sets what a [`Moment`] lacks: as cheatcodes chose it, or else as the selected fork or the chain settings have it.
+/// Sets the fields outside [`Moment`], from cheatcode overrides, else the selected fork, else the chain settings.
 pub(super) fn set_chain_env(machine: &mut Machine, cheats: &CheatState) {
     let state = &machine.journaled_state.database;
     let (chain, header) = (state.chain_or_forge(), state.forked_block().map(|block| &block.header));
@@ -180,7 +181,7 @@ fn blob_base_fee(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::nothing())
 }
 
-/// Has BLOBBASEFEE give the fee of this excess of blob gas.
+/// Sets the excess blob gas, from which BLOBBASEFEE is derived.
 fn set_excess_blob_gas(machine: &mut Machine, excess: u64) {
     let is_prague = machine.cfg.spec.is_enabled_in(SpecId::PRAGUE);
     let fraction = if is_prague { BLOB_BASE_FEE_UPDATE_FRACTION_PRAGUE } else { BLOB_BASE_FEE_UPDATE_FRACTION_CANCUN };
@@ -199,7 +200,7 @@ fn blob_hashes(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::nothing())
 }
 
-/// Has BLOBHASH give these, which only a transaction with blobs has.
+/// Sets the results of BLOBHASH, which requires a blob transaction.
 pub(super) fn set_blob_hashes(machine: &mut Machine, hashes: &[B256]) {
     machine.tx.blob_hashes = hashes.to_vec();
     machine.tx.tx_type = TransactionType::Eip4844.into();

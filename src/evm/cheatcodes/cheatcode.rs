@@ -1,5 +1,5 @@
-//! A [`Cheatcode`] is a function that tests call at a fixed address and that the engine runs itself. A [`CheatFamily`] is those that are
-//! about one thing; each has a file and its own part of the table.
+//! A [`Cheatcode`] is a function at a fixed address that the engine implements natively for tests. A [`CheatFamily`]
+//! groups related cheatcodes; each family has a file and a section of the table.
 
 use super::{arguments::Arguments, error::CheatError};
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
 use alloy_primitives::{Address, Bytes, U256};
 use revm::context_interface::CreateScheme;
 
-/// Whether a cheatcode is there.
+/// Whether a cheatcode is implemented.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Support {
     /// It does what Foundry's does.
@@ -24,13 +24,13 @@ pub enum Support {
 /// A function that tests call.
 #[derive(Clone, Copy)]
 pub struct Cheatcode {
-    /// Its name and the types of its parameters. Structs stand by their name.
+    /// Its name and parameter types. Structs appear by name.
     pub signature: &'static str,
-    /// What it returns, as types; empty for nothing.
+    /// Its return types; empty if it has none.
     pub returns: &'static str,
-    /// Whether it is there.
+    /// Whether it is implemented.
     pub support: Support,
-    /// What it does, in one sentence; empty where the one before it says so.
+    /// A one-sentence description; empty if that of the previous entry applies.
     pub docs: &'static str,
     pub(super) run: Run,
 }
@@ -48,36 +48,36 @@ impl Cheatcode {
     }
 }
 
-/// Cheatcodes that are about one thing.
+/// A group of related cheatcodes.
 #[derive(Debug, Clone, Copy)]
 pub struct CheatFamily {
-    /// What they are about.
+    /// The heading in the documentation.
     pub title: &'static str,
-    /// What is to be known of them, in a sentence or two; may be empty.
+    /// A short introduction; may be empty.
     pub about: &'static str,
     /// The cheatcodes.
     pub cheatcodes: &'static [Cheatcode],
 }
 
-/// How a cheatcode is run.
+/// The implementation of a cheatcode.
 pub(super) type Run = fn(&mut CheatCall<'_>, Arguments<'_>) -> Answer;
 
-/// What a cheatcode returns, encoded.
+/// A cheatcode's ABI-encoded return data, or its error.
 pub(super) type Answer = Result<Bytes, CheatError>;
 
 /// A call of a cheatcode.
 pub(super) struct CheatCall<'a> {
-    /// The EVM's context; the cheatcodes are not in it meanwhile.
+    /// The EVM context. `cheats` is moved out of it during the call.
     pub(super) machine: &'a mut Machine,
-    /// The cheatcodes.
+    /// The cheatcode state.
     pub(super) cheats: &'a mut Cheats,
     /// The account that calls.
     pub(super) caller: Address,
-    /// The number of calls around it.
+    /// The call depth.
     pub(super) depth: usize,
-    /// The gas that the caller gave it and that is left.
+    /// The remaining gas.
     pub(super) gas: u64,
-    /// The contract that is to be created, and whose address is what the cheatcode returns.
+    /// A contract to deploy. The cheatcode then returns its address.
     pub(super) creation: Option<Creation>,
 }
 
@@ -92,8 +92,7 @@ impl CheatCall<'_> {
         self.cheats.artifacts.as_ref()?.build()
     }
 
-    /// Takes gas for work that takes as long as so much gas of a contract. Foundry's cheatcodes cost nothing; here a loop of them must
-    /// end.
+    /// Charges gas in proportion to native work. Foundry's cheatcodes are free, but here a loop of them must terminate.
     pub(super) fn charge(&mut self, gas: u64) -> Result<(), CheatError> {
         self.gas = self.gas.checked_sub(gas).ok_or(CheatError::OutOfGas)?;
         Ok(())
@@ -110,11 +109,11 @@ pub(super) struct Creation {
     pub(super) scheme: CreateScheme,
     /// The ether sent with it, in wei.
     pub(super) value: U256,
-    /// The creation code, with the constructor's arguments behind it.
+    /// The creation code, followed by the constructor arguments.
     pub(super) code: Bytes,
 }
 
-/// A cheatcode that is there.
+/// An implemented cheatcode.
 pub(super) const fn supported(
     signature: &'static str,
     returns: &'static str,
@@ -129,7 +128,7 @@ pub(super) const fn ignored(signature: &'static str, returns: &'static str, run:
     Cheatcode { signature, returns, support: Support::Ignored, docs, run }
 }
 
-/// A cheatcode that is not there.
+/// A cheatcode that reverts as unsupported.
 pub(super) const fn unsupported(signature: &'static str, returns: &'static str, reason: &'static str) -> Cheatcode {
     Cheatcode { signature, returns, support: Support::Unsupported(reason), docs: "", run: |_, _| Ok(Bytes::new()) }
 }

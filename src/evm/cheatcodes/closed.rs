@@ -1,4 +1,5 @@
-//! What cheatcodes do where a call ends: pranks of one call end, and what was expected of the call is compared with what happened.
+//! The cheatcode hook at the end of a call, like revm's `Inspector::call_end`: ends single-call pranks and checks
+//! expectations.
 
 use super::{error::revert, journal::account, returns, state_diff, transaction};
 use crate::evm::{
@@ -13,12 +14,12 @@ use revm::{
 };
 use std::ops::Range;
 
-/// The address that the creator of a contract sees whose creation reverted as expected.
+/// The address returned by a creation that reverted as expected.
 const NOWHERE: Address = address!("0000000000000000000000000000000000000001");
-/// What the caller sees of a call that reverted as expected: enough zeros for whatever it decodes.
+/// The return data of a call that reverted as expected: enough zeros for the caller's ABI decoder.
 static ZEROS: Bytes = Bytes::from_static(&[0; 8_192]);
 
-/// A call or a creation, as far as its end depends on what it was.
+/// The inputs of a call or creation that the end hook needs.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::evm) struct Ending {
     depth: usize,
@@ -56,20 +57,20 @@ impl Ending {
         }
     }
 
-    /// Whether it is the call of a cheatcode or of the console.
+    /// Whether the callee is a cheatcode address or the console.
     fn is_of_cheatcode(&self) -> bool {
         !self.is_creation && matches!(self.target, CHEATCODE_ADDRESS | CONSOLE_ADDRESS | SVM_ADDRESS)
     }
 }
 
-/// A frame runs at this depth.
+/// Records that a call reached this depth, for `expectRevert`.
 pub(in crate::evm) fn enter(cheats: &mut Cheats, depth: usize) {
     if let Some(expected) = &mut cheats.expected_revert {
         expected.max_depth = expected.max_depth.max(depth + 1);
     }
 }
 
-/// A call or a creation ends. Its end may be changed, as its caller sees it.
+/// Handles the end of a call or creation. May rewrite `result`.
 pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut FrameResult) {
     let Some(mut cheats) = machine.chain.cheats.take() else { return };
     if let Some(isolated) = cheats.isolated.take_if(|_| ending.depth == 1) {
@@ -108,7 +109,7 @@ pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut 
     machine.chain.cheats = Some(cheats);
 }
 
-/// The contract that a cheatcode creates is there, or not: the caller sees the end of the cheatcode.
+/// Converts a creation's result into the result of the `deployCode` call.
 fn end_deployment(memory: Range<usize>, result: &mut FrameResult) {
     let FrameResult::Create(created) = &*result else { return };
     let mut ended = created.result.clone();
@@ -124,7 +125,7 @@ fn end_deployment(memory: Range<usize>, result: &mut FrameResult) {
     *result = FrameResult::Call(CallOutcome::new(ended, memory));
 }
 
-/// The contract that deploys for others returned: the caller sees the end of a creation.
+/// Converts the CREATE2 factory's result into the result of a creation.
 fn end_creation_by_call(result: &mut FrameResult) {
     let FrameResult::Call(called) = &*result else { return };
     let mut ended = called.result.clone();
@@ -137,7 +138,7 @@ fn end_creation_by_call(result: &mut FrameResult) {
     *result = FrameResult::Create(CreateOutcome::new(ended, address));
 }
 
-/// A cheatcode was expected to revert.
+/// Checks `_expectCheatcodeRevert` at the end of a cheatcode call.
 fn end_cheatcode(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) {
     let Some(expected) = &mut cheats.expected_revert else { return };
     if !result.interpreter_result().result.is_ok() {
@@ -146,7 +147,7 @@ fn end_cheatcode(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) 
     if !expected.of_cheatcode || ending.depth > expected.depth {
         return;
     }
-    // The cheatcode that asks for it is not the one that is asked about.
+    // Skip the call that set the expectation.
     if !std::mem::take(&mut expected.is_new) {
         let end = expected.judge(result.interpreter_result().result.is_ok(), &result.interpreter_result().output);
         cheats.expected_revert = None;
@@ -154,7 +155,7 @@ fn end_cheatcode(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) 
     }
 }
 
-/// The caller sees what was judged of an expected revert.
+/// Applies the verdict on an expected revert to `result`.
 fn end_as_judged(end: RevertEnd, result: &mut FrameResult) {
     match (end, &mut *result) {
         (RevertEnd::Complaint(why), _) => complain(result, &why),
@@ -168,7 +169,7 @@ fn end_as_judged(end: RevertEnd, result: &mut FrameResult) {
     }
 }
 
-/// The caller sees a revert with this message.
+/// Replaces `result` by a revert with this message.
 fn complain(result: &mut FrameResult, why: &str) {
     let ended = interpreter_result(result);
     (ended.result, ended.output) = (InstructionResult::Revert, revert(why));
@@ -206,7 +207,7 @@ fn end_call(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: 
     }
 }
 
-/// Pranks and broadcasts of one call end with it, and `tx.origin` is again what it was.
+/// Restores `tx.origin`, and ends single-call pranks and broadcasts.
 fn end_pranks(machine: &mut Machine, cheats: &mut Cheats, depth: usize) {
     if let Some(prank) = cheats.pranks.at(depth).copied().filter(|prank| prank.depth == depth) {
         machine.tx.caller = prank.origin_before;
@@ -222,7 +223,7 @@ fn end_pranks(machine: &mut Machine, cheats: &mut Cheats, depth: usize) {
     }
 }
 
-/// A call that was assumed not to revert ends. Returns whether it did revert.
+/// Checks `assumeNoRevert`. Returns whether the call that it applies to reverted.
 fn end_assumption(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) -> bool {
     let Some(assumed) = &mut cheats.assumed_no_revert else { return false };
     let ended = interpreter_result(result);
@@ -240,7 +241,7 @@ fn end_assumption(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult)
     reverted
 }
 
-/// A call that was expected to revert may end. Returns whether it was this one.
+/// Checks `expectRevert`. Returns whether it applied to this call.
 fn end_expected_revert(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) -> bool {
     let Some(mut expected) = cheats.expected_revert.take() else { return false };
     let ended = result.interpreter_result();
@@ -262,7 +263,7 @@ fn end_expected_revert(cheats: &mut Cheats, ending: Ending, result: &mut FrameRe
     true
 }
 
-/// A contract was created that may be one that is expected.
+/// Removes the `expectCreate` expectation that this creation meets, if any.
 fn note_creation(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: &FrameResult) {
     let FrameResult::Create(created) = result else { return };
     let (Some(address), false) = (created.address, cheats.expected_creates.is_empty()) else { return };
@@ -278,7 +279,7 @@ fn note_creation(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, res
     }
 }
 
-/// The transaction ends well; it fails all the same if something that was expected did not happen.
+/// Fails an otherwise successful transaction if an expectation is unmet.
 fn end_transaction(cheats: &mut Cheats, result: &mut FrameResult) {
     let calls = cheats.expected_calls.iter().find_map(crate::evm::cheats::ExpectedCall::complaint);
     let why = calls

@@ -1,5 +1,5 @@
-//! `console.log`: what a call of the console's account says, as text. Its functions are `log` with up to four parameters of four types, and
-//! a few with one parameter of another type. Older libraries call an unsigned number `uint`, which is no type of the ABI.
+//! Decodes and formats `console.log` calls. `log` is overloaded for up to four parameters of four types, plus a few
+//! other signatures. Older libraries compute selectors with the non-canonical `uint`.
 
 use super::{arguments::Arguments, error::CheatError};
 use alloy_primitives::{
@@ -18,7 +18,7 @@ enum Kind {
     Bool,
     Address,
     Bytes,
-    /// So many bytes in a word.
+    /// `bytesN`.
     Fixed(u8),
 }
 
@@ -63,7 +63,7 @@ fn functions() -> HashMap<[u8; 4], Vec<Kind>> {
     functions
 }
 
-/// What a call with this calldata says; none if it is no function of the console.
+/// The logged line; `None` if the calldata is not a valid console call.
 pub(super) fn text(input: &[u8]) -> Option<String> {
     let (selector, data) = input.split_first_chunk::<4>()?;
     let kinds = FUNCTIONS.get(selector)?;
@@ -91,7 +91,7 @@ fn value(arguments: Arguments<'_>, index: usize, kind: Kind) -> Result<Value<'_>
     })
 }
 
-/// A format with its values filled in, and the values that it has no place for behind it.
+/// Substitutes values into a format string, and appends those left over.
 fn formatted(format: &str, values: &[Value<'_>]) -> String {
     let (mut text, mut left) = (String::with_capacity(format.len()), values.iter());
     let mut rest = format;
@@ -130,7 +130,7 @@ fn formatted(format: &str, values: &[Value<'_>]) -> String {
 }
 
 impl Value<'_> {
-    /// The value as a letter of a format asks for it.
+    /// Formats the value for the specifier `letter`.
     fn text(&self, letter: char) -> String {
         match (self, letter) {
             (Self::Uint(word), 'x') => format!("{word:#x}"),
@@ -148,7 +148,7 @@ impl Value<'_> {
         }
     }
 
-    /// A number as a product with a power of ten, or as one with so many decimals.
+    /// Formats a number in scientific notation, or with `decimals` decimal places.
     fn exponent(&self, decimals: Option<u8>) -> String {
         let (word, sign) = match self {
             Self::Uint(word) => (*word, ""),
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn values_are_told_one_behind_the_other_or_where_the_format_says() {
+    fn values_are_joined_or_substituted_into_the_format() {
         let cases = [
             ("log()", vec![], ""),
             ("log(string)", vec![string("100%")], "100%"),

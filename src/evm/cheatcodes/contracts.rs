@@ -1,4 +1,4 @@
-//! Cheatcodes on compiled contracts: their code, and new instances of them.
+//! Cheatcodes that read and deploy compiled artifacts.
 
 use super::{
     arguments::Arguments,
@@ -61,7 +61,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 
 const BROADCASTS: &str = "no transaction was sent";
 
-/// What is compiled.
+/// The compiled artifacts.
 fn artifacts<'a>(call: &'a CheatCall<'_>) -> Result<&'a dyn Artifacts, CheatError> {
     let none = || CheatError::Unsupported("no compiled contracts are known here".into());
     call.cheats.artifacts.as_deref().ok_or_else(none)
@@ -137,7 +137,7 @@ fn current_file(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     Ok(returns::text(test.ok_or(CheatError::new("no running contract found"))?.0))
 }
 
-/// Where in the arguments of a `deployCode` stands what.
+/// The argument indices of a `deployCode` overload.
 #[derive(Clone, Copy, Default)]
 struct Form {
     arguments: Option<usize>,
@@ -145,7 +145,7 @@ struct Form {
     salt: Option<usize>,
 }
 
-/// Has a contract created in the place of the cheatcode's call.
+/// Replaces the cheatcode call by a contract creation.
 fn create(call: &mut CheatCall<'_>, arguments: Arguments<'_>, form: Form) -> Answer {
     let mut code = code(call, &arguments.text(0)?, Stage::Creation)?;
     if let Some(index) = form.arguments {

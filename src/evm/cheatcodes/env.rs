@@ -12,7 +12,7 @@ use crate::evm::cheats::MAX_NAMED;
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use std::{borrow::Cow, sync::Arc};
 
-/// Bytes of a variable's name or value at most; chosen by hand.
+/// The longest variable name or value, in bytes. Heuristic.
 const MAX_VARIABLE: usize = 1 << 14;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -116,7 +116,7 @@ fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, Che
     }
 }
 
-/// The same for a variable without a default. Where tests fork, it is usually missing on this machine and no fault of the code.
+/// Reads a variable without a default. In fork tests, an unset variable usually means missing configuration, not a bug.
 fn required<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, CheatError> {
     variable(call, name).map_err(|error| match error {
         CheatError::Message(unset) if uses_forks(call) => {
@@ -176,7 +176,7 @@ fn resolve(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::text(&(resolved + rest)))
 }
 
-/// The contexts of tests: 0 for all of them, and 1 for `forge test`.
+/// True for the contexts 0 (`TestGroup`) and 1 (`Test`).
 fn is_context(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::boolean(arguments.u64(0)? <= 1))
 }

@@ -1,4 +1,5 @@
-//! A [`CheatError`] is why a cheatcode reverts. Foundry's are texts in a `CheatcodeError(string)`, or bytes that its runner knows.
+//! A [`CheatError`] is a cheatcode's revert reason. As in Foundry, it is encoded as `CheatcodeError(string)`, or as
+//! magic bytes for the test runner.
 
 use crate::fork::{Missing, reads};
 use alloy_primitives::Bytes;
@@ -10,17 +11,17 @@ const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
 /// Why a cheatcode reverts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) enum CheatError {
-    /// A sentence, behind the name of the cheatcode.
+    /// A message, prefixed with the cheatcode's name.
     Message(Cow<'static, str>),
-    /// A sentence of a failed assertion, which stands for itself.
+    /// An assertion's failure message, without a prefix.
     Assertion(String),
-    /// Bytes, as they are.
+    /// Raw revert data.
     Data(Bytes),
     /// The caller gave it too little gas.
     OutOfGas,
-    /// It is not there, and why.
+    /// The cheatcode is unsupported, for this reason.
     Unsupported(Cow<'static, str>),
-    /// A sentence about a variable that a fork may need. A test can catch it, and is not run if it fails.
+    /// A variable that a fork may need is unset. A test can catch this; if it fails instead, it counts as not run.
     Unset(String),
 }
 
@@ -33,10 +34,10 @@ impl From<Missing> for CheatError {
 }
 
 impl CheatError {
-    /// The calldata is not that of the cheatcode's parameters.
+    /// The calldata does not match the cheatcode's parameters.
     pub(super) const MALFORMED: Self = Self::Message(Cow::Borrowed("its arguments are malformed"));
 
-    /// A sentence.
+    /// An error with this message.
     pub(super) fn new(message: impl Into<Cow<'static, str>>) -> Self {
         Self::Message(message.into())
     }
@@ -59,7 +60,7 @@ impl CheatError {
     }
 }
 
-/// Fails with a sentence unless the condition holds.
+/// Fails with `message` unless the condition holds.
 pub(super) fn ensure(holds: bool, message: &'static str) -> Result<(), CheatError> {
     if holds { Ok(()) } else { Err(CheatError::new(message)) }
 }

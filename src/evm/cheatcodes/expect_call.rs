@@ -38,14 +38,14 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
-/// A call of an account, with calldata that stands at this index.
+/// An expected call whose calldata is in argument `data`.
 fn call_with(arguments: Arguments<'_>, data: usize) -> Result<ExpectedCall, CheatError> {
     let (callee, calldata) = (arguments.address(0)?, Bytes::copy_from_slice(arguments.bytes(data)?));
     let (value, gas, min_gas) = (None, None, None);
     Ok(ExpectedCall { callee, calldata, value, gas, min_gas, is_delegated: false, count: 1, is_exact: false, seen: 0 })
 }
 
-/// Expects a call, exactly so often where a number stands at this index.
+/// Adds an expectation. `count` is the index of the argument with an exact call count, if any.
 fn expect(call: &mut CheatCall<'_>, expected: ExpectedCall, arguments: Arguments<'_>, count: Option<usize>) -> Answer {
     let mut expected = expected.with_stipend();
     if let Some(index) = count {

@@ -1,4 +1,4 @@
-//! Cheatcodes that expect logs of the next call. The test emits each expected log itself, right after it has asked for it.
+//! `expectEmit`: the test emits a template log right after the cheatcode, and the next call must emit a matching one.
 
 use super::{
     arguments::Arguments,
@@ -33,7 +33,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
-/// Everything of a log that is no anonymous event's.
+/// Checks all topics and the data of a non-anonymous event.
 const ALL: EmitChecks = EmitChecks { topics: [true; 4], data: true, emitter: None, is_anonymous: false, count: 1 };
 const ANONYMOUS: EmitChecks = EmitChecks { is_anonymous: true, ..ALL };
 
@@ -42,13 +42,13 @@ fn expect(call: &mut CheatCall<'_>, checks: EmitChecks) -> Answer {
     Ok(returns::nothing())
 }
 
-/// What four flags say.
+/// Decodes the flags for topics 1 to 3 and the data.
 fn flags(arguments: Arguments<'_>) -> Result<EmitChecks, CheatError> {
     let flag = |index| arguments.boolean(index);
     Ok(EmitChecks { topics: [true, flag(0)?, flag(1)?, flag(2)?], data: flag(3)?, ..ALL })
 }
 
-/// What five flags say.
+/// Decodes the flags for topics 0 to 3 and the data.
 fn five_flags(arguments: Arguments<'_>) -> Result<EmitChecks, CheatError> {
     let flag = |index| arguments.boolean(index);
     Ok(EmitChecks { topics: [flag(0)?, flag(1)?, flag(2)?, flag(3)?], data: flag(4)?, ..ANONYMOUS })

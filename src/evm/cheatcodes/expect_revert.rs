@@ -9,7 +9,7 @@ use super::{
 use crate::evm::cheats::{ASSUME, AcceptedRevert, AssumedNoRevert, ExpectedRevert, SKIP};
 use alloy_primitives::{Address, Bytes};
 
-/// Reverts that one call of `assumeNoRevert` names at most; chosen by hand.
+/// The most revert reasons in one `assumeNoRevert`. Heuristic.
 const MAX_REASONS: usize = 64;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -92,12 +92,12 @@ fn with(reason: Option<Bytes>, reverter: Option<Address>) -> AcceptedRevert {
     AcceptedRevert { reason, is_partial: false, reverter }
 }
 
-/// The data at the beginning of the arguments.
+/// The revert data in the first argument.
 fn data(arguments: Arguments<'_>) -> Result<Option<Bytes>, CheatError> {
     arguments.bytes(0).map(|data| Some(Bytes::copy_from_slice(data)))
 }
 
-/// The selector at the beginning of the arguments.
+/// The error selector in the first argument.
 fn selector(arguments: Arguments<'_>) -> Result<Option<Bytes>, CheatError> {
     arguments.selector(0).map(Some)
 }
@@ -190,7 +190,7 @@ fn assume_no_revert(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     assume_none(call, Vec::new())
 }
 
-/// A struct of reverter, whether only the first four bytes count, and data.
+/// Decodes `PotentialRevert { reverter, partialMatch, revertData }`.
 fn potential(fields: &Arguments<'_>) -> Result<AcceptedRevert, CheatError> {
     let reverter = Some(fields.address(0)?).filter(|reverter| !reverter.is_zero());
     let reason = Some(Bytes::copy_from_slice(fields.bytes(2)?));

@@ -10,7 +10,7 @@ use std::{
 /// Gas of a file system call, so that a loop of them ends.
 pub(super) const FILE_GAS: u64 = 2_000;
 
-/// What the test may read.
+/// The test's host permissions.
 pub(super) fn access<'a>(call: &'a CheatCall<'_>) -> Result<&'a HostAccess, CheatError> {
     const UNTRUSTED: &str = "files are read only in a trusted workspace; trust it, or pass --trust";
     call.chain().host.as_deref().ok_or(CheatError::Unsupported(UNTRUSTED.into()))

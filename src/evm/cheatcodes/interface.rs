@@ -6,8 +6,8 @@ use super::{
 };
 use std::collections::BTreeSet;
 
-/// `interface Vm { … }` with all forms of the cheatcodes of these names, each declaration on its own line. Names of which there is no
-/// cheatcode are left out.
+/// Generates `interface Vm { … }` with all overloads of the named cheatcodes, one per line. Unknown and unsupported
+/// names are skipped.
 pub fn interface(names: &[&str]) -> String {
     let is_wanted = |cheatcode: &&Cheatcode| {
         names.contains(&cheatcode.name()) && !matches!(cheatcode.support, Support::Unsupported(_))
@@ -50,7 +50,7 @@ mod tests {
     use expect_test::expect;
 
     #[test]
-    fn what_is_asked_for_is_declared() {
+    fn requested_cheatcodes_are_declared() {
         let expected = expect![[r#"
             interface Vm {
                 struct Log { bytes32[] topics; bytes data; address emitter; }

@@ -1,4 +1,4 @@
-//! How cheatcodes change the state: by the journal, so that a frame that is reverted takes back what they did in it.
+//! State access for cheatcodes. Changes go through the journal, so a reverting frame undoes them.
 
 use super::{
     arguments::Arguments,
@@ -10,7 +10,7 @@ use alloy_primitives::{Address, U256};
 use revm::{context::JournalTr, context_interface::journaled_state::account::JournaledAccount};
 use std::collections::BTreeSet;
 
-/// Gas of a slot or an account that is looked at: what it costs a contract once it is warm.
+/// The gas charged per slot or account: the cost of a warm access.
 pub(super) const SLOT_GAS: u64 = 100;
 
 /// An account, loaded.
@@ -22,7 +22,7 @@ pub(super) fn account(machine: &mut Machine, at: Address) -> JournaledAccount<'_
 /// The word in a slot.
 pub(super) fn load(machine: &mut Machine, at: Address, slot: U256) -> U256 {
     let loaded = account(machine, at).sload_concrete_error(slot, false).map(|slot| slot.data.present_value());
-    // Nothing else goes wrong than that a cold slot is not to be loaded.
+    // Loading fails only if cold loads are skipped.
     loaded.unwrap_or_default()
 }
 
@@ -31,7 +31,7 @@ pub(super) fn store(machine: &mut Machine, at: Address, slot: U256, word: U256) 
     let _ = account(machine, at).sstore_concrete_error(slot, word, false);
 }
 
-/// The slots of an account that may hold something, in order.
+/// The slots of an account that may be nonzero, in order.
 pub(super) fn slots(machine: &mut Machine, at: Address) -> BTreeSet<U256> {
     let journal = &machine.journaled_state;
     let is_created = journal.state.get(&at).is_some_and(revm::state::Account::is_created);

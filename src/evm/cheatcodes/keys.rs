@@ -1,4 +1,4 @@
-//! Cheatcodes of private keys: accounts, signatures and wallets, on the curve secp256k1.
+//! Cheatcodes for secp256k1 keys, signatures and wallets.
 
 use super::{
     arguments::Arguments,
@@ -15,9 +15,9 @@ use k256::{
 };
 use std::sync::Arc;
 
-/// Gas of an operation on the curve, which is what a contract pays for one (`ecrecover`).
+/// The gas of a curve operation: the price of `ecrecover`.
 pub(super) const CURVE_GAS: u64 = 3_000;
-/// Gas of a key of a mnemonic, which takes about as long as thirty operations on the curve.
+/// The gas of deriving a key from a mnemonic, which takes about as long as thirty curve operations.
 const DERIVE_GAS: u64 = 100_000;
 /// Keys that one call derives at most.
 const MAX_DERIVED: u64 = 256;
@@ -204,7 +204,7 @@ fn sign_with_nonce(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer
     let signed = key.as_nonzero_scalar().try_sign_prehashed(scalar, &digest.0.into());
     let (signature, id) = signed.map_err(|_| CheatError::new("this digest cannot be signed with this nonce"))?;
     let id = id.unwrap_or(RecoveryId::new(false, false));
-    // Of s and -s the lower one is taken, as in every other signature.
+    // Normalize to low `s`, as for all other signatures.
     let signed = match signature.normalize_s() {
         Some(lower) => Signed::read(&lower, RecoveryId::new(!id.is_y_odd(), id.is_x_reduced())),
         None => Signed::read(&signature, id),

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_those_of_every_other_wallet() {
+    fn derived_keys_match_anvil_and_hardhat() {
         // The accounts of anvil and hardhat.
         let words = "test test test test test test test test test test test junk";
         let key = |index: u64| derive(words, ENGLISH, DEFAULT_PATH, U256::from(index)).unwrap();

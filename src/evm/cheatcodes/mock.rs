@@ -1,4 +1,4 @@
-//! Cheatcodes that answer calls in the place of contracts.
+//! Cheatcodes that mock calls.
 
 use super::{
     arguments::Arguments,
@@ -49,7 +49,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 
 const FULL: &str = "too many calls are mocked, or with too much data; use clearMockedCalls";
 
-/// Mocks calls. An account without code gets a byte of it, since callers look for code first.
+/// Adds a mock. An empty account gets one byte of code, to pass the caller's EXTCODESIZE check.
 fn mock(call: &mut CheatCall<'_>, mock: Mock, answers: VecDeque<MockAnswer>) -> Answer {
     let mut callee = account(call.machine, mock.callee);
     if callee.code().is_none_or(Bytecode::is_empty) {
@@ -76,7 +76,7 @@ fn with_selector(arguments: Arguments<'_>, value: Option<usize>, selector: usize
     Ok(Mock { callee: arguments.address(0)?, calldata: arguments.selector(selector)?, value })
 }
 
-/// The only answer, at this index.
+/// A single mock response, from argument `index`.
 fn answer(arguments: Arguments<'_>, index: usize, reverts: bool) -> Result<VecDeque<MockAnswer>, CheatError> {
     let output = Bytes::copy_from_slice(arguments.bytes(index)?);
     Ok(VecDeque::from([MockAnswer { reverts, output }]))

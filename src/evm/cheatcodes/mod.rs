@@ -1,6 +1,5 @@
-//! `cheatcodes` are the functions of Foundry's test account that the engine runs itself: one file a family, each with its part of the table
-//! (`table.rs`). They are dispatched where frames open (`opened.rs`), and what they leave for the end of a call is done where frames close
-//! (`closed.rs`). What they keep is in `cheats/`.
+//! `cheatcodes` implements Foundry's cheatcodes, one file per family, indexed in `table.rs`. They are dispatched at the
+//! start of a call (`call.rs`), and expectations are checked at its end (`call_end.rs`). Their state is in `cheats/`.
 
 mod accounts;
 mod arbitrary;

@@ -1,5 +1,5 @@
-//! What cheatcodes do where a frame would open: calls of their own account are answered, calls of the console are noted, and other calls and
-//! creations are looked at for mocks, pranks and what is expected of them.
+//! The cheatcode hook at the start of a call, like revm's `Inspector::call`: runs cheatcodes, records console output,
+//! and applies mocks, pranks and expectations to other calls and creations.
 
 use super::{
     arguments::Arguments,
@@ -26,7 +26,7 @@ use revm::{
     },
 };
 
-/// A cheatcode that was called and is not there.
+/// A call of an unsupported or unknown cheatcode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::evm) struct MissingCheatcode {
     /// Its name; empty if it is not known.
@@ -35,20 +35,20 @@ pub(in crate::evm) struct MissingCheatcode {
     pub(in crate::evm) selector: [u8; 4],
 }
 
-/// What becomes of a frame that would open.
+/// The hook's decision for a new frame.
 pub(in crate::evm) enum Opened {
-    /// It opens.
+    /// Run the frame.
     Frame,
-    /// There is no frame: this is how the call ends.
+    /// Return this result without running a frame.
     Answer(FrameResult),
-    /// The call of a cheatcode that is not there ends in this way.
+    /// Return this result for an unsupported cheatcode.
     Missing(FrameResult, MissingCheatcode),
 }
 
-/// What becomes of a call.
+/// The hook's decision for a call.
 enum Called {
     Opened(Opened),
-    /// A contract is created in its place.
+    /// Run this creation instead.
     Creates(Box<Creation>),
 }
 
@@ -58,7 +58,7 @@ impl From<FrameResult> for Called {
     }
 }
 
-/// A frame would open. What is called, and by whom, may be changed.
+/// Handles the start of a frame. May change its callee and caller.
 pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opened {
     let Some(mut cheats) = machine.chain.cheats.take() else { return Opened::Frame };
     let depth = init.depth;
@@ -102,22 +102,22 @@ pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opene
     opened
 }
 
-/// Bytes of calldata and of what is returned that cost nothing, each; more cost what it costs a contract to copy them.
+/// The free bytes of calldata, and of return data. The rest is charged at the EVM's copy cost.
 const FREE_BYTES: usize = 4_096;
 /// Gas of a word that is copied.
 const COPY_GAS: u64 = 3;
 
-/// The gas of so many bytes that go in or out.
+/// The gas for `bytes` of calldata or return data.
 fn gas_of(bytes: usize) -> u64 {
     COPY_GAS * (bytes.saturating_sub(FREE_BYTES) as u64).div_ceil(32)
 }
 
-/// The end of a call without a frame.
+/// The result of an intercepted call that uses no gas.
 fn ended(call: &CallInputs, result: InstructionResult, output: Bytes) -> FrameResult {
     ended_with(call, result, output, call.gas_limit)
 }
 
-/// The end of a call without a frame that leaves so much of its gas.
+/// The result of an intercepted call with `left` gas remaining.
 fn ended_with(call: &CallInputs, result: InstructionResult, output: Bytes, left: u64) -> FrameResult {
     let mut gas = Gas::new(call.gas_limit);
     let is_paid = gas.record_regular_cost(call.gas_limit - left.min(call.gas_limit));
@@ -161,7 +161,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         }
         return ended_with(call, InstructionResult::Return, Bytes::new(), left).into();
     }
-    // Also of calls that have no frame.
+    // Calls without a frame count towards the depth too.
     closed::enter(cheats, depth);
     count_expected(cheats, call, input);
     prank_call(machine, cheats, call, depth);
@@ -214,7 +214,7 @@ fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: 
     }
 }
 
-/// What a cheatcode returns.
+/// Runs a cheatcode, and charges for its input and output.
 fn run(cheatcode: &Cheatcode, call: &mut CheatCall<'_>, data: &[u8]) -> Answer {
     if let Support::Unsupported(reason) = cheatcode.support {
         return Err(CheatError::Unsupported(reason.into()));
@@ -237,7 +237,7 @@ fn count_expected(cheats: &mut Cheats, call: &CallInputs, input: &[u8]) {
     }
 }
 
-/// The answer to a call in the place of a contract. Another contract's code may answer, which then runs in a frame.
+/// The mocked result of a call, if any. `mockFunction` instead swaps the code, which then runs in a frame.
 fn mocked(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, input: &[u8]) -> Option<FrameResult> {
     let mocks = cheats.state().mocks.clone();
     if let Some(code) = mocks.function(call.bytecode_address, input) {
@@ -264,11 +264,11 @@ fn mocked(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, inp
     Some(ended(call, result, answer.output))
 }
 
-/// Has a call made by the account that a prank says.
+/// Applies the active prank to a call.
 fn prank_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, depth: usize) {
     let Some(prank) = cheats.pranks.at(depth).copied() else { return };
     if prank.delegates && depth == prank.depth && call.scheme == CallScheme::DelegateCall {
-        // The code works on the storage of the account.
+        // The delegated code runs on the pranked account's storage.
         account(machine, prank.sender);
         (call.target_address, call.caller) = (prank.sender, prank.sender);
         machine.tx.caller = prank.origin.unwrap_or(machine.tx.caller);
@@ -277,7 +277,7 @@ fn prank_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs,
         return;
     }
     if depth == prank.depth {
-        // Who pays has to be loaded.
+        // The sender must be loaded for the value transfer.
         account(machine, prank.sender);
         call.caller = prank.sender;
     }
@@ -289,7 +289,7 @@ fn prank_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs,
     }
 }
 
-/// Has a call made by the account that a script would send it from.
+/// Applies the active broadcast to a call.
 fn broadcast_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, depth: usize) -> Opened {
     let Some(broadcast) = cheats.broadcast.filter(|it| it.depth == depth && it.of == call.caller) else {
         return Opened::Frame;
@@ -315,7 +315,7 @@ fn broadcast_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInp
     Opened::Frame
 }
 
-/// A creation, by the account that a prank or a broadcast says.
+/// Applies `interceptInitcode`, pranks and broadcasts to a creation.
 fn open_creation(machine: &mut Machine, cheats: &mut Cheats, create: &mut CreateInputs, depth: usize) -> Opened {
     if std::mem::take(&mut cheats.intercepts_creation) {
         let (output, gas) = (create.init_code().clone(), Gas::new(create.gas_limit()));
@@ -344,12 +344,12 @@ fn open_creation(machine: &mut Machine, cheats: &mut Cheats, create: &mut Create
     Opened::Frame
 }
 
-/// The call of the contract that deploys for others, in the place of a CREATE2 while a broadcast is on: a script's transaction could not
-/// create the contract by itself.
+/// Routes a CREATE2 through the deterministic deployment proxy during a broadcast, since a transaction cannot use
+/// CREATE2 directly.
 fn by_factory(machine: &mut Machine, cheats: &Cheats, create: &CreateInputs, depth: usize) -> Option<CallInputs> {
     let CreateScheme::Create2 { salt } = create.scheme() else { return None };
     cheats.broadcast.filter(|broadcast| broadcast.depth == depth)?;
-    // Who pays has to be loaded.
+    // The sender must be loaded for the value transfer.
     account(machine, create.caller());
     let factory = account(machine, CREATE2_FACTORY);
     let code = factory.code().filter(|code| !code.is_empty())?.clone();

@@ -1,4 +1,4 @@
-//! Cheatcodes that have calls made by other accounts: pranks, and broadcasts, which are pranks of `msg.sender` and `tx.origin` here.
+//! Pranks and broadcasts. A broadcast sends nothing: it is a prank of both `msg.sender` and `tx.origin`.
 
 use super::{
     arguments::Arguments,

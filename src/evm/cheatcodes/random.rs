@@ -1,4 +1,5 @@
-//! Cheatcodes that draw. What they draw follows from the seed and the number of draws before: the same sequence always draws the same.
+//! Cheatcodes for random values. They depend on the seed and the number of earlier draws, so a replay gets the same
+//! values.
 
 use super::{
     arguments::Arguments,
@@ -11,7 +12,7 @@ use alloy_primitives::{Address, U256, keccak256};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
-/// Bytes that are drawn at once, at most; chosen by hand.
+/// The longest result of `randomBytes`. Heuristic.
 const MAX_BYTES: usize = 1 << 20;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -46,7 +47,7 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
-/// Gas of a word that is drawn: that of a hash.
+/// The gas per random word: the cost of a hash.
 const DRAW_GAS: u64 = 36;
 
 /// The next word.
@@ -69,7 +70,7 @@ pub(super) fn next_word(machine: &Machine, cheats: &mut Cheats) -> U256 {
 
 /// A word from 0 to `most`.
 fn draw_below(call: &mut CheatCall<'_>, most: U256) -> U256 {
-    // The remainder favours small numbers by less than one part in 2^256 divided by the range, which no test can tell.
+    // The modulo bias is below range / 2^256.
     let word = draw(call);
     most.checked_add(U256::ONE).map_or(word, |count| word % count)
 }

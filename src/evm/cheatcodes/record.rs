@@ -69,7 +69,7 @@ fn record_logs(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
 fn take_logs(call: &mut CheatCall<'_>) -> Vec<Log> {
     let recorded = Arc::make_mut(&mut call.cheats.state_mut().logs);
     let logs = recorded.take();
-    // As in Foundry, who asks for logs has them recorded from then on.
+    // As in Foundry, reading the logs also turns recording on.
     recorded.is_on = true;
     logs
 }

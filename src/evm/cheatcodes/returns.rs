@@ -1,4 +1,4 @@
-//! What cheatcodes return, encoded.
+//! ABI encoding of cheatcode return values.
 
 use alloy_primitives::{Address, B256, Bytes, U256};
 
@@ -17,12 +17,12 @@ pub(super) fn words(words: &[U256]) -> Bytes {
     words.iter().flat_map(U256::to_be_bytes::<32>).collect()
 }
 
-/// True or false.
+/// A `bool`.
 pub(super) fn boolean(value: bool) -> Bytes {
     word(U256::from(value))
 }
 
-/// An account.
+/// An `address`.
 pub(super) fn address(address: Address) -> Bytes {
     Bytes::copy_from_slice(address.into_word().as_slice())
 }
@@ -40,18 +40,18 @@ pub(super) fn bytes(bytes: &[u8]) -> Bytes {
     data.into()
 }
 
-/// A text.
+/// A `string`.
 pub(super) fn text(text: &str) -> Bytes {
     bytes(text.as_bytes())
 }
 
-/// A list of words.
+/// An array of words.
 pub(super) fn list(words: impl ExactSizeIterator<Item = U256>) -> Bytes {
     let head = [U256::from(32), U256::from(words.len())];
     head.into_iter().chain(words).flat_map(|word| word.to_be_bytes::<32>()).collect()
 }
 
-/// A list of bytes or texts.
+/// A `bytes[]` or `string[]`.
 pub(super) fn many<'a>(many: impl IntoIterator<Item = &'a [u8]>) -> Bytes {
     let many: Vec<&[u8]> = many.into_iter().collect();
     let mut data: Vec<u8> =
@@ -65,7 +65,7 @@ pub(super) fn many<'a>(many: impl IntoIterator<Item = &'a [u8]>) -> Bytes {
     data.into()
 }
 
-/// Bytes behind their length, filled up to whole words.
+/// Appends length-prefixed bytes, padded to whole words.
 fn put(data: &mut Vec<u8>, bytes: &[u8]) {
     data.extend(U256::from(bytes.len()).to_be_bytes::<32>());
     data.extend_from_slice(bytes);

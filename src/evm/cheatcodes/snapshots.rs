@@ -1,5 +1,5 @@
-//! Cheatcodes that keep a state and go back to it. Going back is a change like any other: it is made by the journal, account by account and
-//! slot by slot, so that a frame that reverts afterwards takes it back.
+//! Cheatcodes that snapshot the state and revert to it. Restoring is journaled account by account and slot by slot, so
+//! it is undone if the frame later reverts.
 
 use super::{
     arguments::Arguments,
@@ -61,7 +61,7 @@ fn keep(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     Ok(returns::word(U256::from(id)))
 }
 
-/// The number of a kept state, if there is one.
+/// The snapshot id in the first argument, if that snapshot exists.
 fn known(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<Option<u64>, CheatError> {
     let id = u64::try_from(arguments.word(0)?).ok();
     Ok(id.filter(|id| call.cheats.state().kept.contains_key(id)))
@@ -97,7 +97,7 @@ fn forget_all(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     Ok(returns::nothing())
 }
 
-/// Makes the state what it was.
+/// Restores a snapshot.
 fn restore(call: &mut CheatCall<'_>, kept: &KeptState) -> Result<(), CheatError> {
     if call.machine.journaled_state.database.forks().is_some_and(|forks| !forks.list.is_empty()) {
         return change_state(call, |state, _| {
@@ -124,7 +124,7 @@ fn restore(call: &mut CheatCall<'_>, kept: &KeptState) -> Result<(), CheatError>
     Ok(())
 }
 
-/// The accounts that may differ from what they were.
+/// The accounts that may differ from the snapshot.
 fn changed(machine: &Machine, kept: &SharedMap<Address, Arc<AccountState>>) -> BTreeSet<Address> {
     let now = machine.journaled_state.database.accounts();
     let differs = |(at, _): &(&Address, &Arc<AccountState>)| match (now.get(at), kept.get(at)) {
@@ -135,7 +135,7 @@ fn changed(machine: &Machine, kept: &SharedMap<Address, Arc<AccountState>>) -> B
     committed.chain(machine.journaled_state.state.keys().copied()).collect()
 }
 
-/// Makes an account what it was, with these slots, which are all that may differ.
+/// Restores one account. `slots` must include all that may differ.
 fn restore_account(machine: &mut Machine, at: Address, kept: Option<&AccountState>, slots: BTreeSet<U256>) {
     let nobody = AccountState::default();
     let kept = kept.unwrap_or(&nobody);

@@ -1,4 +1,4 @@
-//! The structs and enums that stand by their names in the signatures of cheatcodes.
+//! The structs and enums that cheatcode signatures refer to by name.
 
 /// A struct, with the types and names of its fields.
 struct Struct {
@@ -112,10 +112,10 @@ const STRUCTS: &[Struct] = &[
     },
 ];
 
-/// Enums, which the ABI calls numbers.
+/// Enums, which are `uint8` in the ABI.
 const ENUMS: &[&str] = &["ForgeContext"];
 
-/// The type that a name stands for, without the brackets of a list.
+/// The ABI type of a struct or enum name without an array suffix.
 fn known(name: &str) -> Option<String> {
     if ENUMS.contains(&name) {
         return Some("uint8".to_owned());
@@ -125,7 +125,7 @@ fn known(name: &str) -> Option<String> {
     Some(format!("({})", types.join(",")))
 }
 
-/// A signature with the types that its names stand for, as selectors are made of it.
+/// The canonical signature, from which the selector is computed.
 pub(super) fn expanded(signature: &str) -> String {
     let Some((name, parameters)) = signature.split_once('(') else { return signature.to_owned() };
     let parameters = parameters.trim_end_matches(')').split(',');
@@ -136,7 +136,7 @@ pub(super) fn expanded(signature: &str) -> String {
     format!("{name}({})", types.collect::<Vec<_>>().join(","))
 }
 
-/// A type as the ABI calls it in a declaration: enums are numbers.
+/// The type to use in a declaration: enums become `uint8`.
 pub(super) fn declared(kind: &str) -> &str {
     if ENUMS.contains(&kind) { "uint8" } else { kind }
 }
@@ -150,7 +150,7 @@ pub(super) fn definitions(kind: &str) -> Vec<String> {
     nested.chain([format!("struct {base} {{ {} }}", fields.join(" "))]).collect()
 }
 
-/// Whether a type is one whose values stand in memory.
+/// Whether a type needs a data location.
 pub(super) fn is_in_memory(kind: &str) -> bool {
     let is_struct = STRUCTS.iter().any(|known| known.name == kind.trim_end_matches("[]"));
     is_struct || kind.ends_with(']') || matches!(kind, "string" | "bytes")

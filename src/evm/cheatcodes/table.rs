@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_cheatcode_stands_in_the_table_once() {
+    fn selectors_are_unique() {
         let mut known: HashMap<[u8; 4], &str> = HashMap::default();
         for cheatcode in all() {
             if let Some(other) = known.insert(cheatcode.selector(), cheatcode.signature) {

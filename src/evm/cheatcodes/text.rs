@@ -1,4 +1,4 @@
-//! Cheatcodes on texts: values as text, text as values, and parts of texts.
+//! Cheatcodes that format, parse and manipulate strings.
 
 use super::{
     arguments::Arguments,
@@ -10,11 +10,11 @@ use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{B256, U256, hex, keccak256};
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE, Engine};
 
-/// Bytes that a text can grow to; chosen by hand.
+/// The longest result of `replace`, in bytes. Heuristic.
 const MAX_TEXT: usize = 1 << 20;
-/// Gas of a label of a name: two hashes.
+/// The gas per ENS label: two hashes.
 const LABEL_GAS: u64 = 84;
-/// Parts that a text is split into at most; chosen by hand.
+/// The most parts returned by `split`. Heuristic.
 const MAX_PARTS: usize = 1 << 14;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
@@ -79,7 +79,7 @@ fn of_int(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::text(&arguments.int(0)?.to_string()))
 }
 
-/// The value of this type that a text stands for.
+/// Parses a string as a value of type `kind`.
 pub(super) fn parse(text: &str, kind: &DynSolType) -> Result<DynSolValue, CheatError> {
     if *kind == DynSolType::Bool {
         match text.to_ascii_lowercase().as_str() {

@@ -1,4 +1,4 @@
-//! Cheatcodes on the release of Foundry whose cheatcodes these are like.
+//! Cheatcodes that report the emulated Foundry version.
 
 use super::{
     arguments::Arguments,
@@ -10,7 +10,7 @@ use alloy_primitives::{I256, U256};
 use semver::Version;
 use std::cmp::Ordering;
 
-/// The release of a project that pins none, whose defaults its tests run with.
+/// The version, and thus the defaults, for a project that pins none.
 const RELEASE: Version = Version::new(1, 7, 1);
 
 /// The commit, build time and profile of that release.

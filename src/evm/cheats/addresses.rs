@@ -1,4 +1,4 @@
-//! The accounts and words that Foundry's tests take for granted.
+//! The well-known addresses and constants of Foundry tests.
 
 use alloy_primitives::{Address, U256, address};
 
@@ -13,13 +13,13 @@ pub const DEFAULT_SENDER: Address = address!("1804c8AB1F12E6bbf3894d4083f33e0730
 /// The default address of a test contract: the second that [`DEFAULT_SENDER`] creates. As the sender of a transaction, it
 /// stands for the test contract wherever a configured sender puts that.
 pub const TEST_ADDRESS: Address = address!("7FA9385bE102ac3EAc297483Dd6233D62b3e1496");
-/// The contract that deploys for others by CREATE2, at the same address on most chains.
+/// The deterministic CREATE2 deployer, at the same address on most chains.
 pub const CREATE2_FACTORY: Address = address!("4e59b44847b379578588920cA78FbF26c0B4956C");
 /// Its code (`deterministic-deployment-proxy`).
 pub(in crate::evm) const CREATE2_FACTORY_CODE: &[u8] = &alloy_primitives::hex!(
     "7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffe03601600081602082378035828234f58015156039578182fd5b8082525050506014600cf3"
 );
-/// The slot of [`CHEATCODE_ADDRESS`] that says that a test failed: `failed` as ASCII, at the left.
+/// The failure flag's slot in [`CHEATCODE_ADDRESS`]: `failed` as left-aligned ASCII.
 pub const FAILED_SLOT: U256 = U256::from_be_bytes({
     let (text, mut word, mut at) = (*b"failed", [0; 32], 0);
     while at < text.len() {
@@ -28,9 +28,9 @@ pub const FAILED_SLOT: U256 = U256::from_be_bytes({
     }
     word
 });
-/// The data with which a run reverts that is not to count, since an assumption of the test does not hold.
+/// The revert data of a run rejected by `vm.assume`.
 pub const ASSUME: &[u8] = b"FOUNDRY::ASSUME";
-/// The data with which a test reverts that is to be skipped; a reason may stand behind it.
+/// The revert data of `vm.skip`, optionally followed by a reason.
 pub const SKIP: &[u8] = b"FOUNDRY::SKIP";
 /// `block.gaslimit`, and the gas of a call of a test.
 pub const TEST_GAS: u64 = 1 << 30;

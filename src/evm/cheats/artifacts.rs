@@ -6,11 +6,11 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// Compiled contracts by name.
 pub trait Artifacts: Send + Sync {
-    /// The creation code of the contract that a name means: `File.sol:Name`, `Name`, `File.sol`, or the path of an artifact.
+    /// The creation code of a contract named as `File.sol:Name`, `Name`, `File.sol`, or by its artifact path.
     ///
     /// # Errors
     ///
-    /// A sentence: there is none of that name, or it is linked to a library that is not deployed.
+    /// If no single contract matches, or it links to a library that is not deployed.
     fn creation(&self, name: &str) -> Result<Bytes, String>;
 
     /// The deployed code of that contract, with zeros for immutables.
@@ -35,13 +35,13 @@ pub struct BuildArtifacts {
     pub libraries: BTreeMap<(String, String), Address>,
 }
 
-/// What a name says of a contract.
+/// A parsed artifact identifier.
 #[derive(Debug, PartialEq, Eq)]
 struct Wanted<'a> {
-    /// The end of its file's path.
+    /// A suffix of the source path.
     file: Option<&'a str>,
     name: Option<&'a str>,
-    /// The release of the compiler, or its beginning.
+    /// A prefix of the compiler version.
     version: Option<&'a str>,
 }
 
@@ -77,7 +77,7 @@ impl<'a> Wanted<'a> {
     }
 }
 
-/// The contract that a name means: `File.sol:Name`, `Name`, `File.sol`, or the path of an artifact.
+/// Finds a contract named as `File.sol:Name`, `Name`, `File.sol`, or by its artifact path.
 pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<&'a Arc<Contract>, String> {
     let wanted = Wanted::read(name);
     let contracts = build.contracts.iter().filter(|contract| {
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_read_in_each_of_their_forms() {
+    fn all_identifier_formats_are_parsed() {
         let wanted = |file, name, version| Wanted { file, name, version };
         for (text, expected) in [
             ("A.sol:B", wanted(Some("A.sol"), Some("B"), None)),

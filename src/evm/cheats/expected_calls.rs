@@ -1,35 +1,35 @@
-//! An [`ExpectedCall`] is a call that a test says will be made, and an [`ExpectedCreate`] a contract that it says will be created.
+//! An [`ExpectedCall`] is a pending `expectCall`, and an [`ExpectedCreate`] a pending `expectCreate`.
 
 use alloy_primitives::{Address, Bytes, U256, hex};
 
-/// Ether that comes with a call adds this much to its gas, which a test does not count.
+/// The gas stipend of a call with value, which a test's expected gas excludes.
 const STIPEND: u64 = 2_300;
 
-/// A call that is to be made.
+/// An expected call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct ExpectedCall {
-    /// The account that is to be called.
+    /// The expected callee.
     pub(in crate::evm) callee: Address,
-    /// The beginning of the calldata.
+    /// A prefix of the calldata.
     pub(in crate::evm) calldata: Bytes,
-    /// The ether sent with it, in wei; none for any.
+    /// The ether sent with it, in wei; `None` for any.
     pub(in crate::evm) value: Option<U256>,
-    /// The gas given to it; none for any.
+    /// The gas given to it; `None` for any.
     pub(in crate::evm) gas: Option<u64>,
-    /// The gas given to it at least; none for any.
+    /// The minimum gas; `None` for any.
     pub(in crate::evm) min_gas: Option<u64>,
     /// Whether only a DELEGATECALL counts.
     pub(in crate::evm) is_delegated: bool,
-    /// How often it is to be made.
+    /// The expected number of calls.
     pub(in crate::evm) count: u64,
-    /// Whether exactly so often, as opposed to at least.
+    /// Whether `count` is exact rather than a minimum.
     pub(in crate::evm) is_exact: bool,
     /// How often it was made.
     pub(in crate::evm) seen: u64,
 }
 
 impl ExpectedCall {
-    /// The same, with the gas that the EVM adds to a call with ether.
+    /// Adds the stipend to the expected gas of a call with value.
     pub(in crate::evm) fn with_stipend(mut self) -> Self {
         if self.value.is_some_and(|value| !value.is_zero()) {
             self.gas = self.gas.map(|gas| gas.saturating_add(STIPEND));
@@ -38,7 +38,7 @@ impl ExpectedCall {
         self
     }
 
-    /// Whether a call is one that is expected.
+    /// Whether a call matches.
     pub(in crate::evm) fn fits(&self, callee: Address, input: &[u8], value: Option<U256>, gas: u64) -> bool {
         self.callee == callee
             && input.starts_with(&self.calldata)
@@ -47,7 +47,7 @@ impl ExpectedCall {
             && self.min_gas.is_none_or(|least| least <= gas)
     }
 
-    /// What is wrong at the end of the transaction, if anything is.
+    /// The failure message, if the expectation is unmet.
     pub(in crate::evm) fn complaint(&self) -> Option<String> {
         let holds = if self.is_exact { self.seen == self.count } else { self.seen >= self.count };
         if holds {
@@ -74,19 +74,19 @@ fn times(count: u64) -> String {
     format!("{count} time{}", if count == 1 { "" } else { "s" })
 }
 
-/// A contract that is to be created.
+/// An expected creation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct ExpectedCreate {
-    /// The code that it is to have.
+    /// The expected runtime code.
     pub(in crate::evm) code: Bytes,
-    /// The account that is to create it.
+    /// The expected deployer.
     pub(in crate::evm) deployer: Address,
     /// Whether by CREATE2, as opposed to CREATE.
     pub(in crate::evm) by_create2: bool,
 }
 
 impl ExpectedCreate {
-    /// What is wrong if no such contract was created.
+    /// The failure message for a missing creation.
     pub(in crate::evm) fn complaint(&self) -> String {
         let scheme = if self.by_create2 { "CREATE2" } else { "CREATE" };
         let code = hex::encode_prefixed(&self.code);

@@ -1,26 +1,26 @@
-//! [`ExpectedEmits`] are logs that a test says the next call will emit. The test emits each of them itself first, which fills it in; then
-//! the logs of the call are compared with them, in order. Other logs may be emitted between them.
+//! [`ExpectedEmits`] is the queue of `expectEmit` expectations. The test first emits a template for each. The next
+//! call's logs must then match the templates in order, with other logs allowed in between.
 
 use alloy_primitives::{Address, Log, LogData, hex};
 use std::collections::VecDeque;
 
-/// Logs that are expected at once; chosen by hand, above what any test needs.
+/// The most pending expectations. Heuristic, meant to exceed any real test.
 const MAX_EXPECTED: usize = 256;
-/// Emitters that are told apart for each of them; chosen by hand.
+/// The most distinct emitters counted per expectation. Heuristic.
 const MAX_EMITTERS: usize = 64;
 
-/// What of a log is compared.
+/// The parts of a log to check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::evm) struct EmitChecks {
     /// Which topics, the event's signature first.
     pub(in crate::evm) topics: [bool; 4],
-    /// Whether the data.
+    /// Whether the data is checked.
     pub(in crate::evm) data: bool,
-    /// The contract that is to emit it; none for any.
+    /// The expected emitter; `None` for any.
     pub(in crate::evm) emitter: Option<Address>,
     /// Whether the event may be anonymous.
     pub(in crate::evm) is_anonymous: bool,
-    /// How often it is to be emitted.
+    /// The expected number of matching logs.
     pub(in crate::evm) count: u64,
 }
 
@@ -29,7 +29,7 @@ pub(in crate::evm) struct EmitChecks {
 struct ExpectedEmit {
     depth: usize,
     checks: EmitChecks,
-    /// What is expected, as soon as the test has emitted it.
+    /// The template, once the test has emitted it.
     log: Option<LogData>,
     /// How often each contract emitted it.
     counts: Vec<(Address, u64)>,
@@ -39,7 +39,7 @@ struct ExpectedEmit {
 }
 
 impl ExpectedEmit {
-    /// Whether a log is the expected one, whoever emits it.
+    /// Whether a log matches the template, ignoring the emitter.
     fn fits(&self, log: &LogData) -> bool {
         let Some(expected) = &self.log else { return false };
         let topics = expected.topics().iter().zip(log.topics()).zip(self.checks.topics);
@@ -82,7 +82,7 @@ impl ExpectedEmit {
         self.is_found = self.counts.iter().any(|(emitter, count)| self.is_from(*emitter) && enough(count));
     }
 
-    /// How a log differs, parameter by parameter where the two are of one event.
+    /// Describes a mismatch, per parameter if both logs are of the same event.
     fn difference(&self, log: &LogData) -> String {
         let (checks, other) = (&self.checks, "log != expected log".to_owned());
         let Some(expected) = &self.log else { return other };
@@ -117,16 +117,16 @@ impl ExpectedEmit {
     }
 }
 
-/// What comes of a call while logs are expected of it.
+/// The verdict on a call's expected logs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) enum EmitEnd {
-    /// Nothing.
+    /// No expectation failed.
     Fine,
     /// The caller sees it revert with this message.
     Complaint(String),
 }
 
-/// The logs that are expected. Those that were found stand behind the others.
+/// The expected logs. Matched ones move to the back.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in crate::evm) struct ExpectedEmits(VecDeque<ExpectedEmit>);
 
@@ -155,11 +155,11 @@ impl ExpectedEmits {
         has_room
     }
 
-    /// A log was emitted.
+    /// Handles an emitted log.
     ///
     /// # Errors
     ///
-    /// The message with which the frame that emits it reverts.
+    /// The revert message for the emitting frame.
     pub(in crate::evm) fn emitted(&mut self, log: &Log) -> Result<(), &'static str> {
         if self.0.iter().all(|emit| emit.is_found) {
             return Ok(());
@@ -172,7 +172,7 @@ impl ExpectedEmits {
         }
         let found_from = self.found_from();
         if self.0.iter().any(|emit| emit.log.is_none()) {
-            // The one that was asked for last is filled in.
+            // The log is the template of the latest expectation.
             let Some(emit) = found_from.checked_sub(1).and_then(|at| self.0.get_mut(at)) else { return Ok(()) };
             if emit.log.is_some() {
                 return Ok(());
@@ -191,7 +191,7 @@ impl ExpectedEmits {
         Ok(())
     }
 
-    /// A call at this depth, which is not static, ends without failing. One that fails is not asked for its logs.
+    /// Checks the expectations after a successful non-static call at `depth`. Failed calls are not checked.
     pub(in crate::evm) fn end_call(&mut self, depth: usize) -> EmitEnd {
         if !self.0.iter().any(|emit| emit.depth == depth) {
             return EmitEnd::Fine;
@@ -207,7 +207,7 @@ impl ExpectedEmits {
         EmitEnd::Fine
     }
 
-    /// What is wrong at the end of the transaction, if anything is.
+    /// The failure message, if expectations remain at the end of the transaction.
     pub(in crate::evm) fn complaint(&mut self) -> Option<String> {
         self.0.retain(|emit| !emit.is_found && emit.checks.count > 0);
         (!self.0.is_empty()).then(|| {
@@ -231,7 +231,7 @@ mod tests {
         Log { address: Address::repeat_byte(emitter), data: LogData::new_unchecked(topics, vec![data; 32].into()) }
     }
 
-    /// The end of a call that emits `logs` while these are expected, each filled in with its own log.
+    /// The verdict on a call that emits `logs`, given the `expected` templates.
     fn end(expected: &[(EmitChecks, Log)], logs: &[Log]) -> EmitEnd {
         let mut emits = ExpectedEmits::default();
         for (checks, log) in expected {
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_checked_may_differ() {
+    fn unchecked_fields_may_differ() {
         let emitted = [log(9, &[1, 5], 7)];
         let expected = log(0, &[1, 6], 8);
         let all = end(&[(CHECKS, expected.clone())], &emitted);

@@ -1,5 +1,4 @@
-//! An [`ExpectedRevert`] is a revert that a test says the next call will end with. An [`AssumedNoRevert`] drops a run in which the next
-//! call reverts.
+//! An [`ExpectedRevert`] is a pending `expectRevert`. An [`AssumedNoRevert`] rejects the run if the next call reverts.
 
 use alloy_primitives::{Address, Bytes, hex};
 
@@ -8,19 +7,19 @@ const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 /// The selector of `CheatcodeError(string)`.
 const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
 
-/// A revert that would be accepted.
+/// A pattern for reverts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in crate::evm) struct AcceptedRevert {
-    /// The data, or the message of an `Error(string)`; none for any.
+    /// The data, or the message of an `Error(string)`; `None` for any.
     pub(in crate::evm) reason: Option<Bytes>,
     /// Whether only the first four bytes count.
     pub(in crate::evm) is_partial: bool,
-    /// The contract that reverts; none for any.
+    /// The contract that reverts; `None` for any.
     pub(in crate::evm) reverter: Option<Address>,
 }
 
 impl AcceptedRevert {
-    /// Whether a revert is this one; else what differs.
+    /// Checks that a revert matches, or describes the mismatch.
     fn check(&self, output: &[u8], reverter: Option<Address>, is_cheatcode: bool) -> Result<(), String> {
         if let (Some(expected), Some(actual)) = (self.reverter, reverter)
             && expected != actual
@@ -61,7 +60,7 @@ fn message(output: &[u8]) -> &[u8] {
     inner().unwrap_or(output)
 }
 
-/// Data as text where it is text.
+/// Formats data as text if it is printable, else as hex.
 fn readable(data: &[u8]) -> String {
     match std::str::from_utf8(data) {
         Ok(text) if !text.chars().any(char::is_control) => text.to_owned(),
@@ -76,9 +75,9 @@ pub(in crate::evm) struct ExpectedRevert {
     pub(in crate::evm) revert: AcceptedRevert,
     /// The depth of the call that is to revert.
     pub(in crate::evm) depth: usize,
-    /// The depth of the innermost call since.
+    /// The greatest call depth reached since the expectation was set.
     pub(in crate::evm) max_depth: usize,
-    /// How often; 0 for never.
+    /// The expected number of reverts; may be 0.
     pub(in crate::evm) count: u64,
     /// How often it happened.
     pub(in crate::evm) seen: u64,
@@ -88,11 +87,11 @@ pub(in crate::evm) struct ExpectedRevert {
     pub(in crate::evm) may_be_internal: bool,
     /// Whether a cheatcode is to revert, as opposed to a contract.
     pub(in crate::evm) of_cheatcode: bool,
-    /// Whether the call of the cheatcode that asks for it goes on.
+    /// Whether the cheatcode call that set it is still running.
     pub(in crate::evm) is_new: bool,
 }
 
-/// What comes of a call whose revert was expected.
+/// The verdict on an expected revert.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) enum RevertEnd {
     /// It reverted as expected: the caller sees it succeed.
@@ -102,7 +101,7 @@ pub(in crate::evm) enum RevertEnd {
 }
 
 impl ExpectedRevert {
-    /// A contract reverted while this was expected.
+    /// Records the reverting contract.
     pub(in crate::evm) fn note_reverter(&mut self, reverter: Address) {
         if self.revert.reverter.is_some() && (self.reverted_by.is_none() || self.count > 1) {
             self.reverted_by = Some(reverter);
@@ -130,7 +129,7 @@ impl ExpectedRevert {
         self.revert.check(output, self.reverted_by, self.of_cheatcode).err()
     }
 
-    /// What is wrong where no such revert was to happen.
+    /// The failure message for an expected count of 0.
     fn complaint_of_none(&self, succeeded: bool, output: &[u8]) -> Option<String> {
         if succeeded {
             return None;
@@ -162,7 +161,7 @@ impl ExpectedRevert {
 pub(in crate::evm) struct AssumedNoRevert {
     /// The depth of the call.
     pub(in crate::evm) depth: usize,
-    /// The reverts that drop the run; none for any.
+    /// The reverts that reject the run; empty for any.
     pub(in crate::evm) reasons: Vec<AcceptedRevert>,
     /// The contract that reverted first.
     pub(in crate::evm) reverted_by: Option<Address>,
@@ -202,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn the_message_of_an_error_counts_and_else_the_data() {
+    fn reverts_match_by_message_or_raw_data() {
         let with = |reason: &'static [u8]| AcceptedRevert { reason: Some(reason.into()), ..AcceptedRevert::default() };
         let judge = |revert: AcceptedRevert, output: &[u8]| expected(revert, 1).judge(false, output);
         assert_eq!(judge(with(b"no"), &error()), RevertEnd::AsExpected);

@@ -1,4 +1,4 @@
-//! [`Mocks`] are answers that calls get in the place of a contract, and functions that other code answers.
+//! [`Mocks`] holds the responses of `mockCall` and the redirections of `mockFunction`.
 
 use alloy_primitives::{Address, Bytes, U256};
 use std::{
@@ -6,21 +6,21 @@ use std::{
     collections::{BTreeMap, VecDeque},
 };
 
-/// Mocked calls and functions that are kept; chosen by hand, above what any test needs.
+/// The most mocked calls and functions. Heuristic, meant to exceed any real test.
 const MAX_MOCKS: usize = 4_096;
-/// Bytes of calldata and answers that are kept of them, together; chosen by hand.
+/// The total size limit of mocked calldata and responses, in bytes. Heuristic.
 const MAX_BYTES: usize = 1 << 22;
-/// Bytes of an answer beside its data, about.
+/// The approximate overhead of a response, in bytes.
 const ANSWER: usize = 64;
 
-/// A call that is answered in the place of a contract.
+/// A pattern for mocked calls.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct Mock {
     /// The account that is called.
     pub(in crate::evm) callee: Address,
-    /// The beginning of the calldata.
+    /// A prefix of the calldata.
     pub(in crate::evm) calldata: Bytes,
-    /// The ether sent with it, in wei; none for any.
+    /// The ether sent with it, in wei; `None` for any.
     pub(in crate::evm) value: Option<U256>,
 }
 
@@ -33,7 +33,7 @@ pub(in crate::evm) struct MockAnswer {
     pub(in crate::evm) output: Bytes,
 }
 
-/// Longer calldata comes first, since it is the closer description, and among equals that with a value.
+/// Sorts more specific patterns first: longer calldata, then those with a value.
 type Key = (Reverse<Bytes>, Reverse<Option<U256>>);
 
 /// All mocked calls and functions.
@@ -50,7 +50,7 @@ impl Mocks {
         self.calls.is_empty() && self.functions.is_empty()
     }
 
-    /// Whether there is room for one more, of this size, in the place of what was there.
+    /// Reserves space for a mock that may replace another. Returns whether it fits.
     fn take_room(&mut self, bytes: usize, replaced: Option<usize>) -> bool {
         let count = self.count + usize::from(replaced.is_none());
         let total = self.bytes - replaced.unwrap_or(0) + bytes;
@@ -61,7 +61,7 @@ impl Mocks {
         has_room
     }
 
-    /// Has calls answered, with one answer after the other; the last one stays. Returns whether there was room for it.
+    /// Adds a mock that returns `answers` in turn and repeats the last. Returns whether it fits.
     #[must_use]
     pub(in crate::evm) fn add(&mut self, mock: Mock, answers: VecDeque<MockAnswer>) -> bool {
         let key = (Reverse(mock.calldata), Reverse(mock.value));
@@ -74,7 +74,7 @@ impl Mocks {
         has_room
     }
 
-    /// Has a function of one account answered by the code of another one. Returns whether there was room for it.
+    /// Redirects a function of `callee` to the code of another account. Returns whether it fits.
     #[must_use]
     pub(in crate::evm) fn add_function(&mut self, callee: Address, calldata: Bytes, code: Address) -> bool {
         let known = self.functions.get(&callee).and_then(|functions| functions.get(&calldata));
@@ -93,13 +93,13 @@ impl Mocks {
         (self.count, self.bytes) = (functions().count(), functions().map(|calldata| calldata.len()).sum());
     }
 
-    /// The account whose code answers a call.
+    /// The account to whose code a call is redirected.
     pub(in crate::evm) fn function(&self, callee: Address, input: &[u8]) -> Option<Address> {
         let functions = self.functions.get(&callee)?;
         functions.get(input).or_else(|| functions.get(input.get(..4)?)).copied()
     }
 
-    /// The key of the mock that a call is answered by.
+    /// The key of the best matching mock.
     fn key(&self, callee: Address, input: &[u8], value: Option<U256>) -> Option<&Key> {
         let calls = self.calls.get(&callee)?;
         let is_exact = |key: &&Key| key.0.0.as_ref() == input && key.1.0 == value;
@@ -118,7 +118,7 @@ impl Mocks {
         answers.front().map(|answer| (answer.clone(), answers.len() > 1))
     }
 
-    /// Goes on to the next answer to such a call.
+    /// Advances the matching mock to its next response.
     pub(in crate::evm) fn advance(&mut self, callee: Address, input: &[u8], value: Option<U256>) {
         let Some(key) = self.key(callee, input, value).cloned() else { return };
         let answers = self.calls.get_mut(&callee).and_then(|calls| calls.get_mut(&key));
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn the_closest_description_answers() {
+    fn the_most_specific_mock_wins() {
         let mut mocks = Mocks::default();
         assert!(add(&mut mocks, &[1, 2, 3, 4], None, &[10]));
         assert!(add(&mut mocks, &[1, 2, 3, 4, 5], None, &[11]));
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_follow_each_other_and_the_last_one_stays() {
+    fn responses_are_sequential_and_the_last_repeats() {
         let mut mocks = Mocks::default();
         assert!(add(&mut mocks, &[1], None, &[10, 11]));
         let mut told = Vec::new();

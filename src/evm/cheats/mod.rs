@@ -1,5 +1,5 @@
-//! `cheats` is the memory of cheatcodes: [`CheatState`] is kept in a snapshot from one transaction to the next, and [`Cheats`] belongs to
-//! the transaction that runs. What the cheatcodes do to the EVM is not known here (`cheatcodes/`).
+//! `cheats` holds cheatcode state: [`CheatState`] persists in snapshots between transactions, and [`Cheats`] belongs to
+//! the running transaction. The cheatcodes are implemented in `cheatcodes/`.
 
 mod addresses;
 mod artifacts;

@@ -1,46 +1,46 @@
-//! A [`Prank`] has calls of one account made by another one. Pranks are kept by the depth of the calls that they are about.
+//! A [`Prank`] overrides `msg.sender` for the calls of one account. Pranks are keyed by call depth.
 
 use alloy_primitives::Address;
 
-/// Calls of one account that are made by another one.
+/// An active `prank` or `startPrank`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::evm) struct Prank {
-    /// The account whose calls they are.
+    /// The account that started the prank.
     pub(in crate::evm) of: Address,
     /// `tx.origin` before the prank.
     pub(in crate::evm) origin_before: Address,
-    /// The account that makes them.
+    /// The new `msg.sender`.
     pub(in crate::evm) sender: Address,
-    /// `tx.origin` during them; none to leave it as it is.
+    /// The new `tx.origin`, if it is overridden.
     pub(in crate::evm) origin: Option<Address>,
-    /// The number of calls around them.
+    /// The depth of the affected calls.
     pub(in crate::evm) depth: usize,
     /// Whether it ends with the next call.
     pub(in crate::evm) is_single: bool,
-    /// Whether a DELEGATECALL runs in the place of the sender, too.
+    /// Whether it also applies to DELEGATECALL.
     pub(in crate::evm) delegates: bool,
-    /// Whether a call was made by it.
+    /// Whether it has been applied to a call.
     pub(in crate::evm) is_used: bool,
 }
 
-/// The pranks that are on, at most one for each depth, in the order of their depths. No transaction has more than 1,025 depths.
+/// The active pranks, sorted by depth. With one per depth, there are at most 1,025.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in crate::evm) struct Pranks(Vec<Prank>);
 
 impl Pranks {
-    /// The prank that calls at this depth are under: the deepest that began there or further out.
+    /// The innermost prank that started at `depth` or in an outer frame.
     pub(in crate::evm) fn at(&self, depth: usize) -> Option<&Prank> {
         self.0.iter().rev().find(|prank| prank.depth <= depth)
     }
 
-    /// Puts a prank in the place of the one at its depth.
+    /// Adds a prank, replacing any at the same depth.
     pub(in crate::evm) fn set(&mut self, prank: Prank) {
         self.remove(prank.depth);
         let at = self.0.partition_point(|other| other.depth < prank.depth);
         self.0.insert(at, prank);
     }
 
-    /// A call was made by the prank that began at this depth.
+    /// Marks the prank at `depth` as applied.
     pub(in crate::evm) fn mark_used(&mut self, depth: usize) {
         if let Some(prank) = self.0.iter_mut().find(|prank| prank.depth == depth) {
             prank.is_used = true;
@@ -56,16 +56,16 @@ impl Pranks {
     }
 }
 
-/// Calls of one account that a script would send as transactions of another one. Here they are a prank of sender and origin.
+/// An active `broadcast` or `startBroadcast`, which acts as a prank of sender and origin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::evm) struct Broadcast {
-    /// The account whose calls they are.
+    /// The account that started the broadcast.
     pub(in crate::evm) of: Address,
     /// `tx.origin` before it.
     pub(in crate::evm) origin_before: Address,
-    /// The account that makes them, which is `tx.origin` as well.
+    /// The new `msg.sender` and `tx.origin`.
     pub(in crate::evm) sender: Address,
-    /// The number of calls around them.
+    /// The depth of the affected calls.
     pub(in crate::evm) depth: usize,
     /// Whether it ends with the next call.
     pub(in crate::evm) is_single: bool,
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_is_under_the_innermost_prank_around_it() {
+    fn the_innermost_enclosing_prank_applies() {
         let prank = |depth, number| Prank {
             of: Address::ZERO,
             origin_before: Address::ZERO,

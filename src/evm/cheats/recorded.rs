@@ -1,19 +1,19 @@
-//! What tests ask to be recorded: [`Accesses`] of storage, and [`RecordedLogs`].
+//! The buffers of `record` ([`Accesses`]) and `recordLogs` ([`RecordedLogs`]).
 
 use alloy_primitives::{Address, Log, U256};
 use std::collections::BTreeMap;
 
-/// Accesses that are kept; chosen by hand, above what a test looks at.
+/// The most accesses recorded. Heuristic, meant to exceed any real test.
 const MAX_ACCESSES: usize = 1 << 16;
-/// Logs that are kept; chosen by hand.
+/// Logs that are kept. Heuristic.
 const MAX_LOGS: usize = 1 << 14;
-/// Bytes of log data that are kept; chosen by hand.
+/// Bytes of log data that are kept. Heuristic.
 const MAX_BYTES: usize = 1 << 22;
 
 /// The slots that were read and written since `record()`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in crate::evm) struct Accesses {
-    /// Whether further ones are recorded.
+    /// Whether recording is active.
     pub(in crate::evm) is_on: bool,
     reads: BTreeMap<Address, Vec<U256>>,
     writes: BTreeMap<Address, Vec<U256>>,
@@ -21,7 +21,7 @@ pub(in crate::evm) struct Accesses {
 }
 
 impl Accesses {
-    /// Forgets what was recorded, and goes on.
+    /// Clears the buffer and starts recording.
     pub(in crate::evm) fn start(&mut self) {
         *self = Self { is_on: true, ..Self::default() };
     }
@@ -34,7 +34,7 @@ impl Accesses {
         }
     }
 
-    /// A slot was written, which counts as a read of it, too: the EVM looks at what was there.
+    /// Records a write. It also counts as a read, since SSTORE loads the old value.
     pub(in crate::evm) fn write(&mut self, account: Address, slot: U256) {
         self.read(account, slot);
         if self.count < MAX_ACCESSES {
@@ -63,7 +63,7 @@ pub(in crate::evm) struct RecordedLogs {
 }
 
 impl RecordedLogs {
-    /// Forgets what was recorded, and goes on.
+    /// Clears the buffer and starts recording.
     pub(in crate::evm) fn start(&mut self) {
         *self = Self { is_on: true, ..Self::default() };
     }

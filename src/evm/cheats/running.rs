@@ -1,5 +1,5 @@
-//! [`Cheats`] are the cheatcodes of an executor: what outlives its transactions, and what belongs to the one that runs. They ride beside
-//! the recorder in the EVM's context.
+//! [`Cheats`] is an executor's cheatcode state, both persistent and per transaction. It lives in the EVM context, next
+//! to the recorder.
 
 use super::{
     artifacts::Artifacts,
@@ -19,45 +19,45 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
-/// Calls and contracts that are expected of one transaction, each; chosen by hand, above what any test needs.
+/// The most expected calls, and expected creations, per transaction. Heuristic, meant to exceed any real test.
 pub(in crate::evm) const MAX_EXPECTED: usize = 1_024;
 
-/// What a snapshot without cheatcodes keeps.
+/// The default cheatcode state.
 static NOTHING: LazyLock<CheatState> = LazyLock::new(CheatState::default);
 
-/// A frame that stands in the place of another one, whose end its caller sees.
+/// A frame substituted for another. Its result is converted back for the caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) struct Deployment {
     /// Its depth.
     pub(in crate::evm) depth: usize,
-    /// What it stands for.
+    /// The operation that it replaces.
     pub(in crate::evm) stands_for: StandsFor,
 }
 
-/// What a frame stands for.
+/// The operation that a substituted frame replaces.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::evm) enum StandsFor {
-    /// A constructor for the call of a cheatcode.
+    /// A `deployCode` call, replaced by a creation.
     Cheatcode {
-        /// Where the caller expects what it returns.
+        /// The caller's return data range.
         memory: Range<usize>,
         /// `tx.origin` before it.
         origin: Address,
     },
-    /// A call of the contract that deploys for others, for a creation by CREATE2.
+    /// A CREATE2, replaced by a call of the CREATE2 factory.
     Create2,
 }
 
 /// The cheatcodes of an executor.
 #[derive(Default)]
 pub(in crate::evm) struct Cheats {
-    /// What outlives the transaction; none is the default.
+    /// The persistent state; `None` for the default.
     state: Option<Arc<CheatState>>,
-    /// The pranks that are on.
+    /// The active pranks.
     pub(in crate::evm) pranks: Pranks,
     /// The `msg.sender` that the frame which called `prankHere` gets when it resumes.
     pub(in crate::evm) next_caller: Option<Address>,
-    /// The broadcast that is on.
+    /// The active broadcast.
     pub(in crate::evm) broadcast: Option<Broadcast>,
     /// The revert that is expected of the next call.
     pub(in crate::evm) expected_revert: Option<ExpectedRevert>,
@@ -69,17 +69,18 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) expected_calls: Vec<ExpectedCall>,
     /// The contracts that are expected to be created.
     pub(in crate::evm) expected_creates: Vec<ExpectedCreate>,
-    /// Whether the next contract is not created: its code is given to who creates it.
+    /// Whether the next creation reverts with its init code (`interceptInitcode`).
     pub(in crate::evm) intercepts_creation: bool,
-    /// The frames that stand in the place of others now, the innermost last.
+    /// The running substituted frames, innermost last.
     pub(in crate::evm) deployments: Vec<Deployment>,
     /// Whether reads and writes of storage are recorded.
     pub(in crate::evm) records_storage: bool,
     /// The contracts that can be asked for by name.
     pub(in crate::evm) artifacts: Option<Arc<dyn Artifacts>>,
-    /// Whether a revert that is expected may be one of the test itself.
+    /// Whether `expectRevert` accepts a revert of the test itself.
     pub(in crate::evm) allows_internal_reverts: bool,
-    /// Whether only calls of the test contract can cheat, and what it creates: people's own calls are those of a chain.
+    /// Whether cheatcodes are limited to deployments and transactions to the test contract. Other transactions then
+    /// behave as on chain.
     pub(in crate::evm) only_in_tests: bool,
     /// The sender of the transaction.
     pub(in crate::evm) sender: Address,
@@ -104,7 +105,7 @@ impl std::fmt::Debug for Cheats {
 }
 
 impl Cheats {
-    /// A transaction of `sender` begins on a state that keeps this.
+    /// Starts a transaction from `sender` with the given persistent state.
     pub(in crate::evm) fn begin(&mut self, state: Option<&Arc<CheatState>>, sender: Address) {
         self.state = state.cloned();
         let state = self.state.as_deref().unwrap_or(&NOTHING);
@@ -147,17 +148,17 @@ impl Cheats {
         !self.only_in_tests || !matches!(transaction, TxKind::Call(to) if to != test_contract)
     }
 
-    /// What outlives the transaction.
+    /// The persistent state.
     pub(in crate::evm) fn state(&self) -> &CheatState {
         self.state.as_deref().unwrap_or(&NOTHING)
     }
 
-    /// What outlives the transaction, to be changed.
+    /// The persistent state, copied on write.
     pub(in crate::evm) fn state_mut(&mut self) -> &mut CheatState {
         Arc::make_mut(self.state.get_or_insert_default())
     }
 
-    /// What the state after the transaction keeps.
+    /// The state to store in the snapshot after the transaction.
     pub(in crate::evm) fn kept(&self) -> Option<Arc<CheatState>> {
         let state = self.state();
         if state.pranks == self.pranks && state.broadcast == self.broadcast {

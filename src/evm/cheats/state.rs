@@ -1,5 +1,5 @@
-//! A [`CheatState`] is what cheatcodes keep from one transaction to the next: from `setUp` to the test, and from call to call of a
-//! sequence. It is part of a snapshot, and shared by all that have the same.
+//! A [`CheatState`] is the cheatcode state that persists between transactions: from `setUp` to the test, and along a
+//! call sequence. Snapshots share it until it changes.
 
 use super::{
     mappings::Mappings,
@@ -12,12 +12,12 @@ use crate::evm::{account_state::AccountState, forks::Forks, moment::Moment, shar
 use alloy_primitives::{Address, B256, Bytes, U256};
 use std::{collections::BTreeMap, ops::Range, path::PathBuf, sync::Arc};
 
-/// States that a test keeps at once; chosen by hand. A handler may keep one in each call, and never go back to it.
+/// The most live `snapshotState` snapshots. Heuristic. A handler may take one per call and never revert to it.
 const MAX_KEPT: usize = 64;
-/// Labels, remembered keys, variables of the environment and hashes of blocks that are kept, each; chosen by hand.
+/// The most labels, remembered keys, environment variables or block hashes. Heuristic.
 pub(in crate::evm) const MAX_NAMED: usize = 4_096;
 
-/// A state that a test can go back to.
+/// A snapshot taken by `snapshotState`.
 #[derive(Debug, Clone, PartialEq)]
 pub(in crate::evm) struct KeptState {
     /// Its accounts.
@@ -25,7 +25,7 @@ pub(in crate::evm) struct KeptState {
     /// Its block.
     pub(in crate::evm) moment: Moment,
     pub(in crate::evm) forks: Option<Arc<Forks>>,
-    /// The bytes that it takes beside the state that it was kept in.
+    /// Its size in bytes, excluding data shared with the state that it was taken from.
     pub(in crate::evm) bytes: u64,
 }
 
@@ -38,28 +38,28 @@ pub(in crate::evm) struct Arbitrary {
     pub(in crate::evm) overwrites: bool,
 }
 
-/// What cheatcodes keep.
+/// The persistent cheatcode state.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(in crate::evm) struct CheatState {
-    /// The pranks that are on.
+    /// The active pranks.
     pub(in crate::evm) pranks: Pranks,
-    /// The broadcast that is on.
+    /// The active broadcast.
     pub(in crate::evm) broadcast: Option<Broadcast>,
     /// The names of accounts.
     pub(in crate::evm) labels: Arc<BTreeMap<Address, String>>,
-    /// `block.chainid`, where a test chose one.
+    /// An override of `block.chainid`.
     pub(in crate::evm) chain_id: Option<u64>,
-    /// `tx.gasprice`, where a test chose one.
+    /// An override of `tx.gasprice`.
     pub(in crate::evm) gas_price: Option<u64>,
-    /// The excess of blob gas of which `block.blobbasefee` is made, where a test chose one.
+    /// An override of the excess blob gas, which determines `block.blobbasefee`.
     pub(in crate::evm) excess_blob_gas: Option<u64>,
     /// The hashes of blobs that BLOBHASH gives.
     pub(in crate::evm) blob_hashes: Vec<B256>,
-    /// The hashes of blocks that a test chose.
+    /// Overrides of `blockhash`.
     pub(in crate::evm) block_hashes: Arc<BTreeMap<u64, B256>>,
     /// The private keys that are remembered.
     pub(in crate::evm) keys: Arc<BTreeMap<Address, B256>>,
-    /// The environment that a test made.
+    /// The variables set by `setEnv`.
     pub(in crate::evm) environment: Arc<BTreeMap<String, String>>,
     /// The mocked calls.
     pub(in crate::evm) mocks: Arc<Mocks>,
@@ -67,13 +67,13 @@ pub(in crate::evm) struct CheatState {
     pub(in crate::evm) accesses: Arc<Accesses>,
     /// The logs that are recorded.
     pub(in crate::evm) logs: Arc<RecordedLogs>,
-    /// The states that a test can go back to.
+    /// The `snapshotState` snapshots, by id.
     pub(in crate::evm) kept: Arc<BTreeMap<u64, KeptState>>,
-    /// The number of the next kept state.
+    /// The next snapshot id.
     pub(in crate::evm) next_kept: u64,
     /// The seed of random numbers, if the test set one.
     pub(in crate::evm) seed: Option<U256>,
-    /// The random numbers that were drawn.
+    /// The number of random words drawn.
     pub(in crate::evm) drawn: u64,
     /// Whether gas metering is paused.
     pub(in crate::evm) is_gas_paused: bool,
@@ -96,7 +96,7 @@ pub(in crate::evm) struct CheatState {
 }
 
 impl CheatState {
-    /// Keeps a state, and gives its number; none if as many are kept as there is room for.
+    /// Stores a snapshot and returns its id; `None` at the limit.
     pub(in crate::evm) fn keep(&mut self, state: KeptState) -> Option<u64> {
         if self.kept.len() >= MAX_KEPT {
             return None;

@@ -62,7 +62,7 @@ fn environment(mined: &MinedTransaction) -> TxEnv {
         data: mined.input.clone(),
         value: mined.value,
         gas_limit: mined.gas.to(),
-        // As both caps, the price that was paid is paid again.
+        // Setting both fee caps to the effective price reproduces that price.
         gas_price: price,
         gas_priority_fee: Some(price),
         max_fee_per_blob_gas: mined.max_fee_per_blob_gas.unwrap_or_default().to(),

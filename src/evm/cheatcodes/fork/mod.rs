@@ -1,4 +1,4 @@
-//! Cheatcodes that fork a chain or ask its node.
+//! Forking and RPC cheatcodes.
 
 mod mined;
 mod node;

@@ -1,4 +1,4 @@
-//! Cheatcodes that name nodes and ask them. Only methods that read are sent.
+//! RPC cheatcodes. Only read-only methods are sent.
 
 use crate::{
     evm::cheatcodes::{

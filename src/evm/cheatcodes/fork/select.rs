@@ -144,7 +144,7 @@ fn transact(call: &mut CheatCall<'_>, id: Option<U256>, hash: B256) -> Answer {
     Ok(returns::nothing())
 }
 
-/// The contract that changes the fork has to go on running there.
+/// Makes the caller persistent, since it keeps running after the fork changes.
 fn persist_caller(call: &mut CheatCall<'_>) -> Answer {
     persist(call, &[call.caller.into_word().into()], true)
 }

@@ -21,7 +21,8 @@ pub(super) fn state_mut<'a>(call: &'a mut CheatCall<'_>) -> &'a mut Snapshot {
     state
 }
 
-/// Goes on in the state that `change` makes of the current one. It also gets the contracts that this transaction has created.
+/// Applies `change` to the current state and continues on the result. `change` also receives the contracts that this
+/// transaction has created.
 pub(in crate::evm::cheatcodes) fn change_state(
     call: &mut CheatCall<'_>,
     change: impl FnOnce(&mut Snapshot, &[Address]) -> Result<(), CheatError>,
@@ -29,7 +30,7 @@ pub(in crate::evm::cheatcodes) fn change_state(
     let journal = &call.machine.journaled_state;
     let (before, mut loaded) = (&journal.database, journal.state.clone());
     call.cheats.created.extend(loaded.iter().filter(|(_, account)| account.is_created()).map(|(address, _)| *address));
-    // A persistent account of the chain takes along what was read of it.
+    // A persistent remote account keeps its loaded slots across forks.
     for (_, account) in loaded.iter_mut().filter(|(address, _)| before.is_persistent(**address)) {
         account.mark_touch();
         account.storage.values_mut().for_each(|slot| slot.original_value = !slot.present_value);
@@ -49,7 +50,7 @@ pub(in crate::evm::cheatcodes) fn change_state(
 
     let journal = &mut call.machine.journaled_state.inner;
     journal.state.clear();
-    // The open frames' checkpoints count entries, so these stay, without an effect.
+    // The checkpoints of open frames are indices into the journal, so replace its entries with no-ops.
     journal.journal.fill(JournalEntry::AccountWarmed { address: CHEATCODE_ADDRESS });
     journal::account(call.machine, CHEATCODE_ADDRESS);
     Ok(())
