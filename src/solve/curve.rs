@@ -1,22 +1,22 @@
-//! The [`curve`] of the second or third degree through four points, and its zeros. HARVEY's secant (§IV-B) oscillates around
-//! the goal on such a curve. Where squares wrap modulo 2^256 a secant leads nowhere, while differences of differences stay
-//! small.
+//! Fits a quadratic or cubic [`curve`] through four points, and finds its roots. HARVEY's secant (§IV-B) oscillates
+//! around the goal on such a curve, and fails if squares wrap modulo 2^256. Higher-order differences stay small even
+//! then.
 
 use super::{integer::Integer, linear::centered, secant::floor};
 use alloy_primitives::U512;
 
-/// Bits of a coefficient; chosen by hand. A curve with longer ones is not one that somebody wrote.
+/// Bits of a coefficient. Heuristic. A curve with longer ones is not one that somebody wrote.
 const MAX_FACTOR: usize = 160;
 /// Bits of any intermediate result, so that 512 bits hold it.
 const MAX_BITS: usize = 500;
 
-/// The whole numbers at which the curve through `differences` is 0 modulo 2^256. The differences are those at `start` and at
-/// one, two and three steps from it. Empty if there is no zero, or if the points lie on a line or on nothing that simple.
+/// The integer roots, modulo 2^256, of the curve through `differences`, which are sampled at `start` and one, two and
+/// three steps further. Empty if there is no root, or if the points fit a line or no simple polynomial.
 pub fn curve(start: Integer, step: Integer, differences: [Integer; 4]) -> Vec<Integer> {
     if step.is_zero() {
         return Vec::new();
     }
-    // The unit is one step, counted from the first number with this remainder: there the coefficients are those in the source.
+    // Count steps from `start mod step`, so that the coefficients are those in the source.
     let steps = floor(start, step);
     let rest = start - steps * step;
     let Some(factors) = factors(steps, differences) else { return Vec::new() };
@@ -44,7 +44,7 @@ fn factors(start: Integer, differences: [Integer; 4]) -> Option<Vec<Integer>> {
     let slope = times(six, firsts[0]).wrapping_sub(times(three, seconds[0])).wrapping_add(times(two, third));
     let constant = times(six, differences[0]);
     let back = start.wrapping_neg();
-    // The polynomial at a number that is `start` less, by Horner's scheme for each factor.
+    // Shift the polynomial by `start`, with Horner's scheme for each coefficient.
     let moved_square = square.wrapping_add(times(three, times(cube, back)));
     let moved_slope = slope.wrapping_add(times(back, times(two, square).wrapping_add(times(three, times(cube, back)))));
     let moved_constant =
@@ -76,8 +76,8 @@ fn bound(factors: &[Integer]) -> Option<usize> {
     (most + degree < MAX_BITS).then_some(widest + 2)
 }
 
-/// The numbers at which a polynomial crosses 0 or touches it, each rounded down. Between two zeros of its derivative it only
-/// rises or only falls, so that bisection finds them.
+/// The real roots of a polynomial, rounded down. It is monotonic between the roots of its derivative, so bisection
+/// finds them.
 fn zeros(factors: &[Integer]) -> Vec<Integer> {
     let degree = factors.len() - 1;
     if degree == 1 {
@@ -133,7 +133,7 @@ mod tests {
         Integer::try_from(number).unwrap()
     }
 
-    /// Where the curve with these factors, the constant first, is said to be 0 by someone who stands at `start`.
+    /// The roots found by sampling from `start` the polynomial with these coefficients, the constant first.
     fn zeros(start: Integer, step: Integer, factors: &[i64]) -> Vec<Integer> {
         let at = |place: Integer| {
             let words = factors.iter().rev().map(|factor| word(number(*factor)));
@@ -145,7 +145,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn a_curve_is_followed_home_from_anywhere(
+        fn roots_are_found_from_any_start(
             start: [u64; 4],
             square in 1_i64..1_000,
             one in 0_i64..100_000,
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_curve_is_not_followed() {
+    fn only_integer_roots_of_curves_are_returned() {
         assert_eq!(zeros(number(5), Integer::ONE, &[-60, 3]), [], "a line");
         assert_eq!(zeros(number(5), Integer::ONE, &[4, 0, 1]), [], "it is nowhere 0");
         assert_eq!(zeros(number(5), Integer::ONE, &[-5, 0, 1]), [], "not at a whole number");
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn sums_of_all_numbers_up_to_one_are_half_a_square() {
+    fn triangular_numbers_are_solved() {
         let sums = [10, 15, 21, 28].map(|sum| number(sum - 5050));
         assert_eq!(curve(number(4), Integer::ONE, sums), [number(-101), number(100)]);
     }

@@ -135,7 +135,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn the_relation_tells_the_side_and_the_cost_is_the_way_to_the_other(
+        fn relations_agree_with_branch_sides_and_costs(
             operator in proptest::sample::select(vec![
                 Operator::Equal, Operator::Differ, Operator::Less, Operator::Greater, Operator::SignedLess,
                 Operator::SignedGreater,

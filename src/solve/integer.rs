@@ -1,4 +1,4 @@
-//! An [`Integer`] is a number of the exact arithmetic: it has a sign and does not wrap.
+//! An [`Integer`] is a signed number that is wide enough for the solvers' exact arithmetic.
 
 use alloy_primitives::aliases::I512;
 

@@ -1,4 +1,4 @@
-//! Inverts one opcode: the value of one operand that gives a wanted result while the other stays.
+//! Inverts one opcode: finds the operand value that gives a wanted result, with the other operand fixed.
 
 use alloy_primitives::{I256, U256};
 use rand::{Rng, RngExt};

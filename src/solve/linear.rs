@@ -5,7 +5,7 @@
 use super::{difference::Relation, integer::Integer, repair::least_broken, secant::floor, work_budget::WorkBudget};
 use rand::{Rng, RngExt};
 
-/// Repairs after which a problem is given up; chosen by hand.
+/// Repairs after which a problem is given up. Heuristic.
 const MAX_REPAIRS: usize = 64;
 /// The cost of evaluating one constraint, and of computing the candidates of one parameter, in steps of [`WorkBudget`]; both
 /// are estimates.
@@ -105,7 +105,7 @@ impl Problem {
         spans
     }
 
-    /// The parameter and the value that repair the constraint and break the fewest others; now and then any repair.
+    /// The move that repairs the constraint and violates the fewest others; occasionally a random repair.
     fn repair<R: Rng + ?Sized>(
         &self,
         at: usize,
@@ -185,7 +185,7 @@ impl Constraint {
             values.iter_mut().for_each(|value| *value = span.clamp(*value));
         }
         if !matches!(self.relation, Relation::Zero) {
-            // Beyond the border, try a little, much, and all of the room that is left.
+            // Also try a random distance past the boundary, and the end of the range.
             let forward = (wanted - difference).is_negative() == slope.is_negative();
             let border = values[exact - 1];
             let far: Integer = Integer::ONE << rng.random_range(1..=66_usize);
@@ -227,7 +227,7 @@ mod tests {
         WorkBudget::transactions(1_000)
     }
 
-    /// Each constraint as the definition has it, without shortcuts.
+    /// Checks a solution directly against the definition.
     fn satisfies(problem: &Problem, steps: &[Integer]) -> bool {
         let within = problem.spans.iter().zip(steps).all(|(span, steps)| span.holds(*steps));
         within
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_satisfied_is_kept_while_the_next_is_solved() {
+    fn satisfied_constraints_are_preserved() {
         // p0 + p1 == 100 and p0 - p2 == 7 hold; p1 > 60 is wanted.
         let words = StepRange { lowest: number(-40), highest: number(1 << 64) };
         let problem = Problem {
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn several_parameters_together_reach_what_none_reaches_alone() {
+    fn a_solution_may_move_several_parameters() {
         // Three amounts of 2^60 that may go down to 10, and a payment of 0 that may go up to 100, are to be equal.
         let amount = StepRange { lowest: number(-1 << 60), highest: number(1 << 60) };
         let payment = StepRange { lowest: number(0), highest: number(100) };
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn without_fuel_nothing_is_solved() {
+    fn an_empty_budget_solves_nothing() {
         let span = StepRange { lowest: number(0), highest: number(9) };
         let problem = Problem { spans: vec![span], constraints: vec![constraint(-3, Relation::Zero, &[1])] };
         let solve = |budget: &mut WorkBudget| problem.solve(&mut ChaCha8Rng::seed_from_u64(1), budget);
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn what_moves_with_nothing_is_given_up() {
+    fn infeasible_problems_have_no_solution() {
         let span = StepRange { lowest: number(0), highest: number(9) };
         let stuck = Problem { spans: vec![span], constraints: vec![constraint(3, Relation::Zero, &[0])] };
         let beyond = Problem { spans: vec![span], constraints: vec![constraint(-30, Relation::Positive, &[2])] };
@@ -324,7 +324,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_solution_is_one(
+        fn solutions_satisfy_all_constraints(
             spans in prop::collection::vec((-1000_i128..=0, 0_i128..1000), 1..6),
             rows in prop::collection::vec((-500_i128..500, relations(), prop::collection::vec(-4_i128..5, 6), any::<bool>()), 1..8),
             seed: u64,

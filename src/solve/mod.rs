@@ -1,7 +1,7 @@
-//! `solve` finds words that bring differences to where they are wanted. A difference is what two operands of a comparison
-//! are apart; a few runs show how it moves with each parameter, and from that on no run is needed to say which values
-//! flip one branch and leave those before it as they are. One parameter and one difference are HARVEY's secant (§IV-B);
-//! several at once go beyond it. It is arithmetic only: it runs nothing, and knows neither transactions nor states.
+//! `solve` predicts inputs that flip a branch. A difference is the signed distance between a comparison's operands. A
+//! few runs show how it depends on each parameter; the solvers then compute values that flip one branch and preserve
+//! the earlier ones. With one parameter and one difference this is HARVEY's secant method (§IV-B), which the other
+//! solvers generalise. The module is pure arithmetic: it runs nothing, and knows neither transactions nor states.
 
 mod curve;
 mod difference;

@@ -1,17 +1,17 @@
-//! A [`System`] is a linear problem where numbers wrap: operands are sums modulo a power of two, as unchecked code computes
-//! them, with comparisons that have to hold. Equations are eliminated first, each giving one parameter in terms of the others.
-//! The rest is found by repairing one broken comparison after another.
+//! A [`System`] is a set of comparisons between linear sums modulo a power of two, as unchecked code computes them.
+//! Equations are eliminated first, each giving one parameter in terms of the others. Local search then repairs one
+//! violated comparison at a time.
 
 use super::{repair::least_broken, work_budget::WorkBudget};
 use alloy_primitives::U256;
 use rand::{Rng, RngExt};
 
-/// Repairs after which the search starts again from other numbers; chosen by hand.
+/// The repairs before a random restart. Heuristic.
 const MAX_REPAIRS: usize = 32;
-/// Restarts after which a system is given up; chosen by hand.
+/// Restarts after which a system is given up. Heuristic.
 const RESTARTS: usize = 4;
-/// Numbers of one parameter that are tried to repair a comparison, chosen by hand; and the cost of computing them, an estimate
-/// in steps of [`WorkBudget`].
+/// The values tried per parameter to repair a comparison (heuristic), and their estimated cost in steps of
+/// [`WorkBudget`].
 const MAX_CANDIDATES: usize = 3;
 const INVERSE_COST: usize = 20;
 
@@ -53,9 +53,9 @@ pub struct Condition {
 pub struct System {
     /// Sums are computed modulo 2^`bits`; at most 256.
     pub bits: usize,
-    /// The current number of each parameter.
+    /// The current value of each parameter.
     pub numbers: Vec<U256>,
-    /// The highest number that each can be.
+    /// The upper bound of each parameter.
     pub highest: Vec<U256>,
     /// The conditions, all of which have to hold.
     pub conditions: Vec<Condition>,
@@ -146,7 +146,7 @@ impl System {
                     conditions.iter().filter(|condition| !condition.is_met(&numbers, mask)).collect();
                 let within = whole.iter().zip(&self.highest).all(|(number, highest)| number <= highest);
                 if broken.is_empty() && within {
-                    // Elimination by halves of a factor loses bits: the conditions themselves decide.
+                    // Dividing by powers of two during elimination loses bits, so check the original conditions.
                     budget.spend(2 * self.conditions.len() * whole.len());
                     if self.conditions.iter().all(|condition| condition.is_met(&whole, mask)) {
                         return Some(whole);
@@ -199,7 +199,7 @@ impl System {
             let odd: Vec<usize> = (0..equation.factors.len())
                 .filter(|at| !equation.factors[*at].is_zero() && equation.factors[*at].trailing_zeros() == evenness)
                 .collect();
-            // Prefer a parameter that can be any number.
+            // Prefer a parameter with an unrestricted range.
             let wide: Vec<usize> = odd.iter().copied().filter(|at| self.highest[*at].bit_len() >= bits).collect();
             let choices = if wide.is_empty() { &odd } else { &wide };
             let parameter = choices[rng.random_range(0..choices.len())];
@@ -272,7 +272,7 @@ impl System {
     }
 }
 
-/// Words to move an operand to: next to the border, far from it, and somewhere between.
+/// Target values for an operand: the boundary, the far end, and a random value between them.
 fn wanted<R: Rng + ?Sized>(
     condition: &Condition,
     below: bool,
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn what_excludes_itself_is_not_solved() {
+    fn contradictory_equations_have_no_solution() {
         let twice = |constant| Condition {
             left: sum(0, &[2]),
             right: sum(constant, &[0]),
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn an_inverse_is_one() {
+    fn a_number_times_its_inverse_is_one() {
         for odd in [1_u64, 3, 13, u64::MAX] {
             assert_eq!(inverse(U256::from(odd)).wrapping_mul(U256::from(odd)), U256::ONE);
         }
@@ -379,7 +379,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_solution_is_one_and_is_mostly_found(
+        fn solutions_satisfy_all_conditions(
             witness in prop::collection::vec(any::<u64>(), 6),
             rows in prop::collection::vec((prop::collection::vec(0_u64..8, 6), any::<u64>(), 0_u8..3, any::<bool>()), 1..7),
             seed: u64,

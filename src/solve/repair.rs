@@ -2,8 +2,8 @@
 
 use rand::{Rng, RngExt};
 
-/// The repair after which `broken` counts the fewest conditions. One time in eight it is any repair, so that the search does
-/// not go round in circles. `None` if there is no repair.
+/// The repair that violates the fewest conditions, or one time in eight a random one, to escape cycles. `None` if there
+/// is no repair.
 pub(super) fn least_broken<T: Copy, R: Rng + ?Sized>(
     mut repairs: Vec<T>,
     rng: &mut R,

@@ -43,7 +43,7 @@ mod tests {
         }
 
         #[test]
-        fn both_roundings_of_what_is_between(x0 in -99_i64..99, step in 1_i64..9, y0 in -99_i64..99, rise in 1_i64..99, height in -99_i64..99) {
+        fn a_fractional_root_gives_both_roundings(x0 in -99_i64..99, step in 1_i64..9, y0 in -99_i64..99, rise in 1_i64..99, height in -99_i64..99) {
             let [below, above] = secant((number(x0), number(y0)), (number(x0 + step), number(y0 + rise)), number(height));
             let exact = x0 as f64 + (step * (height - y0)) as f64 / rise as f64;
             proptest::prop_assert_eq!(below, Some(number(exact.floor() as i64)));
@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_not_predicted() {
+    fn overflow_gives_no_prediction() {
         assert_eq!(secant((Integer::MIN, number(1)), (Integer::MAX, number(2)), number(9)), [None, None]);
     }
 }
