@@ -13,18 +13,18 @@ const STIPEND: U256 = U256::from_limbs([2_300, 0, 0, 0]);
 /// The last of the addresses that can hold nothing but precompiles.
 const LAST_PRECOMPILE: U256 = U256::from_limbs([0x100, 0, 0, 0]);
 
-/// The code that a call may run.
+/// The kind of code that a call may run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Callee {
-    /// None: a precompile.
+    /// A precompile, which cannot reenter.
     Nobody,
-    /// Any, with 2,300 gas and without calldata: a transfer.
+    /// Any code, with 2,300 gas and no calldata.
     Transfer,
-    /// Any.
+    /// Any code, without restrictions.
     Anybody,
 }
 
-/// Whether a call of the opcode `byte` may send ether, or lets other code do so in the name of its account.
+/// Whether the call opcode `byte` may send ether, directly or through delegated code.
 pub(super) fn may_send_ether(words: &mut Words, state: &AbstractState, byte: u8) -> bool {
     let depth = match byte {
         opcode::CALL => 3,

@@ -40,10 +40,10 @@ impl Code {
         self.pushes[instruction as usize]
     }
 
-    /// The bytes in this range of the deployed code, zeros behind its end. `None` where they are not known.
+    /// A range of the deployed code, zero-padded past its end. `None` if the bytes are unknown.
     pub(super) fn bytes(&self, range: Range<usize>) -> Option<Vec<u8>> {
         let code = &self.program.code;
-        // Arguments of the constructor stand behind creation code.
+        // Constructor arguments follow the creation code.
         let is_known = self.program.stage == Stage::Runtime || range.end <= code.len();
         if !is_known || meets(&self.loose, range.clone()) {
             return None;
@@ -56,14 +56,14 @@ impl Code {
         if let Some(block) = self.program.jump_target(target) {
             return Landing::Block(block);
         }
-        // Inside of the code no other place can be jumped to; what stands behind it may be anything.
+        // Other targets within the code are invalid; the bytes after it may be anything.
         u32::try_from(target)
             .ok()
             .filter(|pc| self.program.block_of(*pc).is_none())
             .map_or(Landing::Nowhere, |pc| self.behind(pc))
     }
 
-    /// The place at which control goes on behind a block.
+    /// The fall-through successor of a block.
     pub(super) fn fall(&self, block: BlockId) -> Landing {
         let next = self.program.block_behind(block);
         next.map_or_else(|| self.behind(self.program.code.len() as u32), Landing::Block)
@@ -80,14 +80,14 @@ impl Code {
     }
 }
 
-/// A place at which control goes on.
+/// The destination of a jump or a fall-through.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Landing {
     /// Into this block.
     Block(BlockId),
     /// Nowhere: the frame ends.
     Nowhere,
-    /// Into bytes that are not of the program.
+    /// Into bytes outside the program.
     Unknown,
 }
 

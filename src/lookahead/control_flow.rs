@@ -23,11 +23,11 @@ pub(super) struct ControlFlowGraph {
     from: Vec<Reach>,
     /// Whether every jump is known.
     pub(super) is_complete: bool,
-    /// The position of each block in an order in which predecessors come first, loops apart.
+    /// The position of each block in reverse postorder.
     pub(super) place: Vec<u32>,
-    /// Edges, backwards.
+    /// The predecessors of each block.
     before: Vec<Vec<u32>>,
-    /// The ways out of the program that each block takes itself.
+    /// The exits from the program within each block.
     beyond: Vec<Reach>,
 }
 
@@ -78,7 +78,7 @@ impl ControlFlowGraph {
         self.is_complete && !self.from[block.0 as usize].meets(goal)
     }
 
-    /// The blocks from this one on that leave the program in one way. `None` if a jump is unknown.
+    /// The blocks reachable from `block` that have an exit of kind `way`. `None` if a jump is unknown.
     pub(super) fn leaving(&self, block: BlockId, way: Beyond) -> Option<Vec<BlockId>> {
         let ahead = self.from.get(block.0 as usize).filter(|_| self.is_complete)?;
         let blocks = (0..).map(BlockId).zip(&self.beyond);
@@ -107,7 +107,7 @@ impl ControlFlowGraph {
     }
 }
 
-/// Nodes after all that they lead to, loops apart.
+/// The nodes in depth-first postorder.
 fn postorder(nodes: &[GraphNode]) -> Vec<u32> {
     let mut order = Vec::with_capacity(nodes.len());
     let mut seen = vec![false; nodes.len()];

@@ -1,12 +1,12 @@
-//! A [`Word`] is what the analysis knows of 256 bits: a constant, or ⊤ with an identity. An identity is either a name that
-//! holds within one state, or how the word was made of others (`CALLDATALOAD 4`, `w + 1`), so that a branch on one copy of
-//! a word tells about its other copies. [`Words`] hold each word once: two that are made alike are the same word.
+//! A [`Word`] is an abstract 256-bit value: a constant, or ⊤ with an identity. The identity is either a symbol local to
+//! one state or an expression (`CALLDATALOAD 4`, `w + 1`), so a branch on one copy of a word refines the others.
+//! [`Words`] interns them: equal expressions are the same word.
 
 use super::arithmetic::{evaluate, is_arithmetic};
 use alloy_primitives::{U256, keccak256, map::HashMap};
 use revm::bytecode::opcode;
 
-/// The size up to which a word keeps its expression; chosen by hand. Larger ones only have a name.
+/// The size up to which a word keeps its expression. Heuristic. Larger ones only have a name.
 const MAX_SIZE: u8 = 12;
 
 /// Index of a word.
@@ -62,7 +62,7 @@ struct Facts {
     size: u8,
     /// Whether its expression is without names, so that it means the same in every state of a frame.
     closed: bool,
-    /// It is not larger than this.
+    /// An upper bound on its value.
     bound: U256,
 }
 
@@ -80,7 +80,7 @@ pub(super) struct Words {
 }
 
 impl Words {
-    /// How many there are.
+    /// The number of interned words.
     pub(super) fn len(&self) -> usize {
         self.nodes.len()
     }
@@ -89,7 +89,7 @@ impl Words {
         self.nodes[word.0 as usize]
     }
 
-    /// The constant that it is.
+    /// Its value, if it is constant.
     pub(super) fn value(&self, word: Word) -> Option<U256> {
         match self.node(word) {
             Expression::Known(value) => Some(value),
@@ -97,7 +97,7 @@ impl Words {
         }
     }
 
-    /// The constant that it is, if it fits: an offset or a length.
+    /// Its value, if it is a constant small enough for an offset or a length.
     pub(super) fn small(&self, word: Word) -> Option<u32> {
         self.value(word).and_then(|value| u32::try_from(value).ok())
     }
@@ -106,7 +106,7 @@ impl Words {
         self.facts[word.0 as usize].closed
     }
 
-    /// It is not larger than this.
+    /// An upper bound on its value.
     pub(super) fn bound(&self, word: Word) -> U256 {
         self.facts[word.0 as usize].bound
     }
@@ -124,7 +124,7 @@ impl Words {
         self.intern(Expression::Any(name), Facts { size: 1, closed: false, bound: U256::MAX })
     }
 
-    /// The word that an opcode makes of others: a constant where they are, and none where it would be too large.
+    /// Applies an opcode, with constant folding and simplification. `None` if the expression would be too large.
     pub(super) fn make(&mut self, byte: u8, inputs: Inputs) -> Option<Word> {
         if let Some(value) = self.evaluate(byte, inputs) {
             return Some(self.known(value));
@@ -146,7 +146,7 @@ impl Words {
         self.made(byte, inputs)
     }
 
-    /// The same as it is written, without looking for a simpler form.
+    /// Like `make`, without simplification.
     pub(super) fn made(&mut self, byte: u8, inputs: Inputs) -> Option<Word> {
         let size = inputs.iter().map(|word| self.facts[word.0 as usize].size).fold(1, u8::saturating_add);
         if size > MAX_SIZE {
@@ -183,7 +183,7 @@ impl Words {
         }
     }
 
-    /// One way to write what can be written in several: `a > b` is `b < a`, `a - 1` is `MAX + a`, constants come first.
+    /// Normalizes an expression: `a > b` becomes `b < a`, `a - 1` becomes `MAX + a`, and constants come first.
     fn arrange(&mut self, byte: u8, inputs: Inputs) -> (u8, Inputs) {
         let Inputs::Two(a, b) = inputs else { return (byte, inputs) };
         match byte {
@@ -205,7 +205,7 @@ impl Words {
         let Expression::Made(inner, inputs) = self.node(a) else { return None };
         match (byte, inner, inputs) {
             (opcode::NOT, opcode::NOT, Inputs::One(x)) => Some(x),
-            // Not not: a flag stays what it is.
+            // Double negation of a boolean is the identity.
             (opcode::ISZERO, opcode::ISZERO, Inputs::One(x)) if self.is_flag(x) => Some(x),
             (opcode::ISZERO, opcode::ADD, Inputs::Two(x, y)) => {
                 let value = self.value(x)?;
@@ -233,7 +233,7 @@ impl Words {
             opcode::AND | opcode::MUL | opcode::DIV | opcode::MOD if constant == Some(zero) => Some(a),
             opcode::MUL if constant == Some(one) => Some(b),
             opcode::DIV if self.value(b) == Some(one) => Some(a),
-            // Bits below the bound are all that there are.
+            // The mask covers every bit that can be set.
             opcode::AND if constant.is_some_and(|mask| covers(mask, self.bound(b))) => Some(b),
             opcode::DIV => {
                 // Older compilers extract packed values with a division.
@@ -259,8 +259,8 @@ impl Words {
         self.make(byte, Inputs::Two(both, x))
     }
 
-    /// `m & (x | y)` is `(m & x) | (m & y)`, and so on, where a part of it is a constant then: what is packed into a slot
-    /// is found again.
+    /// Rewrites `m & (x | y)` to `(m & x) | (m & y)`, and likewise for shifts, if one part becomes constant. This
+    /// recovers values packed into a slot.
     fn distribute(&mut self, byte: u8, a: Word, b: Word) -> Option<Word> {
         let constant = self.value(a)?;
         match self.node(b) {
@@ -420,9 +420,9 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(4_000))]
 
-        /// Whatever form a word is brought into, it stays the same word, and within its bound.
+        /// Simplification preserves a word's value, which stays within its bound.
         #[test]
-        fn simpler_forms_mean_the_same(tree in tree(), a in constant(), b in constant()) {
+        fn simplification_preserves_values(tree in tree(), a in constant(), b in constant()) {
             let mut words = Words::default();
             let word = tree.build(&mut words);
             if let Some(value) = concrete(&words, word, &[a, b]) {

@@ -1,11 +1,11 @@
-//! The known part of a frame's [`Memory`]: words at constant offsets, and the offset from which on nothing was written yet.
+//! Abstract [`Memory`]: words at constant offsets, and the offset above which nothing has been written.
 
 use super::domain::{Word, Words};
 use alloy_primitives::U256;
 
-/// Words that are tracked of one memory; chosen by hand.
+/// The most words tracked. Heuristic.
 const MAX_TRACKED_WORDS: usize = 128;
-/// Bytes of a gap behind what was written before that a write fills with zeros; chosen by hand.
+/// The largest gap, in bytes, that a write past the used memory fills with known zeros. Heuristic.
 const MAX_GAP: u32 = 256;
 /// The size beyond which no gas limit pays for memory.
 pub(super) const END: u32 = 1 << 30;
@@ -53,7 +53,7 @@ impl Memory {
         }
     }
 
-    /// Bytes that are known, of `length` from `offset` on.
+    /// The `length` bytes at `offset`, if all are known.
     pub(super) fn bytes(&self, words: &Words, offset: u32, length: u32) -> Option<Vec<u8>> {
         let mut bytes = Vec::with_capacity(length as usize);
         let end = offset + length;
@@ -125,7 +125,7 @@ impl Memory {
         self.top = self.top.max(end);
     }
 
-    /// Forgets all words: something was written somewhere.
+    /// Forgets all words, after a write to an unknown offset.
     pub(super) fn forget_all(&mut self) {
         self.words.clear();
         self.top = u32::MAX;
@@ -225,7 +225,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_known_is_there(a in prop::collection::vec(write(), 0..12), b in prop::collection::vec(write(), 0..12)) {
+        fn abstract_memory_agrees_with_concrete_memory(a in prop::collection::vec(write(), 0..12), b in prop::collection::vec(write(), 0..12)) {
             let mut words = Words::default();
             let (real_a, memory_a) = run(&mut words, &a);
             let (real_b, memory_b) = run(&mut words, &b);

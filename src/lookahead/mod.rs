@@ -1,9 +1,8 @@
-//! `lookahead` computes the part of a path that matters: the prefix up to the last point from which the targets, blocks that
-//! are to be reached, could still have been reached. It executes the path abstractly over constants (prefix inference), and at
-//! each first entry of a block asks whether any continuation reaches a target (suffix checking). The first "no" ends the
-//! no-target-ahead prefix. To a fuzzer with targets, paths with the same prefix are equal (Wüstholz and Christakis, "Targeted
-//! Greybox Fuzzing with Static Lookahead Analysis"). "No" is a proof, "yes" may be wrong. It assigns no energy and runs
-//! nothing.
+//! `lookahead` computes a path's no-target-ahead prefix: the part after which no target block is reachable (Wüstholz
+//! and Christakis, "Targeted Greybox Fuzzing with Static Lookahead Analysis"). It executes the path abstractly over
+//! constants (prefix inference), and at each first entry of a block checks whether any continuation reaches a target
+//! (suffix checking). The first "no" ends the prefix, and a targeted fuzzer treats paths with the same prefix as equal.
+//! "No" is a proof; "yes" may be a false positive. The module assigns no energy and runs nothing.
 
 mod arithmetic;
 mod calls;
@@ -40,13 +39,13 @@ use std::sync::Arc;
 use suffix::{ForwardAnalysis, POINT, VisitOrder};
 use targets::{CallsToTarget, TargetBlocks};
 
-/// Instructions of a path behind which no block is a split point (paper, §5).
+/// Split points are limited to this many leading instructions of a path (paper, §5).
 const MAX_LOCATIONS: u64 = 8192;
-/// Blocks that are visited in the searches for one path; chosen by hand. Beyond this, a target counts as ahead.
+/// Blocks that are visited in the searches for one path. Heuristic. Beyond this, a target counts as ahead.
 const MAX_VISITS: u64 = 2_048;
-/// Points of paths whose reachable blocks are remembered; chosen by hand.
+/// Points of paths whose reachable blocks are remembered. Heuristic.
 const MAX_POINTS: usize = 1 << 14;
-/// Abstract words that are kept from one path to the next; chosen by hand.
+/// Abstract words that are kept from one path to the next. Heuristic.
 const MAX_WORDS: usize = 1 << 18;
 
 /// The id of a no-target-ahead prefix (λ in the paper): equal for paths with the same prefix.
@@ -56,9 +55,9 @@ pub struct LookaheadId(pub u64);
 /// A block that a path entered for the first time, and where lookahead asked whether a target is ahead.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SplitPoint {
-    /// In which program.
+    /// The program.
     pub program: ProgramId,
-    /// Which block.
+    /// The block.
     pub block: BlockId,
 }
 
@@ -78,19 +77,19 @@ pub struct Ahead {
 /// Counts of the work done so far.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct WorkCounts {
-    /// Paths that were looked at.
+    /// Paths analysed.
     pub paths: u64,
-    /// The number of times it was asked whether a target is ahead of a point.
+    /// Reachability queries.
     pub questions: u64,
-    /// Questions that the control-flow graph answered.
+    /// Queries answered by the control-flow graph.
     pub by_graph: u64,
-    /// Questions whose answer was remembered.
+    /// Queries answered from the cache.
     pub by_memory: u64,
-    /// Questions that took a search.
+    /// Queries that needed a search.
     pub searches: u64,
     /// Blocks visited in these searches.
     pub visits: u64,
-    /// Questions about paths that do not fit their code, which stay unanswered.
+    /// Queries left unanswered because the path is inconsistent with the code.
     pub misfits: u64,
 }
 
@@ -98,7 +97,7 @@ pub struct WorkCounts {
 #[derive(Debug)]
 struct KnownReach {
     reach: Reach,
-    /// Whether that is all.
+    /// Whether the search ran to completion.
     is_complete: bool,
 }
 
@@ -117,7 +116,7 @@ struct OpenFrame {
     block: Option<BlockId>,
     /// The hash of the path up to its beginning.
     key: u64,
-    /// Whether a target is ahead of its caller once it is back.
+    /// Whether its caller can reach a target after it returns.
     is_ahead_of_caller: Option<bool>,
 }
 
@@ -167,8 +166,9 @@ impl Lookahead {
         Self { is_blind: true, ..self }
     }
 
-    /// The same for steering: in a program that holds targets, a call leads to none, and only there are distances known. Any call may
-    /// reenter, so otherwise a target is just ahead of every token transfer. Answers about targets are then no proofs.
+    /// A variant for steering that ignores reentrancy, which would put a target just ahead of every token transfer.
+    /// Distances are known only in programs with targets, and calls from those lead to no target. Its answers are not
+    /// proofs.
     pub(crate) fn direct(self) -> Self {
         Self { is_direct: true, ..self }
     }
@@ -200,7 +200,7 @@ impl Lookahead {
         entry.contains(block) || entry.goes_beyond(Beyond::Anything)
     }
 
-    /// Whether a frame of this program may send ether, or lets other code do so in the name of its account, in any state. False is a proof.
+    /// Whether this program may send ether in any state, directly or through delegated code. False is a proof.
     pub fn may_send_ether(&mut self, program: ProgramId) -> bool {
         let entry = &self.graph(program).entry;
         entry.goes_beyond(Beyond::Ether) || entry.goes_beyond(Beyond::Anything)
@@ -285,7 +285,7 @@ impl Lookahead {
     /// has returned.
     fn is_ahead(&mut self, prefix: &mut Prefix<'_>, at: usize, key: u64, open: &mut [OpenFrame]) -> bool {
         if self.is_blind || open.iter().any(|frame| frame.program.is_none()) {
-            // Code of other origin may do anything.
+            // Code from outside the build may do anything.
             return true;
         }
         let Some(innermost) = open.last() else { return true };

@@ -27,7 +27,7 @@ pub(super) struct AbstractFrame {
     pub(super) instruction: u32,
 }
 
-/// A path, executed as far as was asked for.
+/// A path that is executed abstractly on demand.
 #[derive(Debug)]
 pub(super) struct Prefix<'a> {
     steps: &'a [TraceStep],
@@ -35,7 +35,7 @@ pub(super) struct Prefix<'a> {
     done: usize,
     /// The open frames; `None` for code that does not belong to the build.
     frames: Vec<Option<AbstractFrame>>,
-    /// Whether the path did not fit the code, so that nothing is known of it.
+    /// Whether the path is inconsistent with the code, so that its state is unknown.
     is_lost: bool,
 }
 
@@ -109,7 +109,7 @@ impl AbstractFrame {
         }
     }
 
-    /// Notes that the pending call returned.
+    /// Applies the result of the pending call.
     fn finish_call<'c>(
         &mut self,
         words: &mut Words,
@@ -136,7 +136,7 @@ impl AbstractFrame {
                     let jumps = code.jump(start) == Landing::Block(next)
                         && state.value(words, target).is_none_or(|target| target == start);
                     match (falls, jumps) {
-                        // A branch to the block behind it tells nothing.
+                        // A jump to the fall-through block reveals nothing about the condition.
                         (true, true) => true,
                         (true, false) => state.assume(words, condition, U256::ZERO),
                         (false, _) => state.assume(words, target, start) && state.assume_nonzero(words, condition),

@@ -1,29 +1,29 @@
-//! A [`Reach`] is a set of blocks that can be reached from some point of a program, and of ways out of the program. Goals have
-//! the same form, so that one intersection tells whether any is ahead.
+//! A [`Reach`] is a set of reachable blocks and of exits from the program. Goals have the same form, so one
+//! intersection decides whether a goal is reachable.
 
 use super::calls::Callee;
 use crate::code::BlockId;
 
-/// The number of ways out of a program.
+/// The number of kinds of exit.
 const BEYOND: usize = 5;
 
-/// Blocks of one program, and ways out of it.
+/// A bit set of one program's blocks and exits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Reach {
     bits: Vec<u64>,
     blocks: u32,
 }
 
-/// Ways out of a program.
+/// The kinds of exit from a program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Beyond {
     /// A call of any code, with any input.
     Anybody,
     /// A transfer to any code.
     Transfer,
-    /// Anything: a jump to an unknown place, or more than the analysis keeps track of.
+    /// An unknown jump target, or an exceeded analysis limit.
     Anything,
-    /// Ether that is sent, or may be by other code that is run in the same account.
+    /// A possible ether transfer, direct or through delegated code.
     Ether,
     /// A call or a creation that may change another account, and so move tokens.
     Tokens,

@@ -1,5 +1,5 @@
-//! Learns from a branch: the value of its condition is followed back to the words that the condition was made of, as far as
-//! only one value of them makes it true.
+//! Refines a state from a branch: propagates the condition's value back to its operands, as long as they are uniquely
+//! determined.
 
 use super::{
     arithmetic::evaluate,

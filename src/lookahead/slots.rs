@@ -3,7 +3,7 @@
 
 use super::domain::{Inputs, Word, Words};
 
-/// Slots that are tracked of one state; chosen by hand.
+/// Slots that are tracked of one state. Heuristic.
 const MAX_TRACKED_SLOTS: usize = 64;
 
 /// The storage of the account that a frame works on.
@@ -70,7 +70,7 @@ impl AbstractStorage {
         Self { fresh: self.fresh, words: kept.map(|(slot, word)| (*slot, f(*word))).collect() }
     }
 
-    /// The facts that hold in both, both with constant slots alone.
+    /// The join of two storages that have only constant slots.
     pub(super) fn join(
         &self,
         other: &Self,
@@ -88,7 +88,7 @@ impl AbstractStorage {
                 let word = join(words, a, b);
                 joined.words.push((slot, word));
             }
-            // A slot that one of them does not know has only one side that is fresh, if any: it is not missed below.
+            // If one side does not know the slot, the join is not fresh, so omitting the slot is sound.
         }
         joined
     }

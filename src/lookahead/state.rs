@@ -9,7 +9,7 @@ use super::{
 use alloy_primitives::{U256, map::HashMap};
 use revm::bytecode::opcode;
 
-/// Facts that are kept of one state; chosen by hand.
+/// Facts recorded per state. Heuristic.
 const MAX_FACTS: usize = 64;
 /// Words that the stack of the EVM can hold.
 const MAX_STACK: usize = 1024;
@@ -31,7 +31,7 @@ pub(super) struct AbstractState {
 }
 
 impl AbstractState {
-    /// The state at the beginning of a frame, of whose surroundings nothing is known.
+    /// The state at the start of a frame, in an unknown environment.
     pub(super) fn entry(words: &mut Words) -> Self {
         Self {
             stack: Vec::new(),
@@ -102,7 +102,7 @@ impl AbstractState {
         words.value(word)
     }
 
-    /// The constant that a word is, if it fits: an offset or a length.
+    /// A word's value, if it is a constant small enough for an offset or a length.
     pub(super) fn small(&self, words: &mut Words, word: Word) -> Option<u32> {
         let word = self.resolve(words, word);
         words.small(word)
@@ -112,7 +112,7 @@ impl AbstractState {
         self.facts.binary_search_by_key(&word, |(word, _)| *word).ok().map(|at| self.facts[at].1)
     }
 
-    /// Notes that `word` is the constant `known`. Forgetting is allowed: an old comparison makes room.
+    /// Records that `word` equals `known`. At the limit an old comparison is evicted, which is sound.
     pub(super) fn note(&mut self, words: &Words, word: Word, known: Word) {
         if self.facts.len() >= MAX_FACTS {
             match self.facts.iter().position(|(old, _)| words.is_flag(*old)) {
@@ -128,8 +128,8 @@ impl AbstractState {
         }
     }
 
-    /// The same state with its names numbered by position, and without facts that only a longer memory would need: two states
-    /// that know the same are equal.
+    /// The canonical form: names are numbered by position and facts about dead words are dropped, so equivalent states
+    /// are equal.
     pub(super) fn canonical(&self, words: &mut Words) -> Self {
         let mut names = Renaming { state: self, given: HashMap::default(), count: 0 };
         let stack = self.stack.iter().map(|word| names.rename(words, *word)).collect();
@@ -254,7 +254,7 @@ struct Pairs {
 }
 
 impl Pairs {
-    /// The most special word that both are.
+    /// The most specific generalisation of two words.
     fn join(&mut self, words: &mut Words, a: Word, b: Word) -> Word {
         if a == b && words.is_closed(a) {
             return a;
@@ -299,7 +299,7 @@ impl Pairs {
             (Inputs::One(a), Inputs::One(b)) if x == y => Inputs::One(self.joined(words, a, b)?),
             (Inputs::Two(a, c), Inputs::Two(b, d)) if x == y => {
                 let mut both = |b, d| Some((self.joined(words, a, b)?, self.joined(words, c, d)?));
-                // Which of two inputs comes first has no meaning where it makes no difference.
+                // Try both operand orders for a commutative opcode.
                 let swapped = is_commutative(x);
                 let (first, second) = both(b, d).or_else(|| if swapped { both(d, b) } else { None })?;
                 Inputs::Two(first, second)

@@ -1,5 +1,5 @@
-//! The effect of an instruction on an [`AbstractState`], and how a block is left. Calls are returned to the caller, which knows
-//! more of them (`calls.rs`).
+//! The transfer function of each instruction on an [`AbstractState`], and how a block is left. Calls are handled in
+//! `calls.rs`.
 
 use super::{
     code::Code,
@@ -12,10 +12,10 @@ use crate::code::{BlockId, Exit, Instruction};
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
 
-/// Bytes of code or memory that are copied, or hashed, with their content; chosen by hand. The result for longer ones is
+/// Bytes of code or memory that are copied, or hashed, with their content. Heuristic. The result for longer ones is
 /// unknown.
 const MAX_COPY: u32 = 512;
-/// Bytes of calldata that are copied to memory word by word; chosen by hand. The content of longer copies is unknown.
+/// Bytes of calldata that are copied to memory word by word. Heuristic. The content of longer copies is unknown.
 const MAX_CALLDATA: u32 = 128;
 
 /// How a block was left.
@@ -27,7 +27,7 @@ pub(super) enum Departure {
     Jump(Word),
     /// A jump to the first word if the second is not zero.
     Branch(Word, Word),
-    /// Into the block behind it.
+    /// A fall-through to the next block.
     Fall,
     /// The frame ended.
     End,
@@ -208,7 +208,7 @@ fn step(
             }
             Some(())
         }
-        // STOP, RETURN, REVERT, INVALID, SELFDESTRUCT, and what no supported EVM knows.
+        // STOP, RETURN, REVERT, INVALID, SELFDESTRUCT and unknown opcodes.
         _ => None,
     }
 }
@@ -273,7 +273,7 @@ fn hash(words: &mut Words, state: &mut AbstractState, offset: Word, length: Word
     }
 }
 
-/// Notes a write to `length` bytes of memory from `to` on; `None` if no gas limit pays for it.
+/// Invalidates `length` bytes of memory at `to`; `None` if the write must run out of gas.
 pub(super) fn overwrite(words: &mut Words, state: &mut AbstractState, to: Word, length: Word) -> Option<()> {
     let (to, length) = (state.value(words, to), state.value(words, length));
     if length == Some(U256::ZERO) {
@@ -281,7 +281,7 @@ pub(super) fn overwrite(words: &mut Words, state: &mut AbstractState, to: Word, 
     }
     match (to, length) {
         (Some(to), Some(length)) => state.memory.forget(place(to)?, Some(place(length)?)),
-        // Where nothing can be written, nothing is.
+        // At an unaffordable offset, only an empty write can succeed.
         (Some(to), None) => {
             if let Some(to) = place(to) {
                 state.memory.forget(to, None);
@@ -313,7 +313,7 @@ fn copy(
         opcode::MCOPY => state.memory.bytes(words, from, length_bytes),
         _ => None,
     };
-    // Whole words of calldata, or of memory, keep what they are.
+    // Whole words copied from calldata or memory keep their identity.
     let mut copied: Vec<Option<Word>> = Vec::new();
     for at in (0..length_bytes / 32).map(|index| index * 32) {
         copied.push(match (&bytes, byte) {

@@ -18,23 +18,23 @@ use std::collections::BTreeSet;
 /// The bounds of one analysis.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct AnalysisLimits {
-    /// States of one block that are told apart: recursion has one for each depth.
+    /// The most calling contexts per block. Recursion needs one per depth.
     contexts: u32,
-    /// States of blocks that are visited.
+    /// The most block states visited.
     pub(super) visits: u32,
 }
 
-/// The bounds for the control-flow graph of a program, which is made once; chosen by hand.
+/// The bounds for the control-flow graph of a program, which is made once. Heuristic.
 pub(super) const GRAPH: AnalysisLimits = AnalysisLimits { contexts: 512, visits: 32_768 };
-/// The bounds for one point of a path; chosen by hand.
+/// The bounds for one point of a path. Heuristic.
 pub(super) const POINT: AnalysisLimits = AnalysisLimits { contexts: 256, visits: 1_024 };
 
-/// Equal return addresses on the stack that count as recursion; chosen by hand. Its depth is not followed further.
+/// Equal return addresses on the stack that count as recursion. Heuristic. Its depth is not followed further.
 const MAX_RECURSION: usize = 12;
-/// Joins after which a state keeps constants only; chosen by hand.
+/// Joins after which a state keeps constants only. Heuristic.
 const MAX_JOINS: u32 = 12;
-/// Blocks that are visited in the order of their distance from the goal; chosen by hand. The rest is visited in an order that
-/// visits each less often.
+/// Blocks that are visited in the order of their distance from the goal. Heuristic. The rest is visited in an order
+/// that visits each less often.
 const MAX_GUIDED: u32 = 256;
 
 /// The order in which blocks are visited, and how many.
@@ -58,7 +58,7 @@ pub(super) struct GraphNode {
     joins: u32,
     /// Its successors.
     pub(super) next: Vec<u32>,
-    /// Ways out of the program that it takes itself.
+    /// The exits from the program within this block.
     pub(super) beyond: Reach,
 }
 
@@ -116,7 +116,7 @@ impl<'a> ForwardAnalysis<'a> {
         search
     }
 
-    /// Runs until everything reachable is reached, or until it meets `goal`. True if it came to its end.
+    /// Runs to a fixpoint, or until it meets `goal`. Returns whether the result is complete.
     pub(super) fn run(&mut self, goal: Option<&Reach>) -> bool {
         let is_met = |reach: &Reach| goal.is_some_and(|goal| reach.meets(goal));
         while !is_met(&self.reach) {
@@ -267,7 +267,7 @@ impl<'a> ForwardAnalysis<'a> {
     }
 }
 
-/// Whether one destination stands on the stack more often than calls of different functions put it there.
+/// Whether one return address is on the stack often enough to imply recursion.
 fn is_recursion(destinations: &[(u32, Word)]) -> bool {
     let times = |wanted: Word| destinations.iter().filter(|(_, word)| *word == wanted).count();
     destinations.len() > MAX_RECURSION && destinations.iter().any(|(_, word)| times(*word) > MAX_RECURSION)

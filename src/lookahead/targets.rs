@@ -21,7 +21,7 @@ impl TargetBlocks {
         Self { blocks }
     }
 
-    /// Programs that hold any.
+    /// The programs that contain targets.
     pub(super) fn programs(&self) -> impl Iterator<Item = (ProgramId, &Reach)> {
         self.blocks.iter().map(|(program, blocks)| (*program, blocks))
     }

@@ -1,5 +1,5 @@
-//! What holds for every program: whatever a run entered behind a point was never declared unreachable there, a run that sent ether
-//! was never said to send none, and a step in the abstract is the EVM's step.
+//! Property tests of soundness: an executed block is never declared unreachable, a program that sends ether is never
+//! declared not to, and abstract steps agree with the EVM.
 
 use super::*;
 use proptest::prelude::*;
@@ -7,12 +7,12 @@ use proptest::prelude::*;
 /// Blocks of a random program.
 const BLOCKS: usize = 7;
 
-/// A piece of a block; words that it takes from the stack are there if the block began with a few.
+/// An instruction sequence within a block. It assumes a few words on the stack.
 #[derive(Debug, Clone)]
 enum Piece {
     Push(u64),
     Label(usize),
-    /// Copies two words and puts what an opcode makes of them in place of a third.
+    /// Applies an opcode to copies of two words, and overwrites a third with the result.
     Combine(u8, u8, u8, u8),
     Op(u8),
     Store(u8, u64),
@@ -35,7 +35,7 @@ enum Piece {
 enum End {
     Fall,
     Jump(usize),
-    /// Jumps if a copied word is what it is compared with.
+    /// Jumps if a copied word equals a constant.
     Branch(u8, u64, usize),
     BranchOn(u8, usize),
     /// A jump to a label that is computed from constants.
@@ -133,7 +133,7 @@ fn name(byte: u8) -> &'static str {
 /// The program as text.
 fn write(blocks: &[(Vec<Piece>, End)]) -> String {
     use std::fmt::Write;
-    // What jumps may find on the stack, in memory and in storage.
+    // Seed the stack, memory and storage with jump targets.
     let mut text = "0 calldataload 32 calldataload @b1 5 @b2 0x40 mstore @b3 2 sstore\n".to_owned();
     for (index, (pieces, end)) in blocks.iter().enumerate() {
         let _ = write!(text, "b{index}: ");
@@ -200,7 +200,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 24, max_shrink_iters: 2_000, ..ProptestConfig::default() })]
 
     #[test]
-    fn what_a_run_entered_was_never_declared_unreachable(
+    fn executed_blocks_are_never_declared_unreachable(
         blocks in program(),
         inputs in prop::collection::vec((prop_oneof![0_u64..6, Just(0x20)], prop_oneof![0_u64..6, 0_u64..300]), 1..5),
         picks: [prop::sample::Index; 4],
@@ -231,10 +231,10 @@ proptest! {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(1_500))]
 
-    /// One instruction on words that are constants or calldata: what is known of its result is what the EVM gives, and
-    /// of arithmetic on constants all is known.
+    /// For one instruction on constants or calldata, the abstract result agrees with the EVM's, and arithmetic on
+    /// constants is exact.
     #[test]
-    fn a_step_is_the_evms(
+    fn abstract_steps_agree_with_the_evm(
         byte in (1_u8..=0x5e).prop_filter("one word comes out", |byte| {
             !matches!(*byte, opcode::GAS | opcode::MSIZE)
                 && OpCode::new(*byte).is_some_and(|opcode| opcode.info().outputs() == 1)

@@ -1,4 +1,4 @@
-//! Small programs in assembly, run by the real EVM, and what lookahead says of the paths that they took.
+//! Runs small assembly programs on the real EVM, and checks the lookahead analysis of their paths.
 
 mod laws;
 
@@ -13,8 +13,8 @@ use foundry_compilers::artifacts::EvmVersion;
 use revm::bytecode::opcode::OpCode;
 use std::collections::BTreeMap;
 
-/// Reads a program: names of opcodes, numbers (pushed), `name:` (a JUMPDEST) and `@name` (its position, pushed).
-/// Everything behind `;` in a line is a comment. Returns the code, and names of positions.
+/// Assembles opcode names, numbers (pushed), `name:` (a JUMPDEST) and `@name` (pushes its offset). `;` starts a
+/// comment. Returns the code and the label offsets.
 fn assemble(text: &str) -> (Vec<u8>, BTreeMap<String, u32>) {
     let byte_of = |name: &str| {
         let found = (0..=u8::MAX).find(|byte| OpCode::new(*byte).is_some_and(|opcode| opcode.as_str() == name));
@@ -123,13 +123,13 @@ impl Deployed {
         self.executor.run(&self.state, &call)
     }
 
-    /// The block behind a label.
+    /// The block at a label.
     fn block(&self, label: &str) -> (ProgramId, BlockId) {
         let position = *self.labels.get(label).unwrap_or_else(|| panic!("no label {label}"));
         (self.runtime, self.programs.get(self.runtime).block_of(position).expect("a block starts there"))
     }
 
-    /// The label that a block starts with; `label+` for the first block behind one that has none.
+    /// A block's label, or `label+` for an unlabelled block after it.
     fn name(&self, block: BlockId) -> String {
         let start = self.programs.get(self.runtime).block(block).start;
         let before = self.labels.iter().filter(|(_, position)| **position <= start).max_by_key(|(_, at)| **at);
@@ -191,7 +191,7 @@ fn unreachable(text: &str, expected: &[&str]) {
 }
 
 #[test]
-fn what_was_compared_before_is_known() {
+fn earlier_comparisons_constrain_later_branches() {
     // if (x == 5) { if (x == 6) bad }
     let text = "
         0 calldataload 5 eq @five jumpi stop
@@ -203,7 +203,7 @@ fn what_was_compared_before_is_known() {
 }
 
 #[test]
-fn not_equal_is_written_in_several_ways() {
+fn all_encodings_of_inequality_refine_the_state() {
     for differs in ["5 sub", "5 swap1 sub", "5 xor", "5 eq iszero", "5 eq iszero iszero iszero"] {
         let text = format!(
             "0 calldataload {differs} @other jumpi
@@ -269,12 +269,12 @@ fn a_loop_with_constant_bounds_ends() {
         done: 3 sub @bad jumpi stop
         bad: stop";
     unreachable(text, &["bad"]);
-    // Once it is left nobody comes back.
+    // The loop is unreachable once it is left.
     check(text, &[], &[("loop", "done"), ("done", "done+"), ("bad", "start")]);
 }
 
 #[test]
-fn storage_that_was_set_is_known_until_somebody_may_have_changed_it() {
+fn storage_is_known_until_an_aliasing_write() {
     let text = "
         1 7 sstore
         0 calldataload @known jumpi
@@ -322,7 +322,7 @@ fn code_is_known_when_it_is_copied() {
 }
 
 #[test]
-fn a_call_of_anybody_may_come_back() {
+fn a_call_to_an_unknown_address_may_reenter() {
     let text = "
         1 7 sstore
         0 0 0 0 0 0 calldataload gas call pop
@@ -371,7 +371,7 @@ fn a_delegatecall_changes_everything_but_the_stack_and_memory() {
 }
 
 #[test]
-fn a_precompile_does_not_call_back() {
+fn a_precompile_does_not_reenter() {
     let text = "
         0 calldataload @target jumpi
         1 7 sstore
@@ -384,7 +384,7 @@ fn a_precompile_does_not_call_back() {
 }
 
 #[test]
-fn a_transfer_reaches_what_a_call_without_data_reaches() {
+fn a_transfer_reaches_only_the_receive_path() {
     let text = "
         calldatasize @function jumpi
         receive: stop
@@ -397,7 +397,7 @@ fn a_transfer_reaches_what_a_call_without_data_reaches() {
 }
 
 #[test]
-fn a_call_to_itself_goes_on_in_the_caller() {
+fn a_self_call_resumes_in_the_caller() {
     // f(0): this.f(1), then `after`; f(1): `inner`
     let text = "
         0 calldataload @inner jumpi
@@ -416,7 +416,7 @@ fn a_call_to_itself_goes_on_in_the_caller() {
 }
 
 #[test]
-fn what_a_failing_call_wrote_is_undone() {
+fn a_failed_call_leaves_storage_unchanged() {
     let text = "
         1 7 sstore
         0 calldataload @inner jumpi
@@ -463,12 +463,12 @@ fn a_jump_to_an_unknown_place_may_lead_anywhere() {
     unreachable(text, &[]);
     let mut deployed = Deployed::assembled(text);
     let one = u64::from(deployed.labels["one"]);
-    // Which way it went is part of the path.
+    // The jump's actual target is part of the path.
     assert_eq!(cut(&mut deployed, &[one], "two"), "one");
 }
 
 #[test]
-fn recursion_is_given_up() {
+fn recursion_makes_every_block_reachable() {
     let text = "
         @end
         again: @again 0 calldataload @more jumpi jump
@@ -479,7 +479,7 @@ fn recursion_is_given_up() {
 }
 
 #[test]
-fn creation_code_is_code_like_any_other() {
+fn creation_code_is_analysed_too() {
     let deployed = Deployed::assembled("0 calldataload @a jumpi stop a: stop");
     let creation = deployed.programs.id(crate::compile::ContractId(0), Stage::Creation);
     let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block("a")]);
@@ -520,7 +520,7 @@ fn paths_with_one_prefix_have_one_id() {
     let work = lookahead.work();
     assert_eq!((work.paths, work.misfits), (3, 0));
 
-    // What was found out is kept for other targets.
+    // Cached results survive a change of targets.
     let loop_block = deployed.block("loop");
     lookahead.set_targets([loop_block]);
     deployed.call(&words(&[1, 50]));
@@ -547,7 +547,7 @@ fn a_detailed_run_has_a_trace_of_frames_and_blocks() {
 }
 
 #[test]
-fn ether_is_sent_by_calls_and_creations_that_carry_some_and_by_what_runs_other_code_in_the_account() {
+fn value_transfers_delegation_and_selfdestruct_may_send_ether() {
     let pay = |value: &str| format!("0 0 0 0 {value} caller gas call stop");
     for (text, expected) in [
         ("stop".to_owned(), false),
@@ -570,7 +570,7 @@ fn ether_is_sent_by_calls_and_creations_that_carry_some_and_by_what_runs_other_c
 }
 
 #[test]
-fn ether_is_not_sent_by_what_no_call_reaches() {
+fn unreachable_code_sends_no_ether() {
     let send = "send: 0 0 0 0 1 caller gas call stop";
     may_send_ether(&format!("0 @send jumpi stop {send}"), false);
     may_send_ether(&format!("0 sload @send jumpi stop {send}"), true);
@@ -581,7 +581,7 @@ fn ether_is_not_sent_by_what_no_call_reaches() {
 }
 
 #[test]
-fn a_function_that_sends_what_it_is_given_sends_none_where_it_is_given_none() {
+fn a_helper_called_only_with_zero_sends_no_ether() {
     // pay(value) jumps back to where it was called.
     let pay = "pay: 0 0 0 0 dup5 caller gas call pop pop jump";
     may_send_ether(&format!("@back 0 @pay jump back: @done 0 @pay jump done: stop {pay}"), false);
