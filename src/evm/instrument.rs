@@ -1,54 +1,35 @@
 //! Instruments are opcode handlers that record their operands and then run the original handler. Only a few opcodes are
 //! instrumented; the rest run at full speed. Gas is not affected.
 
-use super::{
-    annotations, cheatcodes,
-    frame::selector_of,
-    hash_cache,
-    hooks::Machine,
-    observation::{FailureKind, TraceStep, Unpaid},
-    placed_write::PlacedWrite,
-    recorder::MadeCall,
-    selectors::{TRANSFER, TRANSFER_FROM},
-};
-use crate::spec::hook;
+mod calls;
+mod context;
+
+use super::{cheatcodes, hash_cache, hooks::Machine, observation::FailureKind, placed_write::PlacedWrite};
 use alloy_primitives::{Address, B256, U256, b256};
+use calls::{call_out, code_size, destroy, note_token_move, run_foreign, static_call};
+use context::{At, memory, pc, peek, selector};
 use revm::{
     bytecode::opcode,
     interpreter::{
         Host, Instruction, InstructionContext, InstructionExecResult, InstructionResult, InterpreterAction,
-        instructions::{InstructionTable, arithmetic, bitwise, contract, control, host, system},
+        instructions::{InstructionTable, arithmetic, bitwise, control, host, system},
         interpreter::EthInterpreter,
         interpreter_types::{InputsTr, Jumps, LoopControl, MemoryTr},
     },
 };
 
-/// `safeTransferFrom(address,address,uint256)` of ERC-721.
-const SAFE_TRANSFER_FROM: [u8; 4] = [0x42, 0x84, 0x2e, 0x0e];
-/// `safeTransferFrom(address,address,uint256,bytes)` of ERC-721.
-const SAFE_TRANSFER_FROM_WITH_DATA: [u8; 4] = [0xb8, 0x8d, 0x4f, 0xde];
-/// `safeTransferFrom` and `safeBatchTransferFrom` of ERC-1155.
-const MULTI_TRANSFER: [u8; 4] = [0xf2, 0x42, 0x43, 0x2a];
-const MULTI_BATCH_TRANSFER: [u8; 4] = [0x2e, 0xb2, 0xc2, 0xd6];
-/// The hashes of its events `TransferSingle` and `TransferBatch`.
+/// The hashes of the ERC-1155 events `TransferSingle` and `TransferBatch`.
 pub(crate) const TRANSFER_SINGLE: B256 = b256!("c3d58168c5ae7397731d063d5bbf3d657854427343f4c083240f7aacaa2d0f62");
 pub(crate) const TRANSFER_BATCH: B256 = b256!("4a39dc06d4c0dbc64b70af90fd698a233a518aa5d07e595d983b8c0526c8f7fb");
-/// The decoded prefix of a token call, in bytes: the selector and three words.
-const TOKEN_CALL: usize = 4 + 3 * 32;
 /// The hash of `Transfer(address,address,uint256)`, the event of ERC-20 and ERC-721.
 pub(super) const TRANSFER_EVENT: U256 =
     U256::from_limbs([0x28f5_5a4d_f523_b3ef, 0x952b_a7f1_63c4_a116, 0x69c2_b068_fc37_8daa, 0xddf2_52ad_1be2_c89b]);
-
-/// The gas stipend of a call with value (`Gcallstipend`): too little to reenter.
-const STIPEND: u64 = 2300;
 
 /// The constant result of `gasleft()` under `steady_gas`. Calls forward it, so it must be ample.
 const STEADY_GAS: u64 = 1 << 23;
 
 /// Blocks that are drawn from the budget at once. Every loop passes a JUMPDEST, so none runs for long unchecked.
 const CREDIT: u16 = 256;
-
-type At<'a> = InstructionContext<'a, Machine, EthInterpreter>;
 
 /// The longest recorded preimage, in bytes. Heuristic: a mapping slot hashes 64 bytes, and an order or proposal id
 /// several hundred.
@@ -155,19 +136,6 @@ pub(super) fn gas_price(at: At<'_>) -> InstructionExecResult {
         None => configured.max(at.host.block.basefee),
     };
     if at.interpreter.stack.push(U256::from(price)) { Ok(()) } else { Err(InstructionResult::StackOverflow) }
-}
-
-/// The instruction pointer has already moved on by one.
-#[inline]
-fn pc(at: &At<'_>) -> usize {
-    at.interpreter.bytecode.pc() - 1
-}
-
-/// The word at `depth` from the top, if there is one.
-#[inline]
-fn peek(at: &At<'_>, depth: usize) -> Option<U256> {
-    let stack = at.interpreter.stack.data();
-    stack.len().checked_sub(depth + 1).map(|index| stack[index])
 }
 
 macro_rules! comparisons {
@@ -483,159 +451,4 @@ fn chosen_blockhash(at: At<'_>) -> InstructionExecResult {
         *word = hash.into();
     }
     result
-}
-
-/// Records the call site, if failed calls are tracked.
-fn note_call(at: &mut At<'_>, to: Address, pays: bool) {
-    let made = at.host.chain.recorder.keeps_failed_call(to).then(|| {
-        let account = at.interpreter.input.target_address();
-        MadeCall { pc: pc(at), selector: selector(at), account, to, pays }
-    });
-    at.host.chain.recorder.calls(made);
-}
-
-fn static_call(mut at: At<'_>) -> InstructionExecResult {
-    if let Some(to) = peek(&at, 1) {
-        let to = Address::from_word(to.into());
-        if to == hook::ADDRESS {
-            at.host.chain.recorder.trace(TraceStep::CallWithoutFrame(true));
-            return annotations::answer(at.host, at.interpreter);
-        }
-        if peek(&at, 3).is_some_and(|length| !length.is_zero()) {
-            note_codeless(&mut at, to);
-        }
-        note_call(&mut at, to, false);
-    }
-    contract::call::<{ opcode::STATICCALL }, _, _>(at)
-}
-
-fn code_size(mut at: At<'_>) -> InstructionExecResult {
-    if let Some(of) = peek(&at, 0) {
-        note_codeless(&mut at, Address::from_word(of.into()));
-    }
-    host::extcodesize(at)
-}
-
-/// Records the target of an EXTCODESIZE or of a call with calldata, if it has no code.
-fn note_codeless(at: &mut At<'_>, account: Address) {
-    if at.host.chain.recorder.keeps_codeless()
-        && !is_precompile(account)
-        && !at.host.journaled_state.database.has_code(account)
-    {
-        at.host.chain.recorder.is_codeless(account);
-    }
-}
-
-fn call_out(mut at: At<'_>) -> InstructionExecResult {
-    if let (Some(to), Some(value), Some(length)) = (peek(&at, 1), peek(&at, 2), peek(&at, 4)) {
-        let to = Address::from_word(to.into());
-        let recorder = &at.host.chain.recorder;
-        if recorder.keeps_call_out(to, || is_precompile(to) || at.host.journaled_state.database.has_code(to)) {
-            let (pc, selector) = (pc(&at), selector(&at));
-            let account = at.interpreter.input.target_address();
-            let speaks = !length.is_zero();
-            let may_act = peek(&at, 0).is_none_or(|gas| gas > U256::from(STIPEND));
-            let kind = FailureKind::CallOut { account, to, pays: !value.is_zero(), speaks, may_act };
-            at.host.chain.recorder.fail(kind, pc, selector);
-            if speaks {
-                at.host.chain.recorder.is_codeless(to);
-            }
-        }
-        if at.host.chain.recorder.keeps_token_moves() {
-            note_token_call(&mut at, to);
-        }
-        note_call(&mut at, to, !value.is_zero());
-        if !value.is_zero() && at.host.chain.recorder.keeps_codeless() {
-            note_unpaid(&mut at, value);
-        }
-    }
-    contract::call::<{ opcode::CALL }, _, _>(at)
-}
-
-/// Records the call if it is a token transfer.
-fn note_token_call(at: &mut At<'_>, token: Address) {
-    let (Some(offset), Some(length)) = (peek(at, 3), peek(at, 4)) else { return };
-    let Some(data) = memory(at, offset, length.min(U256::from(TOKEN_CALL)), TOKEN_CALL) else { return };
-    let word = |index: usize| data.get(4 + 32 * index..4 + 32 * (index + 1)).map(B256::from_slice);
-    let account = |index: usize| word(index).map(Address::from_word);
-    let is_some = |index: usize| word(index).is_some_and(|amount| !amount.is_zero());
-    let moved = match data.first_chunk().copied().unwrap_or_default() {
-        TRANSFER if is_some(1) => Some(at.interpreter.input.target_address()).zip(account(0)),
-        TRANSFER_FROM if is_some(2) => account(0).zip(account(1)),
-        SAFE_TRANSFER_FROM | SAFE_TRANSFER_FROM_WITH_DATA | MULTI_TRANSFER | MULTI_BATCH_TRANSFER => {
-            account(0).zip(account(1))
-        }
-        _ => None,
-    };
-    if let Some((from, to)) = moved {
-        note_token_move(at, token, from, to);
-    }
-}
-
-/// Records a token transfer from another account to the transaction's sender. Ignores mints.
-fn note_token_move(at: &mut At<'_>, token: Address, from: Address, to: Address) {
-    if to == at.host.tx.caller && from != to && !from.is_zero() {
-        let (pc, selector) = (pc(at), selector(at));
-        let account = at.interpreter.input.target_address();
-        at.host.chain.recorder.fail(FailureKind::TokenMove { account, token, from, to }, pc, selector);
-    }
-}
-
-/// Records a payment that exceeds the running contract's balance.
-fn note_unpaid(at: &mut At<'_>, value: U256) {
-    let payer = at.interpreter.input.target_address();
-    let has = at.host.balance(payer).map(|balance| balance.data);
-    if let Some(missing) = has.and_then(|has| value.checked_sub(has)).filter(|missing| !missing.is_zero()) {
-        at.host.chain.recorder.is_unpaid(Unpaid { payer, missing });
-    }
-}
-
-fn run_foreign<const OPCODE: u8>(at: At<'_>) -> InstructionExecResult {
-    if at.host.chain.recorder.keeps_delegates()
-        && let Some(word) = peek(&at, 1)
-    {
-        let code = Address::from_word(word.into());
-        let is_named = || at.host.tx.data.windows(20).any(|bytes| bytes == code.as_slice());
-        if !is_precompile(code) && (is_named() || is_foreign(at.host, code)) {
-            let (pc, selector) = (pc(&at), selector(&at));
-            let account = at.interpreter.input.target_address();
-            at.host.chain.recorder.fail(FailureKind::Delegate { account, code }, pc, selector);
-        }
-    }
-    contract::call::<OPCODE, _, _>(at)
-}
-
-/// Whether an account has no code, or code from outside the build.
-fn is_foreign(machine: &mut Machine, account: Address) -> bool {
-    let state = &machine.journaled_state.database;
-    !state.has_code(account) || !machine.chain.recorder.knows(state.code_hash(account), &state.code(account))
-}
-
-/// Whether an address is in the low range that is treated as precompiles.
-fn is_precompile(account: Address) -> bool {
-    U256::from_be_slice(account.as_slice()) < U256::from(0x200)
-}
-
-fn destroy(at: At<'_>) -> InstructionExecResult {
-    if at.host.chain.recorder.keeps_destructions()
-        && let Some(word) = peek(&at, 0)
-        && at.host.journaled_state.database.has_code(at.interpreter.input.target_address())
-    {
-        let (pc, selector) = (pc(&at), selector(&at));
-        let (account, heir) = (at.interpreter.input.target_address(), Address::from_word(word.into()));
-        at.host.chain.recorder.fail(FailureKind::Destroy { account, heir }, pc, selector);
-    }
-    host::selfdestruct(at)
-}
-
-/// The selector of the running frame.
-fn selector(at: &At<'_>) -> Option<[u8; 4]> {
-    selector_of(at.interpreter)
-}
-
-/// The bytes at `offset` in memory, as far as memory was allocated; `None` for more than `most`.
-fn memory(at: &At<'_>, offset: U256, length: U256, most: usize) -> Option<Vec<u8>> {
-    let (offset, length) = (usize::try_from(offset).ok()?, usize::try_from(length).ok()?);
-    let end = offset.checked_add(length)?;
-    (length <= most && end <= at.interpreter.memory.size()).then(|| at.interpreter.memory.slice(offset..end).to_vec())
 }
