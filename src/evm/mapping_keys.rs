@@ -55,16 +55,17 @@ impl Keys {
         new.filter_map(|(slot, _)| Some((*slot, self.path(*slot)?))).collect()
     }
 
-    /// The input of the hash that a slot belongs to.
-    fn input(&self, slot: U256) -> Option<&[u8]> {
-        Some(&self.inputs[below(&self.preimages, slot)?.clone()])
+    /// The parent slot and the key from which a slot was hashed.
+    fn parent(&self, slot: U256) -> Option<(U256, &[u8])> {
+        let (key, parent) = self.inputs[below(&self.preimages, slot)?.clone()].split_last_chunk::<32>()?;
+        Some((U256::from_be_bytes(*parent), key))
     }
 
     fn path(&self, mut slot: U256) -> Option<MappingPath> {
         let mut path = Vec::new();
-        while let Some(input) = self.input(slot).filter(|_| path.len() < MAX_DEPTH) {
-            slot = U256::from_be_slice(&input[input.len() - 32..]);
-            path.push((slot, Bytes::copy_from_slice(&input[..input.len() - 32])));
+        while let Some((parent, key)) = self.parent(slot).filter(|_| path.len() < MAX_DEPTH) {
+            slot = parent;
+            path.push((slot, Bytes::copy_from_slice(key)));
         }
         (!path.is_empty()).then(|| path.into())
     }
@@ -115,7 +116,7 @@ impl Keys {
 
 /// The slot of the state variable that a slot belongs to, if the hashes of the transaction show it.
 pub(super) fn root_of(keys: Option<&Keys>, slot: U256) -> Option<U256> {
-    let parent = |slot: &U256| Some(U256::from_be_bytes(*keys?.input(*slot)?.last_chunk::<32>()?));
+    let parent = |slot: &U256| keys?.parent(*slot).map(|(parent, _)| parent);
     std::iter::successors(Some(slot), parent).take(MAX_DEPTH).find(|slot| !is_hashed(*slot))
 }
 
