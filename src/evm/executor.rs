@@ -249,6 +249,7 @@ impl Executor {
     pub fn set_artifacts(&mut self, artifacts: Option<Arc<dyn Artifacts>>) {
         if let Some(cheats) = &mut self.evm.inner.ctx.chain.cheats {
             cheats.artifacts = artifacts;
+            cheats.sources_use_forks.take();
         }
     }
 

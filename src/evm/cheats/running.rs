@@ -16,7 +16,7 @@ use alloy_primitives::{Address, Log, TxKind, U256};
 use std::{
     collections::BTreeMap,
     ops::Range,
-    sync::{Arc, LazyLock},
+    sync::{Arc, LazyLock, OnceLock},
 };
 
 /// The most expected calls, and expected creations, per transaction. Heuristic, meant to exceed any real test.
@@ -77,6 +77,8 @@ pub(in crate::evm) struct Cheats {
     pub(in crate::evm) records_storage: bool,
     /// The contracts that can be asked for by name.
     pub(in crate::evm) artifacts: Option<Arc<dyn Artifacts>>,
+    /// Whether a source of `artifacts` calls a fork or RPC cheatcode. Computed on first use.
+    pub(in crate::evm) sources_use_forks: OnceLock<bool>,
     /// Whether `expectRevert` accepts a revert of the test itself.
     pub(in crate::evm) allows_internal_reverts: bool,
     /// Whether cheatcodes are limited to deployments and transactions to the test contract. Other transactions then

@@ -47,7 +47,8 @@ pub(super) fn access<'a>(call: &'a CheatCall<'_>) -> Result<&'a Arc<ForkAccess>,
 pub(in crate::evm::cheatcodes) fn uses_forks(call: &CheatCall<'_>) -> bool {
     let calls = [".createFork(", ".createSelectFork(", ".rpc(", ".rpcJson("];
     let mut sources = call.build().into_iter().flat_map(|build| &build.sources);
-    call.chain().fork.is_some() || sources.any(|source| calls.iter().any(|it| source.text.contains(it)))
+    let scan = || sources.any(|source| calls.iter().any(|it| source.text.contains(it)));
+    call.chain().fork.is_some() || *call.cheats.sources_use_forks.get_or_init(scan)
 }
 
 /// The masked form of a URL. One that the sources spell out stays, since a test may compare with it.
