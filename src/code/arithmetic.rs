@@ -136,13 +136,13 @@ impl Arithmetic {
             };
             let sites = match (is_ir, is_optimized) {
                 (false, _) => {
-                    let mut found = cut_by_helpers(program, &sides);
-                    found.extend(direct(program, [operations, &cut]));
-                    found.extend(cut_as_members(program, &members));
+                    let mut found = helper_truncations(program, &sides);
+                    found.extend(direct_sites(program, [operations, &cut]));
+                    found.extend(member_truncations(program, &members));
                     found
                 }
-                (true, false) => called(program, &all_places()),
-                (true, true) => loose(program, &all_places(), build),
+                (true, false) => helper_sites(program, &all_places()),
+                (true, true) => unlocated_sites(program, &all_places(), build),
             };
             if !sites.is_empty() {
                 found.insert(id, Arc::new(table(program, sites)));
@@ -193,7 +193,7 @@ fn computes(instruction: &Instruction, kind: OperationKind, ty: IntegerType) -> 
 }
 
 /// The instructions that map to an operation, or to the location where its narrowed value is truncated.
-fn direct(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
+fn direct_sites(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
     let mut found = Found::new();
     for block in &program.blocks {
         let mut narrow: HashMap<Span, usize> = HashMap::new();
@@ -207,7 +207,7 @@ fn direct(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
             // truncated after the slot is cleared. A value stored to memory is truncated twice in a row.
             let known = if operation.ty.bits < 256 { narrow.insert(span, index) } else { None };
             match (known, operation.kind) {
-                (Some(first), OperationKind::Narrow) if !is_cut_again(program, first, index, operation.ty) => {
+                (Some(first), OperationKind::Narrow) if !repeats_truncation(program, first, index, operation.ty) => {
                     found.remove(&first);
                 }
                 (Some(first), _) => {
@@ -224,13 +224,13 @@ fn direct(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
 
 /// The truncations in checked-arithmetic and ABI-encoding helpers whose operand or argument is a narrowing cast. A site
 /// shared by several casts has no location: only the execution path distinguishes them.
-fn cut_by_helpers(program: &Program, sides: &Operations<'_>) -> Found {
+fn helper_truncations(program: &Program, sides: &Operations<'_>) -> Found {
     let mut found = Found::new();
     for (index, instruction) in program.instructions[..program.mapped_instructions()].iter().enumerate() {
         let enters = program.element(instruction.pc).is_some_and(|element| element.jump == Jump::In);
         let Some(place) = program.range(instruction.pc).filter(|_| enters) else { continue };
-        let (Some(operation), Some(entry)) = (sides.get(&place), entered(program, index)) else { continue };
-        for at in cuts_in(program, entry, operation.ty, HELPER_DEPTH) {
+        let (Some(operation), Some(entry)) = (sides.get(&place), jump_target(program, index)) else { continue };
+        for at in truncations_in(program, entry, operation.ty, HELPER_DEPTH) {
             let own = site(operation, place.0);
             let known = found.entry(at).or_insert(own);
             known.place = known.place.filter(|_| *known == own);
@@ -241,11 +241,11 @@ fn cut_by_helpers(program: &Program, sides: &Operations<'_>) -> Found {
 
 /// The truncations of members of struct literals. Casts to one type are matched in source order. If several casts
 /// cannot be matched one to one, the location is the whole literal.
-fn cut_as_members(program: &Program, members: &Members<'_>) -> Found {
+fn member_truncations(program: &Program, members: &Members<'_>) -> Found {
     let mut cuts: HashMap<((SourceId, Span), u16), Vec<usize>> = HashMap::new();
     for (index, instruction) in program.instructions[..program.mapped_instructions()].iter().enumerate() {
         let place = program.range(instruction.pc).filter(|place| members.contains_key(place));
-        if let (Some(place), Some(bits)) = (place, cut_to(program, index)) {
+        if let (Some(place), Some(bits)) = (place, truncation_width(program, index)) {
             cuts.entry((place, bits)).or_default().push(index);
         }
     }
@@ -265,17 +265,17 @@ fn cut_as_members(program: &Program, members: &Members<'_>) -> Found {
 }
 
 /// Whether `again` repeats the unsigned truncation at `first`.
-fn is_cut_again(program: &Program, first: usize, again: usize, ty: IntegerType) -> bool {
+fn repeats_truncation(program: &Program, first: usize, again: usize, ty: IntegerType) -> bool {
     let moves = |it: &Instruction| (opcode::PUSH0..=opcode::SWAP16).contains(&it.opcode);
     // Clearing part of a slot uses the inverted mask.
     let clears =
         |index: usize| program.instructions[index.saturating_sub(3)..index].iter().any(|it| it.opcode == opcode::NOT);
-    let cuts = |index| cut_to(program, index) == Some(ty.bits) && !clears(index);
+    let cuts = |index| truncation_width(program, index) == Some(ty.bits) && !clears(index);
     !ty.signed && cuts(first) && cuts(again) && program.instructions[first + 1..again].iter().all(moves)
 }
 
 /// The bit width of an unsigned truncation whose mask is built right before it.
-fn cut_to(program: &Program, index: usize) -> Option<u16> {
+fn truncation_width(program: &Program, index: usize) -> Option<u16> {
     let before = &program.instructions[index.saturating_sub(6)..index];
     let pushed = |instruction: &Instruction| instruction.pushed(&program.code);
     let is_mask = |mask: &U256| !mask.is_zero() && (mask & mask.wrapping_add(U256::ONE)).is_zero();
@@ -297,14 +297,14 @@ fn cut_to(program: &Program, index: usize) -> Option<u16> {
 }
 
 /// The index of the instruction to which a jump leads, if it is pushed right before it.
-fn entered(program: &Program, jump: usize) -> Option<usize> {
+fn jump_target(program: &Program, jump: usize) -> Option<usize> {
     let target = program.instructions[jump.checked_sub(1)?].pushed(&program.code)?;
     let target = u32::try_from(target).ok()?;
     program.instructions.binary_search_by_key(&target, |instruction| instruction.pc).ok()
 }
 
 /// The truncations to `ty` in a helper and in its callees, down to `depth`.
-fn cuts_in(program: &Program, entry: usize, ty: IntegerType, depth: u32) -> Vec<usize> {
+fn truncations_in(program: &Program, entry: usize, ty: IntegerType, depth: u32) -> Vec<usize> {
     let mask = U256::MAX >> (256 - usize::from(ty.bits));
     let mut found = Vec::new();
     for (index, instruction) in program.instructions.iter().enumerate().skip(entry).take(MAX_LENGTH) {
@@ -317,8 +317,8 @@ fn cuts_in(program: &Program, entry: usize, ty: IntegerType, depth: u32) -> Vec<
             }
             opcode::JUMP if jump == Some(Jump::Out) => break,
             opcode::JUMP if jump == Some(Jump::In) && depth > 0 => {
-                let inner = entered(program, index);
-                found.extend(inner.into_iter().flat_map(|inner| cuts_in(program, inner, ty, depth - 1)));
+                let inner = jump_target(program, index);
+                found.extend(inner.into_iter().flat_map(|inner| truncations_in(program, inner, ty, depth - 1)));
             }
             _ => {}
         }
@@ -327,7 +327,7 @@ fn cuts_in(program: &Program, entry: usize, ty: IntegerType, depth: u32) -> Vec<
 }
 
 /// The sites in helpers called from an operation's location, and in assembly blocks.
-fn called(program: &Program, operations: &Operations<'_>) -> Found {
+fn helper_sites(program: &Program, operations: &Operations<'_>) -> Found {
     let mut found = Found::new();
     let assembly = |source: SourceId, span: Span| {
         let mut inside = operations.iter().filter(|((of, _), known)| {
@@ -340,7 +340,7 @@ fn called(program: &Program, operations: &Operations<'_>) -> Found {
         let place = (source, span);
         let enters = program.element(instruction.pc).is_some_and(|element| element.jump == Jump::In);
         if let (true, Some(operation)) = (enters, operations.get(&place)) {
-            let computed = entered(program, index).and_then(|entry| computed_in(program, entry, operation));
+            let computed = jump_target(program, index).and_then(|entry| computed_in(program, entry, operation));
             found.extend(computed.map(|at| (at, site(operation, source))));
         } else if let opcode::ADD | opcode::SUB | opcode::MUL = instruction.opcode
             && let Some(operation) = assembly(source, span).filter(|known| computes(instruction, known.kind, known.ty))
@@ -370,7 +370,7 @@ fn computed_in(program: &Program, entry: usize, operation: &Operation) -> Option
 
 /// Every ADD, SUB or MUL, if the contract's sources have such an unchecked operation on `uint256` and none on signed
 /// types.
-fn loose(program: &Program, operations: &Operations<'_>, build: &Build) -> Found {
+fn unlocated_sites(program: &Program, operations: &Operations<'_>, build: &Build) -> Found {
     let instructions = &program.instructions[..program.mapped_instructions()];
     let sources: BTreeSet<SourceId> =
         instructions.iter().filter_map(|instruction| program.range(instruction.pc)).map(|(source, _)| source).collect();

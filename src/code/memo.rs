@@ -17,13 +17,13 @@ impl<K, V> Default for Memo<K, V> {
 }
 
 impl<K: Eq + Hash, V: Clone> Memo<K, V> {
-    /// The value for a key. `work_out` runs without the lock, so it may look up other keys, and two threads may compute
+    /// The value for a key. `compute` runs without the lock, so it may look up other keys, and two threads may compute
     /// the same value.
-    pub(super) fn get(&self, key: K, work_out: impl FnOnce(&K) -> V) -> V {
+    pub(super) fn get(&self, key: K, compute: impl FnOnce(&K) -> V) -> V {
         if let Some(answer) = self.answers().get(&key) {
             return answer.clone();
         }
-        let answer = work_out(&key);
+        let answer = compute(&key);
         self.answers().insert(key, answer.clone());
         answer
     }

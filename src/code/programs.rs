@@ -207,9 +207,9 @@ impl Programs {
             .get_or_init(|| Arc::new(Contests::of(build, self.iter(), &|contract| self.layout(build, contract))))
     }
 
-    /// Whether a program may send ether. Caches the result of the analysis `work_out`.
-    pub fn may_send_ether(&self, id: ProgramId, work_out: impl FnOnce(&ProgramId) -> bool) -> bool {
-        self.ether_senders.get(id, work_out)
+    /// Whether a program may send ether. Caches the result of the analysis `compute`.
+    pub fn may_send_ether(&self, id: ProgramId, compute: impl FnOnce(&ProgramId) -> bool) -> bool {
+        self.ether_senders.get(id, compute)
     }
 
     /// One more than the last id.

@@ -186,9 +186,9 @@ impl Executor {
         if self.evm.instruments {
             let looks = instruments.arithmetic.is_some();
             let table = self.evm.inner.instruction.instruction_table_mut();
-            instrument::look_at_results(table, looks);
-            instrument::look_at_jumps(table, instruments.jumps);
-            instrument::look_at_transient(
+            instrument::instrument_arithmetic(table, looks);
+            instrument::instrument_jumps(table, instruments.jumps);
+            instrument::instrument_tstore(
                 table,
                 instruments.contests.as_ref().is_some_and(|it| it.looks_at_transient()),
             );
@@ -239,9 +239,9 @@ impl Executor {
         machine.block = BlockEnv::default();
         let table = self.evm.inner.instruction.instruction_table_mut();
         if self.evm.instruments {
-            instrument::look_for_cheatcodes::<true>(table, on);
+            instrument::instrument_cheatcodes::<true>(table, on);
         } else {
-            instrument::look_for_cheatcodes::<false>(table, on);
+            instrument::instrument_cheatcodes::<false>(table, on);
         }
     }
 

@@ -6,7 +6,7 @@ mod context;
 
 use super::{cheatcodes, hash_cache, hooks::Machine, observation::FailureKind, placed_write::PlacedWrite};
 use alloy_primitives::{Address, B256, U256, b256};
-use calls::{call_out, code_size, destroy, note_token_move, run_foreign, static_call};
+use calls::{call_out, code_size, delegate_call, destroy, record_token_move, static_call};
 use context::{At, memory, pc, peek, selector};
 use revm::{
     bytecode::opcode,
@@ -51,8 +51,8 @@ pub(super) fn install(table: &mut InstructionTable<EthInterpreter, Machine>) {
     table[opcode::SSTORE as usize] = Instruction::new(sstore);
     table[opcode::KECCAK256 as usize] = Instruction::new(hash);
     table[opcode::CALL as usize] = Instruction::new(call_out);
-    table[opcode::CALLCODE as usize] = Instruction::new(run_foreign::<{ opcode::CALLCODE }>);
-    table[opcode::DELEGATECALL as usize] = Instruction::new(run_foreign::<{ opcode::DELEGATECALL }>);
+    table[opcode::CALLCODE as usize] = Instruction::new(delegate_call::<{ opcode::CALLCODE }>);
+    table[opcode::DELEGATECALL as usize] = Instruction::new(delegate_call::<{ opcode::DELEGATECALL }>);
     table[opcode::STATICCALL as usize] = Instruction::new(static_call);
     table[opcode::EXTCODESIZE as usize] = Instruction::new(code_size);
     table[opcode::SELFDESTRUCT as usize] = Instruction::new(destroy);
@@ -67,7 +67,7 @@ pub(super) fn install(table: &mut InstructionTable<EthInterpreter, Machine>) {
 
 /// Enables or disables overflow detection. Most contracts have no unchecked arithmetic, and keep the faster original
 /// handlers.
-pub(super) fn look_at_results(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
+pub(super) fn instrument_arithmetic(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
     let mut set = |opcode: u8, looking, plain| table[opcode as usize] = if looks { looking } else { plain };
     set(opcode::ADD, Instruction::new(add), Instruction::new(arithmetic::add));
     set(opcode::MUL, Instruction::new(mul), Instruction::new(arithmetic::mul));
@@ -79,7 +79,7 @@ pub(super) fn look_at_results(table: &mut InstructionTable<EthInterpreter, Machi
 }
 
 /// Enables or disables the detection of invalid JUMP targets, which only contracts with function pointers can have.
-pub(super) fn look_at_jumps(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
+pub(super) fn instrument_jumps(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
     table[opcode::JUMP as usize] = if looks { Instruction::new(jump) } else { Instruction::new(control::jump) };
 }
 
@@ -93,13 +93,13 @@ pub(super) fn steady_gas(table: &mut InstructionTable<EthInterpreter, Machine>, 
 }
 
 /// Enables or disables the TSTORE instrument. Few contracts have transient slot collisions.
-pub(super) fn look_at_transient(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
+pub(super) fn instrument_tstore(table: &mut InstructionTable<EthInterpreter, Machine>, looks: bool) {
     table[opcode::TSTORE as usize] = if looks { Instruction::new(tstore) } else { Instruction::new(host::tstore) };
 }
 
 /// Installs or removes the opcode handlers that cheatcodes need. `IS_INSTRUMENTED` says whether the instruments are
 /// installed too.
-pub(super) fn look_for_cheatcodes<const IS_INSTRUMENTED: bool>(
+pub(super) fn instrument_cheatcodes<const IS_INSTRUMENTED: bool>(
     table: &mut InstructionTable<EthInterpreter, Machine>,
     looks: bool,
 ) {
@@ -163,7 +163,7 @@ comparisons! {
 macro_rules! with_results {
     ($($name:ident: $opcode:ident => $original:path),* $(,)?) => {$(
         fn $name(at: At<'_>) -> InstructionExecResult {
-            if at.host.chain.recorder.looks_at_results() {
+            if at.host.chain.recorder.detects_overflow() {
                 return compute(at, opcode::$opcode, |at| $original(at));
             }
             $original(at)
@@ -259,11 +259,11 @@ fn sstore(mut at: At<'_>) -> InstructionExecResult {
     if let (Some(slot), Some(value)) = (peek(&at, 0), peek(&at, 1)) {
         let (pc, address) = (pc(&at), at.interpreter.input.target_address());
         at.host.chain.recorder.write(pc, address, slot, value);
-        if at.host.chain.recorder.looks_at_write(pc) {
+        if at.host.chain.recorder.is_write_watched(pc) {
             let account = at.host.journaled_state.state.get(&address);
             let known = account.and_then(|account| account.storage.get(&slot)).map(|slot| slot.present_value);
             let before = known.unwrap_or_else(|| at.host.journaled_state.database.slot(address, slot));
-            note_placed(
+            record_placed_write(
                 &mut at,
                 pc,
                 PlacedWrite { account: address, slot, before, after: value, ..PlacedWrite::any() },
@@ -285,20 +285,24 @@ fn sstore(mut at: At<'_>) -> InstructionExecResult {
 
 fn tstore(mut at: At<'_>) -> InstructionExecResult {
     let pc = pc(&at);
-    if at.host.chain.recorder.looks_at_write(pc)
+    if at.host.chain.recorder.is_write_watched(pc)
         && let (Some(slot), Some(after)) = (peek(&at, 0), peek(&at, 1))
     {
         let account = at.interpreter.input.target_address();
         let known = at.host.journaled_state.transient_storage.get(&account).and_then(|words| words.get(&slot));
         let before = known.copied().unwrap_or_default();
         let is_transient = true;
-        note_placed(&mut at, pc, PlacedWrite { account, slot, is_transient, before, after, ..PlacedWrite::any() });
+        record_placed_write(
+            &mut at,
+            pc,
+            PlacedWrite { account, slot, is_transient, before, after, ..PlacedWrite::any() },
+        );
     }
     host::tstore(at)
 }
 
 /// Records a write that changes a colliding slot.
-fn note_placed(at: &mut At<'_>, pc: usize, write: PlacedWrite) {
+fn record_placed_write(at: &mut At<'_>, pc: usize, write: PlacedWrite) {
     if let Some(write) = at.host.chain.recorder.placed(write) {
         let selector = selector(at);
         at.host.chain.recorder.fail(FailureKind::PlacedWrite(write), pc, selector);
@@ -365,7 +369,7 @@ fn invalid(at: At<'_>) -> InstructionExecResult {
 }
 
 /// Whether the first word of the log's data is nonzero.
-fn logs_some(at: &At<'_>) -> bool {
+fn logs_nonzero_amount(at: &At<'_>) -> bool {
     let offset = peek(at, 0).unwrap_or_default();
     memory(at, offset, U256::from(32), 32).is_some_and(|word| word.iter().any(|byte| *byte != 0))
 }
@@ -379,10 +383,10 @@ fn log<const TOPICS: usize>(mut at: At<'_>) -> InstructionExecResult {
 && (operator == 1 || event == TRANSFER_EVENT)
 && let (Some(from), Some(to)) = (peek(&at, 3 + operator), peek(&at, 4 + operator))
         // An ERC-20 amount is in the data; an ERC-721 token id is a topic.
-        && (TOPICS > 3 || logs_some(&at))
+        && (TOPICS > 3 || logs_nonzero_amount(&at))
     {
         let token = at.interpreter.input.target_address();
-        note_token_move(&mut at, token, Address::from_word(from.into()), Address::from_word(to.into()));
+        record_token_move(&mut at, token, Address::from_word(from.into()), Address::from_word(to.into()));
     }
     if TOPICS > 0
         && at.host.chain.recorder.is_ours()
@@ -408,7 +412,7 @@ fn recorded_sload<const IS_INSTRUMENTED: bool>(at: At<'_>) -> InstructionExecRes
     if let Some(slot) = peek(&at, 0)
         && let Some(cheats) = at.host.chain.cheats.as_deref_mut().filter(|cheats| cheats.records_storage)
     {
-        cheats.note_read(at.interpreter.input.target_address(), slot);
+        cheats.record_read(at.interpreter.input.target_address(), slot);
     }
     if IS_INSTRUMENTED { sload(at) } else { host::sload(at) }
 }
@@ -417,7 +421,7 @@ fn recorded_sstore<const IS_INSTRUMENTED: bool>(at: At<'_>) -> InstructionExecRe
     if let Some(slot) = peek(&at, 0)
         && let Some(cheats) = at.host.chain.cheats.as_deref_mut().filter(|cheats| cheats.records_storage)
     {
-        cheats.note_write(at.interpreter.input.target_address(), slot);
+        cheats.record_write(at.interpreter.input.target_address(), slot);
     }
     if IS_INSTRUMENTED { sstore(at) } else { host::sstore(at) }
 }
@@ -428,7 +432,7 @@ fn recorded_log<const TOPICS: usize, const IS_INSTRUMENTED: bool>(at: At<'_>) ->
     let result = if IS_INSTRUMENTED { log::<TOPICS>(inner) } else { host::log::<TOPICS, _>(inner) };
     if let (Ok(()), Some(log)) = (&result, host.journaled_state.inner.logs.last())
         && let Some(cheats) = host.chain.cheats.as_deref_mut()
-        && let Err(why) = cheats.note_log(log)
+        && let Err(why) = cheats.record_log(log)
     {
         let output = cheatcodes::revert(why);
         let action = InterpreterAction::new_return(InstructionResult::Revert, output, interpreter.gas);

@@ -279,7 +279,7 @@ pub enum FailureKind {
 
 impl FailureKind {
     /// Whether the event is dropped if its frame or an enclosing one reverts.
-    pub(super) fn has_to_last(self) -> bool {
+    pub(super) fn is_dropped_on_revert(self) -> bool {
         match self {
             Self::Panic(_) | Self::Invalid | Self::WildJump { .. } | Self::Refused { .. } | Self::Cheatcode { .. } => {
                 false

@@ -61,7 +61,7 @@ impl Observed {
             Opened::Answer(result) => Some(result),
             Opened::Missing(result, missing) => {
                 if init.depth > 0 {
-                    self.note_missing(missing);
+                    self.record_missing_cheatcode(missing);
                 }
                 Some(result)
             }
@@ -83,7 +83,7 @@ impl Observed {
     }
 
     /// Records that the running frame called an unsupported cheatcode.
-    fn note_missing(&mut self, MissingCheatcode { name, selector }: MissingCheatcode) {
+    fn record_missing_cheatcode(&mut self, MissingCheatcode { name, selector }: MissingCheatcode) {
         let caller = &self.inner.frame_stack.get().interpreter;
         // The instruction pointer has already moved on by one.
         let (pc, own) = (caller.bytecode.pc().saturating_sub(1), selector_of(caller));

@@ -56,14 +56,14 @@ struct FrameRecord {
     /// Its index in the call tree, if it is kept there.
     call: Option<usize>,
     /// Its latest CALL or STATICCALL, if failed calls are tracked.
-    called: Option<MadeCall>,
+    called: Option<CallSite>,
     /// Whether a call that it made failed.
     is_failed_by_callee: bool,
 }
 
 /// The call site of a CALL or STATICCALL.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct MadeCall {
+pub(super) struct CallSite {
     /// The byte offset of the instruction.
     pub(super) pc: usize,
     /// The selector of the calling frame.
@@ -307,7 +307,7 @@ impl Recorder {
             self.observation.failures.retain(|failure| {
                 index += 1;
                 index <= frame.failures
-                    || !failure.kind.has_to_last()
+                    || !failure.kind.is_dropped_on_revert()
                     || self.keeps_reverted_events && failure.kind == FailureKind::Event
             });
         }
@@ -316,15 +316,15 @@ impl Recorder {
         }
         self.switch();
         if !success {
-            self.is_failed_by(&frame, end, output);
+            self.record_callee_failure(&frame, end, output);
         }
     }
 
     /// Records that a callee of the running frame failed.
-    fn is_failed_by(&mut self, callee: &FrameRecord, end: FrameEnd, output: &Bytes) {
+    fn record_callee_failure(&mut self, callee: &FrameRecord, end: FrameEnd, output: &Bytes) {
         let Some(caller) = self.frames.last_mut() else { return };
         caller.is_failed_by_callee = true;
-        let Some(MadeCall { pc, selector, account, to, pays }) = caller.called else { return };
+        let Some(CallSite { pc, selector, account, to, pays }) = caller.called else { return };
         if callee.kind == CallKind::Call && self.instruments.failed_calls {
             self.fail(FailureKind::FailedCall { account, to, pays }, pc, selector);
         }
@@ -436,8 +436,9 @@ mod tests {
         }
         recorder.visit(2);
         recorder.fail(FailureKind::Panic(1), 3, None);
-        let told: Vec<_> = recorder.observation.failures.iter().map(|failure| (failure.kind, failure.pc)).collect();
-        assert_eq!(told, [(FailureKind::Invalid, 1), (FailureKind::Panic(1), 3)]);
+        let failures_seen: Vec<_> =
+            recorder.observation.failures.iter().map(|failure| (failure.kind, failure.pc)).collect();
+        assert_eq!(failures_seen, [(FailureKind::Invalid, 1), (FailureKind::Panic(1), 3)]);
     }
 
     #[test]

@@ -33,7 +33,7 @@ pub struct Wrap {
 impl Exact {
     /// Interprets a word as an integer of type `ty`.
     pub fn of(word: U256, ty: IntegerType) -> Self {
-        let word = cut(word, ty);
+        let word = truncate(word, ty);
         let negative = ty.signed && word.bit(255);
         let magnitude = if negative { U256::ZERO.wrapping_sub(word) } else { word };
         Self { negative: negative && !magnitude.is_zero(), magnitude: U512::from(magnitude) }
@@ -133,7 +133,7 @@ impl Wrap {
             OperationKind::Power => left.wrapping_pow(right),
             OperationKind::Narrow => left,
         };
-        cut(word, self.ty)
+        truncate(word, self.ty)
     }
 
     /// The exact result clamped to its type, so that comparisons keep their intended outcome.
@@ -160,7 +160,7 @@ fn fits_a_word(ty: IntegerType, opcode: u8, top: U256, below: U256) -> bool {
 }
 
 /// Cleans the dirty high bits of a value, by zero or sign extension.
-fn cut(word: U256, ty: IntegerType) -> U256 {
+fn truncate(word: U256, ty: IntegerType) -> U256 {
     let rest = 256 - usize::from(ty.bits);
     let word = (word << rest) >> rest;
     let is_negative = ty.signed && word.bit(usize::from(ty.bits) - 1);

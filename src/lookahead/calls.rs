@@ -17,11 +17,11 @@ const LAST_PRECOMPILE: U256 = U256::from_limbs([0x100, 0, 0, 0]);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Callee {
     /// A precompile, which cannot reenter.
-    Nobody,
+    Precompile,
     /// Any code, with 2,300 gas and no calldata.
     Transfer,
     /// Any code, without restrictions.
-    Anybody,
+    AnyCode,
 }
 
 /// Whether the call opcode `byte` may send ether, directly or through delegated code.
@@ -43,7 +43,7 @@ pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8, succe
         for _ in 0..if byte == opcode::CREATE { 3 } else { 4 } {
             state.pop()?;
         }
-        Callee::Anybody
+        Callee::AnyCode
     } else {
         let (gas, address) = (state.pop()?, state.pop()?);
         let has_value = matches!(byte, opcode::CALL | opcode::CALLCODE);
@@ -54,7 +54,7 @@ pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8, succe
         callee
     };
     // A failed call was undone, and a static call changes nothing.
-    if callee != Callee::Nobody && success != Some(false) && byte != opcode::STATICCALL {
+    if callee != Callee::Precompile && success != Some(false) && byte != opcode::STATICCALL {
         if callee != Callee::Transfer {
             state.storage.forget();
         }
@@ -81,12 +81,12 @@ fn callee(
     input: Word,
 ) -> Callee {
     if state.value(words, address).is_some_and(|address| address <= LAST_PRECOMPILE) {
-        return Callee::Nobody;
+        return Callee::Precompile;
     }
     let is_transfer = byte == opcode::CALL
         && state.value(words, input) == Some(U256::ZERO)
         && value.is_some_and(|value| is_stipend(words, state, gas, value));
-    if is_transfer { Callee::Transfer } else { Callee::Anybody }
+    if is_transfer { Callee::Transfer } else { Callee::AnyCode }
 }
 
 /// Whether a call with this gas and this value leaves its callee 2,300 gas at most.

@@ -410,10 +410,10 @@ impl Lookahead {
         for (program, blocks) in holders {
             let is_hit = |reach: &Reach| reach.meets(&blocks) || reach.goes_beyond(Beyond::Anything);
             if is_hit(&self.graph(program).entry) {
-                calls_to_target.anybody = true;
+                calls_to_target.any_code = true;
                 if self.programs.get(program).stage == Stage::Runtime {
                     let reach = self.reach_by_transfer(program);
-                    calls_to_target.transfer |= is_hit(&reach) || reach.goes_beyond(Beyond::Anybody);
+                    calls_to_target.transfer |= is_hit(&reach) || reach.goes_beyond(Beyond::AnyCode);
                 }
             }
         }

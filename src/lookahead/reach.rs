@@ -18,7 +18,7 @@ pub(super) struct Reach {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Beyond {
     /// A call of any code, with any input.
-    Anybody,
+    AnyCode,
     /// A transfer to any code.
     Transfer,
     /// An unknown jump target, or an exceeded analysis limit.
@@ -57,9 +57,9 @@ impl Reach {
     /// Adds the code that a call may run.
     pub(super) fn add_call(&mut self, callee: Callee) {
         match callee {
-            Callee::Nobody => {}
+            Callee::Precompile => {}
             Callee::Transfer => self.add_beyond(Beyond::Transfer),
-            Callee::Anybody => self.add_beyond(Beyond::Anybody),
+            Callee::AnyCode => self.add_beyond(Beyond::AnyCode),
         }
     }
 

@@ -34,8 +34,8 @@ impl TargetBlocks {
             return goal;
         }
         goal.add_beyond(Beyond::Anything);
-        if calls.anybody {
-            goal.add_beyond(Beyond::Anybody);
+        if calls.any_code {
+            goal.add_beyond(Beyond::AnyCode);
         }
         if calls.transfer {
             goal.add_beyond(Beyond::Transfer);
@@ -48,7 +48,7 @@ impl TargetBlocks {
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct CallsToTarget {
     /// A call of any code.
-    pub(super) anybody: bool,
+    pub(super) any_code: bool,
     /// A transfer.
     pub(super) transfer: bool,
 }

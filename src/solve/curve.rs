@@ -5,7 +5,7 @@
 use super::{integer::Integer, linear::centered, secant::floor};
 use alloy_primitives::U512;
 
-/// Bits of a coefficient. Heuristic. A curve with longer ones is not one that somebody wrote.
+/// The most bits of the leading coefficient. Heuristic: a longer one is unlikely to come from the source.
 const MAX_FACTOR: usize = 160;
 /// Bits of any intermediate result, so that 512 bits hold it.
 const MAX_BITS: usize = 500;

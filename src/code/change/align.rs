@@ -22,7 +22,7 @@ pub(super) struct Alignment {
 struct Aligner<'a> {
     shapes: [&'a ProgramFingerprint; 2],
     /// For each block, the blocks that refer to it.
-    namers: [Vec<Vec<u32>>; 2],
+    referrers: [Vec<Vec<u32>>; 2],
     /// For each radius, the fingerprint of a block with its neighbourhood: exact, and without stack positions.
     views: [[Vec<Vec<u64>>; 2]; 2],
     found: Alignment,
@@ -31,15 +31,15 @@ struct Aligner<'a> {
 impl Alignment {
     pub(super) fn of(old: &ProgramFingerprint, new: &ProgramFingerprint) -> Self {
         let shapes = [old, new];
-        let namers = shapes.map(namers);
+        let referrers = shapes.map(referrers);
         let views = [0, 1].map(|side| {
             [
-                views(shapes[side], &namers[side], |form| form.content),
-                views(shapes[side], &namers[side], |form| form.sense),
+                views(shapes[side], &referrers[side], |form| form.content),
+                views(shapes[side], &referrers[side], |form| form.semantics),
             ]
         });
         let found = Self { old: vec![None; new.blocks.len()], new: vec![None; old.blocks.len()] };
-        let mut aligner = Aligner { shapes, namers, views, found };
+        let mut aligner = Aligner { shapes, referrers, views, found };
         // Most certain matches first: fingerprints that occur equally often on both sides, then the rest. Near the
         // edit, only smaller neighbourhoods match.
         for radius in (1..=MAX_RADIUS).rev() {
@@ -59,12 +59,12 @@ impl Alignment {
     }
 
     /// For each new block, whether it is new, does something else, or leads elsewhere than before. Where two blocks differ only
-    /// in stack positions, `says_same` decides whether their sources agree.
+    /// in stack positions, `has_same_source` decides whether their sources agree.
     pub(super) fn changed(
         &self,
         old: &ProgramFingerprint,
         new: &ProgramFingerprint,
-        says_same: impl Fn(u32, u32) -> bool,
+        has_same_source: impl Fn(u32, u32) -> bool,
     ) -> Vec<bool> {
         let [meant, means] = [old, new].map(meanings);
         let leads_elsewhere = |block: usize, partner: u32| {
@@ -94,7 +94,7 @@ impl Alignment {
         let changed = |block: usize| {
             let Some(partner) = self.old[block] else { return true };
             let exact = new.blocks[block].content == old.blocks[partner as usize].content;
-            !exact && !says_same(partner, block as u32) || leads_elsewhere(block, partner)
+            !exact && !has_same_source(partner, block as u32) || leads_elsewhere(block, partner)
         };
         (0..new.blocks.len()).map(changed).collect()
     }
@@ -102,36 +102,36 @@ impl Alignment {
 
 /// A digest of what each block does, followed along edges up to calls of functions in the source.
 fn meanings(shape: &ProgramFingerprint) -> Vec<u64> {
-    let mut meanings: Vec<u64> = shape.blocks.iter().map(|form| form.sense).collect();
+    let mut meanings: Vec<u64> = shape.blocks.iter().map(|form| form.semantics).collect();
     for _ in 0..MAX_FOLLOWED {
         let meaning = |name: &BlockReference| match shape.blocks[name.block as usize].owner {
             Some(owner) if name.role == ReferenceKind::Call => owner,
             _ => meanings[name.block as usize],
         };
         let behind = |form: &BlockFingerprint| form.names.iter().map(meaning).collect::<Vec<_>>();
-        meanings = shape.blocks.iter().map(|form| digest((form.sense, behind(form)))).collect();
+        meanings = shape.blocks.iter().map(|form| digest((form.semantics, behind(form)))).collect();
     }
     meanings
 }
 
-fn namers(shape: &ProgramFingerprint) -> Vec<Vec<u32>> {
-    let mut namers = vec![Vec::new(); shape.blocks.len()];
+fn referrers(shape: &ProgramFingerprint) -> Vec<Vec<u32>> {
+    let mut referrers = vec![Vec::new(); shape.blocks.len()];
     for (index, form) in shape.blocks.iter().enumerate() {
         for name in &form.names {
-            namers[name.block as usize].push(index as u32);
+            referrers[name.block as usize].push(index as u32);
         }
     }
-    namers
+    referrers
 }
 
 /// Refines fingerprints by those of the neighbours, as in the Weisfeiler-Leman test of graph isomorphism.
-fn views(shape: &ProgramFingerprint, namers: &[Vec<u32>], base: fn(&BlockFingerprint) -> u64) -> Vec<Vec<u64>> {
+fn views(shape: &ProgramFingerprint, referrers: &[Vec<u32>], base: fn(&BlockFingerprint) -> u64) -> Vec<Vec<u64>> {
     let mut views = vec![shape.blocks.iter().map(base).collect::<Vec<u64>>()];
     for _ in 0..MAX_RADIUS {
         let last = &views[views.len() - 1];
         let refine = |(index, form): (usize, &BlockFingerprint)| {
             let behind: Vec<u64> = form.names.iter().map(|name| last[name.block as usize]).collect();
-            let mut before: Vec<u64> = namers[index].iter().map(|namer| last[*namer as usize]).collect();
+            let mut before: Vec<u64> = referrers[index].iter().map(|namer| last[*namer as usize]).collect();
             before.sort_unstable();
             digest((last[index], behind, before))
         };
@@ -203,7 +203,7 @@ impl Aligner<'_> {
             let form = |side: usize, block: u32| &self.shapes[side].blocks[block as usize];
             let agree = |old: u32, new: u32| {
                 let (old, new) = (form(0, old), form(1, new));
-                (old.content == new.content || loose && old.sense == new.sense) && old.owner == new.owner
+                (old.content == new.content || loose && old.semantics == new.semantics) && old.owner == new.owner
             };
             for (was, to) in form(0, old).names.iter().zip(&form(1, new).names) {
                 if self.is_free(0, was.block) && self.is_free(1, to.block) && agree(was.block, to.block) {
@@ -212,8 +212,8 @@ impl Aligner<'_> {
             }
             // Backwards only where there is no choice.
             let before = [(0, old), (1, new)].map(|(side, block)| {
-                let namers = self.namers[side][block as usize].iter().copied();
-                let mut free = namers.filter(|namer| self.is_free(side, *namer));
+                let referrers = self.referrers[side][block as usize].iter().copied();
+                let mut free = referrers.filter(|namer| self.is_free(side, *namer));
                 free.next().filter(|_| free.next().is_none())
             });
             if let [Some(was), Some(is)] = before

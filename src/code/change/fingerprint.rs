@@ -6,7 +6,7 @@
 use super::{
     functions::{Functions, digest},
     pushed_word::PushedWord,
-    sense::Sense,
+    semantics::BlockSemantics,
 };
 use crate::{
     code::{
@@ -37,7 +37,7 @@ pub(super) struct BlockFingerprint {
     /// The digest of its instructions.
     pub(super) content: u64,
     /// The digest of what it does, without stack positions.
-    pub(super) sense: u64,
+    pub(super) semantics: u64,
     /// The function that it belongs to.
     pub(super) owner: Option<u64>,
     /// The blocks that it refers to, in order: those that it pushes, then the one that follows. Blocks with the same content
@@ -227,7 +227,7 @@ impl<'a> ProgramReader<'a> {
             .collect();
         let exit = self.program.blocks[block].exit;
         let mut tokens: Vec<Token> = Vec::with_capacity(instructions.len());
-        let mut sense = Sense::default();
+        let mut semantics = BlockSemantics::default();
         let mut names = Vec::new();
         let mut next = matches!(exit, Exit::Fall | Exit::Branch).then_some(block as u32 + 1);
         let called = exit == Exit::Jump
@@ -239,7 +239,7 @@ impl<'a> ProgramReader<'a> {
             }
             let Some(word) = instruction.pushed(&self.program.code) else {
                 tokens.push(Token::Opcode(instruction.opcode));
-                sense.step(instruction);
+                semantics.step(instruction);
                 continue;
             };
             let target = self.target(instruction).filter(|_| {
@@ -257,7 +257,7 @@ impl<'a> ProgramReader<'a> {
                 };
                 names.push(BlockReference { block: target, role });
                 tokens.push(Token::Push(PushedWord::Block));
-                sense.push(PushedWord::Block);
+                semantics.push(PushedWord::Block);
                 continue;
             }
             let place = instruction.pc as usize + 1;
@@ -276,7 +276,7 @@ impl<'a> ProgramReader<'a> {
                 PushedWord::Constant(word)
             };
             tokens.push(Token::Push(word));
-            sense.push(word);
+            semantics.push(word);
         }
         if let Some(next) = next.filter(|next| *next < self.count) {
             tokens.push(Token::Next);
@@ -285,7 +285,7 @@ impl<'a> ProgramReader<'a> {
                 role: if called { ReferenceKind::Call } else { ReferenceKind::Next },
             });
         }
-        BlockFingerprint { content: digest(tokens), sense: sense.digest(), owner, names }
+        BlockFingerprint { content: digest(tokens), semantics: semantics.digest(), owner, names }
     }
 
     /// Whether the constructor writes an immutable there: `dup2 dup2 push offset add mstore` for each place, without the

@@ -111,11 +111,11 @@ impl<'a> Functions<'a> {
 
     /// A digest of the text of a function, with its identifiers numbered in the order of their first occurrence: renaming does
     /// not change it.
-    pub(super) fn phrase(&self, FunctionKey(source, index): FunctionKey) -> u64 {
+    pub(super) fn normalized_digest(&self, FunctionKey(source, index): FunctionKey) -> u64 {
         let text = words(self.text(source, self.all[source.0 as usize][index].span));
         let mut numbers: HashMap<&str, usize> = HashMap::new();
         let is_word = |c: char| c.is_alphanumeric() || matches!(c, '_' | '$');
-        let mut phrase = Vec::new();
+        let mut normalized_digest = Vec::new();
         let mut rest = text.as_str();
         while let Some(first) = rest.chars().next() {
             let length = if is_word(first) {
@@ -129,17 +129,17 @@ impl<'a> Functions<'a> {
             rest = after;
             if is_word(first) && !first.is_ascii_digit() {
                 let next = numbers.len();
-                phrase.push(digest(*numbers.entry(word).or_insert(next)));
+                normalized_digest.push(digest(*numbers.entry(word).or_insert(next)));
             } else {
-                phrase.push(digest(word));
+                normalized_digest.push(digest(word));
             }
         }
-        digest(phrase)
+        digest(normalized_digest)
     }
 
     /// A digest of the source text of a block's instructions, without comments, each up to the brace at which other blocks
     /// begin.
-    pub(super) fn says(&self, program: &Program, block: usize) -> u64 {
+    pub(super) fn source_digest(&self, program: &Program, block: usize) -> u64 {
         let elements = program.instructions_of(&program.blocks[block]).iter().filter_map(|i| program.element(i.pc));
         let mut places: Vec<(SourceId, Span)> =
             elements.filter_map(|element| Some((element.source?, element.span))).collect();

@@ -2,7 +2,7 @@
 //! old block of each other one. It compares code and not text, and does not see positions, so that code that only moved counts
 //! as the same.
 //!
-//! Blocks are compared by their instructions without positions (`fingerprint.rs`), and told apart by function and neighbours
+//! Blocks are compared by their instructions without positions (`fingerprint.rs`), and matched by function and neighbours
 //! (`align.rs`). Where the compiler or its settings differ, code cannot be compared: then functions are compared by their
 //! source text without comments (`functions.rs`).
 
@@ -10,7 +10,7 @@ mod align;
 mod fingerprint;
 mod functions;
 mod pushed_word;
-mod sense;
+mod semantics;
 
 pub(crate) use functions::words as without_comments;
 
@@ -234,19 +234,19 @@ impl<'a> BuildComparison<'a> {
         let (was, is) = (before.shape(old), after.shape(new));
         let alignment = Alignment::of(&was, &is);
         let programs = (before.programs.get(old), after.programs.get(new));
-        let says_same = |old: u32, new: u32| {
+        let has_same_source = |old: u32, new: u32| {
             let (old, new) = ((programs.0, old as usize), (programs.1, new as usize));
             match (before.functions.key(old.0, old.1), after.functions.key(new.0, new.1)) {
                 (None, None) => true,
                 (Some(was), Some(is)) => {
-                    before.functions.phrase(was) == after.functions.phrase(is)
-                        || before.functions.says(old.0, old.1) == after.functions.says(new.0, new.1)
+                    before.functions.normalized_digest(was) == after.functions.normalized_digest(is)
+                        || before.functions.source_digest(old.0, old.1) == after.functions.source_digest(new.0, new.1)
                 }
                 _ => false,
             }
         };
         let changed: Vec<BlockId> = (0..)
-            .zip(alignment.changed(&was, &is, says_same))
+            .zip(alignment.changed(&was, &is, has_same_source))
             .filter_map(|(block, changed)| changed.then_some(BlockId(block)))
             .collect();
         let gone = alignment.new.iter().filter(|partner| partner.is_none()).count();

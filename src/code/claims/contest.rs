@@ -3,7 +3,7 @@
 
 use super::{
     owner::{Namespace, ProgramClaims, RawSlot},
-    reader::{ClaimReader, Pointer, Statements},
+    reader::{ClaimReader, Pointer, SlotUses},
     scope::StatedSlot,
     watch::{SlotRange, SlotWatch},
 };
@@ -49,7 +49,7 @@ impl Contests {
     ) -> Self {
         let Some(reader) = ClaimReader::of(build) else { return Self::default() };
         let stated = programs.clone().filter_map(|(id, program)| Some((id, program, reader.read(program)?)));
-        let stated: Vec<(ProgramId, &Arc<Program>, Statements)> = stated.collect();
+        let stated: Vec<(ProgramId, &Arc<Program>, SlotUses)> = stated.collect();
         let others = ForeignClaims::of(build, programs.map(|(_, program)| program), &stated);
         let mut contests = Self::default();
         for (id, program, statements) in stated {
@@ -88,7 +88,7 @@ impl ForeignClaims {
     fn of<'a>(
         build: &Build,
         mut programs: impl Iterator<Item = &'a Arc<Program>>,
-        stated: &[(ProgramId, &Arc<Program>, Statements)],
+        stated: &[(ProgramId, &Arc<Program>, SlotUses)],
     ) -> Self {
         let mut kept: BTreeMap<U256, Vec<Claim>> = BTreeMap::new();
         for (_, _, statements) in stated {
@@ -115,7 +115,7 @@ impl ForeignClaims {
     }
 }
 
-impl Statements {
+impl SlotUses {
     /// The placed structs and written constant slots, excluding transient storage.
     fn kept(&self) -> impl Iterator<Item = (U256, Claim)> {
         let structs = self.pointers.iter().map(|pointer| (pointer.stated.slot, Claim::Struct(pointer.members.clone())));
@@ -196,16 +196,22 @@ fn watch<'a>(
     build: &'a Build,
     layouts: Layouts<'_>,
     reader: &'a ClaimReader<'a>,
-    (program, statements): (&Program, Statements),
+    (program, statements): (&Program, SlotUses),
     others: &ForeignClaims,
 ) -> Option<SlotWatch> {
     let by_others: Vec<U256> =
         statements.kept().filter(|(slot, what)| others.contest(*slot, what)).map(|(slot, _)| slot).collect();
     let is_low = statements.slots().any(|slot| slot.bit_len() <= LOW_BITS);
-    let says_where = says_where(build, program);
+    let has_custom_base_slot = has_custom_base_slot(build, program);
     let may_derive = statements.computes_slots && !statements.hands_slots_around;
     let stores_transient = statements.raw.iter().any(|raw| raw.is_stored && raw.is_transient);
-    if by_others.is_empty() && !is_near(&statements) && !is_low && !says_where && !may_derive && !stores_transient {
+    if by_others.is_empty()
+        && !is_near(&statements)
+        && !is_low
+        && !has_custom_base_slot
+        && !may_derive
+        && !stores_transient
+    {
         return None;
     }
     let layout = layouts(program.contract);
@@ -253,19 +259,19 @@ fn watch<'a>(
         return None;
     }
     watch.sites = reader.sites(program);
-    watch.find_lists();
+    watch.precompute_array_slots();
     Some(watch)
 }
 
 /// Whether two different slot uses are within `REACH` of each other.
-fn is_near(statements: &Statements) -> bool {
+fn is_near(statements: &SlotUses) -> bool {
     let mut kept: Vec<(U256, Claim)> = statements.kept().chain(statements.constants(false)).collect();
     kept.sort_unstable();
     kept.windows(2).any(|pair| pair[1].0 - pair[0].0 <= U256::from(REACH) && pair[0].1 != pair[1].1)
 }
 
 /// Whether the contract has a custom base slot (`layout at`).
-fn says_where(build: &Build, program: &Program) -> bool {
+fn has_custom_base_slot(build: &Build, program: &Program) -> bool {
     let storage = build.contract(program.contract).storage.as_ref();
     let slots = storage.into_iter().flat_map(|storage| &storage.storage);
     slots.filter_map(|storage| storage.slot.parse::<U256>().ok()).any(|slot| slot.bit_len() > LOW_BITS)
@@ -274,7 +280,7 @@ fn says_where(build: &Build, program: &Program) -> bool {
 /// The slots of variables that may have hashed storage, and whose `.slot` the code never reads.
 fn roots(claims: &ProgramClaims) -> Vec<SlotRange> {
     let Some(layout) = &claims.layout else { return Vec::new() };
-    let leads = |field: &&Field| field.ty.may_lead_elsewhere() && !claims.mentioned.contains(&field.name);
+    let leads = |field: &&Field| field.ty.may_use_hashed_slots() && !claims.mentioned.contains(&field.name);
     let fields = layout.fields.iter().filter(|field| !field.is_gap()).filter(leads);
     let slot = |byte: U512| (byte >> 5_usize).to::<U256>();
     fields.map(|field| (slot(field.begin), slot(field.end - U512::from(1)))).collect()

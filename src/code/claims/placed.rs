@@ -3,7 +3,7 @@
 
 use super::{
     owner::RawSlot,
-    reader::{ClaimReader, Pointer, Statements},
+    reader::{ClaimReader, Pointer, SlotUses},
 };
 use crate::{
     code::program::Program,
@@ -33,11 +33,11 @@ pub(in crate::code) fn placed_structs<'a>(
 /// The placed structs of a program, and the constant storage slots that its assembly accesses.
 pub(in crate::code) fn placed_storage(build: &Build, program: &Program) -> (Vec<PlacedStruct>, Vec<RawSlot>) {
     let reader = ClaimReader::of(build);
-    let Statements { pointers, raw, .. } = read(reader.as_ref(), program);
+    let SlotUses { pointers, raw, .. } = read(reader.as_ref(), program);
     (structs(pointers), raw.into_iter().filter(|word| !word.is_transient).collect())
 }
 
-fn read<'a>(reader: Option<&'a ClaimReader<'a>>, program: &Program) -> Statements {
+fn read<'a>(reader: Option<&'a ClaimReader<'a>>, program: &Program) -> SlotUses {
     reader.and_then(|reader| reader.read(program)).unwrap_or_default()
 }
 

@@ -26,7 +26,7 @@ use std::{
 
 /// A program's slot uses, before layouts are read.
 #[derive(Debug, Default)]
-pub(super) struct Statements {
+pub(super) struct SlotUses {
     pub(super) pointers: Vec<Pointer>,
     pub(super) raw: Vec<RawSlot>,
     pub(super) mentioned: BTreeSet<String>,
@@ -92,7 +92,7 @@ impl<'a> ClaimReader<'a> {
     }
 
     /// The slot uses of a program, if it has any.
-    pub(super) fn read(&'a self, program: &Program) -> Option<Statements> {
+    pub(super) fn read(&'a self, program: &Program) -> Option<SlotUses> {
         let contract = self.build.contract(program.contract);
         let deployed = || self.names.lineage(contract.source, &contract.name);
         let mut touched = self.touched(program);
@@ -103,7 +103,7 @@ impl<'a> ClaimReader<'a> {
             return None;
         }
         let deployed = deployed();
-        let mut statements = Statements::default();
+        let mut statements = SlotUses::default();
         let mut used = BTreeSet::new();
         for (source, index) in touched {
             let function = &self.functions[&source][index];
@@ -116,7 +116,7 @@ impl<'a> ClaimReader<'a> {
     }
 
     /// Adds the pointers to `used` structs whose slots the program pushes.
-    fn add_used(&'a self, used: &BTreeSet<&str>, program: &Program, deployed: &Rc<Lineage<'a>>, to: &mut Statements) {
+    fn add_used(&'a self, used: &BTreeSet<&str>, program: &Program, deployed: &Rc<Lineage<'a>>, to: &mut SlotUses) {
         for source in &deployed.sources {
             let ast = &self.build.source(*source).ast;
             for pointer in ast.placements.pointers.iter().filter(|pointer| used.contains(pointer.structure.as_str())) {
@@ -130,7 +130,7 @@ impl<'a> ClaimReader<'a> {
         }
     }
 
-    fn add_pointer(&'a self, source: SourceId, structure: &str, stated: StatedSlot, to: &mut Statements) {
+    fn add_pointer(&'a self, source: SourceId, structure: &str, stated: StatedSlot, to: &mut SlotUses) {
         let is_known = |known: &Pointer| known.structure == structure && known.stated.slot == stated.slot;
         if let Some(members) = self.members(source, structure).filter(|_| !to.pointers.iter().any(is_known)) {
             to.pointers.push(Pointer { structure: structure.to_owned(), stated, source, members });
@@ -176,7 +176,7 @@ impl<'a> ClaimReader<'a> {
         selectors.filter_map(definition).filter_map(index).collect()
     }
 
-    fn add(&'a self, source: SourceId, function: &'a Function, deployed: &Rc<Lineage<'a>>, to: &mut Statements) {
+    fn add(&'a self, source: SourceId, function: &'a Function, deployed: &Rc<Lineage<'a>>, to: &mut SlotUses) {
         let scope = Scope::of(&self.names, source, &function.contract, deployed);
         let Placements { pointers, accesses, mentions, hashes, calls, .. } = &self.build.source(source).ast.placements;
         let is_inside = |span: Span| function.span.contains(span);
@@ -242,7 +242,7 @@ impl<'a> ClaimReader<'a> {
     }
 
     /// The entry for a raw slot, inserted if it is new.
-    fn raw_slot<'t>(&self, to: &'t mut Statements, stated: StatedSlot, is_transient: bool) -> &'t mut RawSlot {
+    fn raw_slot<'t>(&self, to: &'t mut SlotUses, stated: StatedSlot, is_transient: bool) -> &'t mut RawSlot {
         let key = |raw: &RawSlot| (raw.stated.slot, raw.stated.constant, raw.is_transient);
         let wanted = (stated.slot, stated.constant, is_transient);
         let index = to.raw.iter().position(|raw| key(raw) == wanted).unwrap_or_else(|| {
@@ -266,8 +266,8 @@ impl<'a> ClaimReader<'a> {
         let sources = &self.names.lineage(source, "").sources;
         let mut structs = sources.iter().flat_map(|id| &self.build.source(*id).ast.declarations.structs);
         let members = &structs.find(|known| known.name == structure)?.members;
-        let told = members.iter().map(|member| format!("{} {}", member.ty, member.name));
-        Some(std::iter::once(structure.to_owned()).chain(told).collect::<Vec<_>>().join("\n"))
+        let declarations = members.iter().map(|member| format!("{} {}", member.ty, member.name));
+        Some(std::iter::once(structure.to_owned()).chain(declarations).collect::<Vec<_>>().join("\n"))
     }
 
     fn constant_name(&self, (source, span): SourceRange) -> Option<String> {

@@ -9,7 +9,7 @@ use alloy_primitives::{U256, keccak256};
 /// hashes are much further apart.
 const MAX_DISTANCE: u32 = 1 << 20;
 /// The most colliding slots whose array data slot is precomputed. Heuristic.
-const MAX_LISTS: u64 = 64;
+const MAX_ARRAYS: u64 = 64;
 
 /// An inclusive range of slots.
 pub(super) type SlotRange = (U256, U256);
@@ -81,9 +81,9 @@ impl SlotWatch {
     }
 
     /// Precomputes the data slots of dynamic arrays at the colliding slots.
-    pub(super) fn find_lists(&mut self) {
+    pub(super) fn precompute_array_slots(&mut self) {
         let of_range = |(first, last): &SlotRange| {
-            let count = last.wrapping_sub(*first).saturating_to::<u64>().min(MAX_LISTS);
+            let count = last.wrapping_sub(*first).saturating_to::<u64>().min(MAX_ARRAYS);
             let first = *first;
             (0..=count).map(move |at| first.wrapping_add(U256::from(at)))
         };
@@ -93,7 +93,7 @@ impl SlotWatch {
             has_key: false,
             by_hand: false,
         };
-        self.lists = self.contested.iter().flat_map(of_range).take(MAX_LISTS as usize).map(list).collect();
+        self.lists = self.contested.iter().flat_map(of_range).take(MAX_ARRAYS as usize).map(list).collect();
     }
 }
 
@@ -150,17 +150,17 @@ mod tests {
             hashed(4 * far, 7, true, false),
             hashed(5 * far, 9, true, true),
         ];
-        let told = |slot: u64| {
+        let derived = |slot: u64| {
             let (derivation, by_hand) = watch.derive(word(slot), &hashes)?;
             let steps = derivation.steps.iter().flatten().map(|step| (step.has_key, step.distance));
             Some((derivation.root.to::<u64>(), steps.collect::<Vec<_>>(), by_hand))
         };
-        assert_eq!(told(far), Some((4, vec![(true, 0)], false)));
-        assert_eq!(told(2 * far + 1), Some((4, vec![(true, 5), (false, 1)], false)));
-        assert_eq!(told(3 * far), Some((7, vec![(true, 0)], true)));
-        assert_eq!(told(4 * far), None, "the compiler computes it");
-        assert_eq!(told(5 * far), None, "nobody else is there");
-        assert_eq!(told(far / 2), None);
-        assert_eq!(told(4), None);
+        assert_eq!(derived(far), Some((4, vec![(true, 0)], false)));
+        assert_eq!(derived(2 * far + 1), Some((4, vec![(true, 5), (false, 1)], false)));
+        assert_eq!(derived(3 * far), Some((7, vec![(true, 0)], true)));
+        assert_eq!(derived(4 * far), None, "the compiler computes it");
+        assert_eq!(derived(5 * far), None, "nobody else is there");
+        assert_eq!(derived(far / 2), None);
+        assert_eq!(derived(4), None);
     }
 }

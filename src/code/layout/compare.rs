@@ -68,13 +68,13 @@ impl Layout {
         let comparison = Comparison { before: self, after, open: RefCell::default() };
         let of = |namespace: Option<&String>, before: &[Field], after: &[Field]| {
             let changes = comparison.fields(before, after, true);
-            let told = changes.into_iter().map(|(kind, before, after)| Change {
+            let converted = changes.into_iter().map(|(kind, before, after)| Change {
                 namespace: namespace.cloned(),
                 kind,
                 before,
                 after,
             });
-            told.collect::<Vec<_>>()
+            converted.collect::<Vec<_>>()
         };
         let mut changes = of(None, &self.fields, &after.fields);
         for (name, fields) in &self.namespaces {
@@ -307,14 +307,14 @@ mod tests {
     fn steps(before: &str, after: &str) -> String {
         let (before, after): (Vec<char>, Vec<char>) = (before.chars().collect(), after.chars().collect());
         let change = |i: usize, j: usize| (before[i] != after[j]).then_some((Some(ChangeKind::Renamed), CHANGE));
-        let told = align(before.len(), after.len(), change).into_iter().map(|step| match step {
+        let converted = align(before.len(), after.len(), change).into_iter().map(|step| match step {
             Step::Keep => '=',
             Step::Change(..) => '~',
             Step::Insert(_) => '+',
             Step::Append => '>',
             Step::Delete(_) => '-',
         });
-        told.collect()
+        converted.collect()
     }
 
     #[test]

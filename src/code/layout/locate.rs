@@ -257,7 +257,7 @@ mod tests {
         }
     }
 
-    fn told(slot: u64, steps: &[(bool, u32)]) -> Vec<String> {
+    fn names_at(slot: u64, steps: &[(bool, u32)]) -> Vec<String> {
         let mut derivation = Derivation { root: U256::from(slot), steps: [None; MAX_STEPS] };
         for (to, (has_key, distance)) in derivation.steps.iter_mut().zip(steps) {
             *to = Some(DerivationStep { has_key: *has_key, distance: *distance });
@@ -283,7 +283,7 @@ mod tests {
             (6, &[], &["fixed[…]"]),
             (7, &[], &[]),
         ] {
-            assert_eq!(told(slot, steps), expected, "slot {slot}, {steps:?}");
+            assert_eq!(names_at(slot, steps), expected, "slot {slot}, {steps:?}");
         }
     }
 }

@@ -95,9 +95,9 @@ impl Type {
     }
 
     /// Whether it may use hashed slots: a mapping, a dynamic array, `bytes`, `string` or a struct.
-    pub(in crate::code) fn may_lead_elsewhere(&self) -> bool {
+    pub(in crate::code) fn may_use_hashed_slots(&self) -> bool {
         match self {
-            Self::Array(item, Some(_)) => item.may_lead_elsewhere(),
+            Self::Array(item, Some(_)) => item.may_use_hashed_slots(),
             other => other.packed_bytes().is_none(),
         }
     }

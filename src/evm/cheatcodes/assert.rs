@@ -168,7 +168,7 @@ fn is_true(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     truth(arguments, true, None)
 }
 
-fn is_true_told(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+fn is_true_with_message(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     truth(arguments, true, Some(1))
 }
 
@@ -176,7 +176,7 @@ fn is_false(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     truth(arguments, false, None)
 }
 
-fn is_false_told(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+fn is_false_with_message(_: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     truth(arguments, false, Some(1))
 }
 
@@ -271,9 +271,9 @@ const AS_DECIMALS: &str = "The same for numbers that are shown with this many de
 const EQUALITIES: &[[Cheatcode; 4]] = &[
     [
         supported("assertTrue(bool)", "", is_true, "The condition holds."),
-        supported("assertTrue(bool,string)", "", is_true_told, ""),
+        supported("assertTrue(bool,string)", "", is_true_with_message, ""),
         supported("assertFalse(bool)", "", is_false, "The condition does not hold."),
-        supported("assertFalse(bool,string)", "", is_false_told, ""),
+        supported("assertFalse(bool,string)", "", is_false_with_message, ""),
     ],
     forms!("assertEq", Equal, "bool", Bool, EQUAL),
     forms!("assertEq", Equal, "uint256", Uint, ""),

@@ -16,7 +16,7 @@ const PERCENT: U256 = U256::from_limbs([16, 0, 0, 0]);
 
 /// The parameters of an overload.
 #[derive(Clone, Copy)]
-struct Form {
+struct Overload {
     is_signed: bool,
     has_decimals: bool,
     message: Option<usize>,
@@ -34,7 +34,7 @@ fn difference(arguments: Arguments<'_>, is_signed: bool) -> Result<U256, CheatEr
 }
 
 /// Formats a number for the failure message.
-fn told(arguments: Arguments<'_>, word: U256, is_signed: bool, form: Form) -> Result<String, CheatError> {
+fn format_number(arguments: Arguments<'_>, word: U256, is_signed: bool, form: Overload) -> Result<String, CheatError> {
     Ok(match form.has_decimals {
         true => decimal(word, is_signed, arguments.word(3)?),
         false if is_signed => I256::from_raw(word).to_string(),
@@ -42,19 +42,19 @@ fn told(arguments: Arguments<'_>, word: U256, is_signed: bool, form: Form) -> Re
     })
 }
 
-fn by_difference(arguments: Arguments<'_>, form: Form) -> Answer {
+fn approx_eq_abs(arguments: Arguments<'_>, form: Overload) -> Answer {
     let (most, real) = (arguments.word(2)?, difference(arguments, form.is_signed)?);
     if real <= most {
         return Ok(returns::nothing());
     }
-    let side = |index| told(arguments, arguments.word(index)?, form.is_signed, form);
-    let delta = |word| told(arguments, word, false, form);
+    let side = |index| format_number(arguments, arguments.word(index)?, form.is_signed, form);
+    let delta = |word| format_number(arguments, word, false, form);
     let why = format!("{} !~= {} (max delta: {}, real delta: {})", side(0)?, side(1)?, delta(most)?, delta(real)?);
     Err(failed(arguments, form.message, Some(&why)))
 }
 
 /// The difference relative to the right operand; `None` if only that operand is zero.
-fn share(arguments: Arguments<'_>, is_signed: bool) -> Result<Option<U256>, CheatError> {
+fn relative_delta(arguments: Arguments<'_>, is_signed: bool) -> Result<Option<U256>, CheatError> {
     let right = arguments.word(1)?;
     let right = if is_signed { I256::from_raw(right).unsigned_abs() } else { right };
     let difference = difference(arguments, is_signed)?;
@@ -62,20 +62,20 @@ fn share(arguments: Arguments<'_>, is_signed: bool) -> Result<Option<U256>, Chea
         return Ok(difference.is_zero().then_some(U256::ZERO));
     }
     let overflow = || CheatError::Assertion("overflow in delta calculation".to_owned());
-    let share = U512::from(difference) * U512::from(WHOLE) / U512::from(right);
-    U256::checked_from_limbs_slice(share.as_limbs()).map(Some).ok_or_else(overflow)
+    let relative_delta = U512::from(difference) * U512::from(WHOLE) / U512::from(right);
+    U256::checked_from_limbs_slice(relative_delta.as_limbs()).map(Some).ok_or_else(overflow)
 }
 
-fn by_share(arguments: Arguments<'_>, form: Form) -> Answer {
+fn approx_eq_rel(arguments: Arguments<'_>, form: Overload) -> Answer {
     let most = arguments.word(2)?;
-    let real = match share(arguments, form.is_signed) {
+    let real = match relative_delta(arguments, form.is_signed) {
         Ok(Some(real)) if real <= most => return Ok(returns::nothing()),
         Ok(real) => real,
         Err(CheatError::Assertion(why)) => return Err(failed(arguments, form.message, Some(&why))),
         Err(error) => return Err(error),
     };
-    let side = |index| told(arguments, arguments.word(index)?, form.is_signed, form);
-    let percent = |share: U256| format!("{}%", decimal(share, false, PERCENT));
+    let side = |index| format_number(arguments, arguments.word(index)?, form.is_signed, form);
+    let percent = |relative_delta: U256| format!("{}%", decimal(relative_delta, false, PERCENT));
     let why = format!(
         "{} !~= {} (max delta: {}, real delta: {})",
         side(0)?,
@@ -93,25 +93,25 @@ macro_rules! forms {
             supported(
                 concat!($name, "(", $type, ",", $type, ",uint256)"),
                 "",
-                |_, a| $compare(a, Form { is_signed: $is_signed, has_decimals: false, message: None }),
+                |_, a| $compare(a, Overload { is_signed: $is_signed, has_decimals: false, message: None }),
                 $docs,
             ),
             supported(
                 concat!($name, "(", $type, ",", $type, ",uint256,string)"),
                 "",
-                |_, a| $compare(a, Form { is_signed: $is_signed, has_decimals: false, message: Some(3) }),
+                |_, a| $compare(a, Overload { is_signed: $is_signed, has_decimals: false, message: Some(3) }),
                 "",
             ),
             supported(
                 concat!($name, "Decimal(", $type, ",", $type, ",uint256,uint256)"),
                 "",
-                |_, a| $compare(a, Form { is_signed: $is_signed, has_decimals: true, message: None }),
+                |_, a| $compare(a, Overload { is_signed: $is_signed, has_decimals: true, message: None }),
                 $decimals,
             ),
             supported(
                 concat!($name, "Decimal(", $type, ",", $type, ",uint256,uint256,string)"),
                 "",
-                |_, a| $compare(a, Form { is_signed: $is_signed, has_decimals: true, message: Some(4) }),
+                |_, a| $compare(a, Overload { is_signed: $is_signed, has_decimals: true, message: Some(4) }),
                 "",
             ),
         ]
@@ -123,10 +123,10 @@ const RELATIVE: &str = "The two differ by no more than this share of the second 
 const AS_DECIMALS: &str = "The same for numbers that are shown with this many decimals.";
 
 const NEAR: &[[Cheatcode; 4]] = &[
-    forms!("assertApproxEqAbs", by_difference, "uint256", false, ABSOLUTE, AS_DECIMALS),
-    forms!("assertApproxEqAbs", by_difference, "int256", true, "", ""),
-    forms!("assertApproxEqRel", by_share, "uint256", false, RELATIVE, AS_DECIMALS),
-    forms!("assertApproxEqRel", by_share, "int256", true, "", ""),
+    forms!("assertApproxEqAbs", approx_eq_abs, "uint256", false, ABSOLUTE, AS_DECIMALS),
+    forms!("assertApproxEqAbs", approx_eq_abs, "int256", true, "", ""),
+    forms!("assertApproxEqRel", approx_eq_rel, "uint256", false, RELATIVE, AS_DECIMALS),
+    forms!("assertApproxEqRel", approx_eq_rel, "int256", true, "", ""),
 ];
 
 pub(super) const FAMILY: CheatFamily =

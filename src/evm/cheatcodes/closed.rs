@@ -3,7 +3,7 @@
 
 use super::{error::revert, journal::account, returns, state_diff, transaction};
 use crate::evm::{
-    cheats::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, RevertEnd, SVM_ADDRESS, StandsFor},
+    cheats::{ASSUME, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, Cheats, EmitEnd, Replaces, RevertEnd, SVM_ADDRESS},
     hooks::Machine,
 };
 use alloy_primitives::{Address, Bytes, address};
@@ -15,7 +15,7 @@ use revm::{
 use std::ops::Range;
 
 /// The address returned by a creation that reverted as expected.
-const NOWHERE: Address = address!("0000000000000000000000000000000000000001");
+const DUMMY_ADDRESS: Address = address!("0000000000000000000000000000000000000001");
 /// The return data of a call that reverted as expected: enough zeros for the caller's ABI decoder.
 static ZEROS: Bytes = Bytes::from_static(&[0; 8_192]);
 
@@ -88,17 +88,17 @@ pub(in crate::evm) fn close(machine: &mut Machine, ending: Ending, result: &mut 
         }
     }
     let stood = cheats.deployments.pop_if(|deployment| deployment.depth == ending.depth);
-    match stood.map(|deployment| deployment.stands_for) {
-        Some(StandsFor::Cheatcode { memory, origin }) => {
+    match stood.map(|deployment| deployment.replaces) {
+        Some(Replaces::Cheatcode { memory, origin }) => {
             machine.tx.caller = origin;
-            note_creation(machine, &mut cheats, ending, result);
+            match_expected_create(machine, &mut cheats, ending, result);
             end_deployment(memory, result);
         }
-        Some(StandsFor::Create2) => {
+        Some(Replaces::Create2) => {
             end_call(machine, &mut cheats, ending, result);
             end_creation_by_call(result);
             let ending = Ending { is_creation: true, by_create2: true, ..ending };
-            note_creation(machine, &mut cheats, ending, result);
+            match_expected_create(machine, &mut cheats, ending, result);
         }
         None if ending.is_of_cheatcode() => end_cheatcode(&mut cheats, ending, result),
         None => end_call(machine, &mut cheats, ending, result),
@@ -142,7 +142,7 @@ fn end_creation_by_call(result: &mut FrameResult) {
 fn end_cheatcode(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) {
     let Some(expected) = &mut cheats.expected_revert else { return };
     if !result.interpreter_result().result.is_ok() {
-        expected.note_reverter(ending.target);
+        expected.record_reverter(ending.target);
     }
     if !expected.of_cheatcode || ending.depth > expected.depth {
         return;
@@ -158,19 +158,19 @@ fn end_cheatcode(cheats: &mut Cheats, ending: Ending, result: &mut FrameResult) 
 /// Applies the verdict on an expected revert to `result`.
 fn end_as_judged(end: RevertEnd, result: &mut FrameResult) {
     match (end, &mut *result) {
-        (RevertEnd::Complaint(why), _) => complain(result, &why),
+        (RevertEnd::Unmet(why), _) => revert_with(result, &why),
         (RevertEnd::AsExpected, FrameResult::Call(call)) => {
             (call.result.result, call.result.output) = (InstructionResult::Return, ZEROS.clone());
         }
         (RevertEnd::AsExpected, FrameResult::Create(created)) => {
             (created.result.result, created.result.output) = (InstructionResult::Return, Bytes::new());
-            created.address = Some(NOWHERE);
+            created.address = Some(DUMMY_ADDRESS);
         }
     }
 }
 
 /// Replaces `result` by a revert with this message.
-fn complain(result: &mut FrameResult, why: &str) {
+fn revert_with(result: &mut FrameResult, why: &str) {
     let ended = interpreter_result(result);
     (ended.result, ended.output) = (InstructionResult::Revert, revert(why));
 }
@@ -191,7 +191,7 @@ fn end_call(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: 
         return;
     }
     if ending.is_creation {
-        note_creation(machine, cheats, ending, result);
+        match_expected_create(machine, cheats, ending, result);
         return;
     }
     if !result.interpreter_result().result.is_ok() {
@@ -199,9 +199,9 @@ fn end_call(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: 
     }
     if !cheats.expected_emits.is_empty()
         && !ending.is_static
-        && let EmitEnd::Complaint(why) = cheats.expected_emits.end_call(ending.depth)
+        && let EmitEnd::Unmet(why) = cheats.expected_emits.end_call(ending.depth)
     {
-        complain(result, &why);
+        revert_with(result, &why);
     } else if ending.depth == 0 {
         end_transaction(cheats, result);
     }
@@ -246,7 +246,7 @@ fn end_expected_revert(cheats: &mut Cheats, ending: Ending, result: &mut FrameRe
     let Some(mut expected) = cheats.expected_revert.take() else { return false };
     let ended = result.interpreter_result();
     if !ending.is_creation && !ended.result.is_ok() {
-        expected.note_reverter(ending.target);
+        expected.record_reverter(ending.target);
     }
     if expected.of_cheatcode || ending.depth > expected.depth {
         cheats.expected_revert = Some(expected);
@@ -264,7 +264,7 @@ fn end_expected_revert(cheats: &mut Cheats, ending: Ending, result: &mut FrameRe
 }
 
 /// Removes the `expectCreate` expectation that this creation meets, if any.
-fn note_creation(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: &FrameResult) {
+fn match_expected_create(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, result: &FrameResult) {
     let FrameResult::Create(created) = result else { return };
     let (Some(address), false) = (created.address, cheats.expected_creates.is_empty()) else { return };
     if !created.result.result.is_ok() {
@@ -281,11 +281,11 @@ fn note_creation(machine: &mut Machine, cheats: &mut Cheats, ending: Ending, res
 
 /// Fails an otherwise successful transaction if an expectation is unmet.
 fn end_transaction(cheats: &mut Cheats, result: &mut FrameResult) {
-    let calls = cheats.expected_calls.iter().find_map(crate::evm::cheats::ExpectedCall::complaint);
+    let calls = cheats.expected_calls.iter().find_map(crate::evm::cheats::ExpectedCall::failure_message);
     let why = calls
-        .or_else(|| cheats.expected_emits.complaint())
-        .or_else(|| cheats.expected_creates.first().map(crate::evm::cheats::ExpectedCreate::complaint));
+        .or_else(|| cheats.expected_emits.failure_message())
+        .or_else(|| cheats.expected_creates.first().map(crate::evm::cheats::ExpectedCreate::failure_message));
     if let Some(why) = why {
-        complain(result, &why);
+        revert_with(result, &why);
     }
 }

@@ -173,7 +173,7 @@ mod tests {
     use super::*;
     use alloy_dyn_abi::DynSolValue;
 
-    fn said(signature: &str, values: Vec<DynSolValue>) -> Option<String> {
+    fn logged(signature: &str, values: Vec<DynSolValue>) -> Option<String> {
         let mut input = keccak256(signature)[..4].to_vec();
         input.extend(DynSolValue::Tuple(values).abi_encode_params());
         text(&input)
@@ -202,9 +202,9 @@ mod tests {
             ("log(int256)", vec![DynSolValue::Int(I256::MINUS_ONE, 256)], "-1"),
         ];
         for (signature, values, expected) in cases {
-            assert_eq!(said(signature, values).as_deref(), Some(expected), "{signature}");
+            assert_eq!(logged(signature, values).as_deref(), Some(expected), "{signature}");
         }
-        assert_eq!(said("log(uint8)", vec![uint(7)]), None);
+        assert_eq!(logged("log(uint8)", vec![uint(7)]), None);
     }
 
     proptest::proptest! {
@@ -213,7 +213,7 @@ mod tests {
             let selector = FUNCTIONS.keys().nth(at.index(FUNCTIONS.len())).unwrap();
             text(&[&selector[..], &data].concat());
             text(&data);
-            said("log(string,uint256)", vec![string(&format), uint(number)]);
+            logged("log(string,uint256)", vec![string(&format), uint(number)]);
         }
     }
 }

@@ -139,14 +139,14 @@ fn current_file(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
 
 /// The argument indices of a `deployCode` overload.
 #[derive(Clone, Copy, Default)]
-struct Form {
+struct Overload {
     arguments: Option<usize>,
     value: Option<usize>,
     salt: Option<usize>,
 }
 
 /// Replaces the cheatcode call by a contract creation.
-fn create(call: &mut CheatCall<'_>, arguments: Arguments<'_>, form: Form) -> Answer {
+fn create(call: &mut CheatCall<'_>, arguments: Arguments<'_>, form: Overload) -> Answer {
     let mut code = code(call, &arguments.text(0)?, Stage::Creation)?;
     if let Some(index) = form.arguments {
         code = [code.as_ref(), arguments.bytes(index)?].concat().into();
@@ -170,33 +170,33 @@ fn create(call: &mut CheatCall<'_>, arguments: Arguments<'_>, form: Form) -> Ans
 }
 
 fn deploy(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form::default())
+    create(call, arguments, Overload::default())
 }
 
 fn deploy_with(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form { arguments: Some(1), ..Form::default() })
+    create(call, arguments, Overload { arguments: Some(1), ..Overload::default() })
 }
 
 fn deploy_paid(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form { value: Some(1), ..Form::default() })
+    create(call, arguments, Overload { value: Some(1), ..Overload::default() })
 }
 
 fn deploy_with_paid(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form { arguments: Some(1), value: Some(2), salt: None })
+    create(call, arguments, Overload { arguments: Some(1), value: Some(2), salt: None })
 }
 
 fn deploy_salted(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form { salt: Some(1), ..Form::default() })
+    create(call, arguments, Overload { salt: Some(1), ..Overload::default() })
 }
 
 fn deploy_with_salted(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form { arguments: Some(1), salt: Some(2), value: None })
+    create(call, arguments, Overload { arguments: Some(1), salt: Some(2), value: None })
 }
 
 fn deploy_paid_salted(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form { value: Some(1), salt: Some(2), arguments: None })
+    create(call, arguments, Overload { value: Some(1), salt: Some(2), arguments: None })
 }
 
 fn deploy_with_paid_salted(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    create(call, arguments, Form { arguments: Some(1), value: Some(2), salt: Some(3) })
+    create(call, arguments, Overload { arguments: Some(1), value: Some(2), salt: Some(3) })
 }

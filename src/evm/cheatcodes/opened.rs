@@ -11,7 +11,7 @@ use super::{
 };
 use crate::evm::{
     cheats::{
-        CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, SVM_ADDRESS, StandsFor,
+        CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, Cheats, Deployment, FAILED_SLOT, Replaces, SVM_ADDRESS,
     },
     hooks::Machine,
 };
@@ -67,8 +67,8 @@ pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opene
             Called::Opened(opened) => opened,
             Called::Creates(creation) => {
                 let memory = call.return_memory_offset.clone();
-                let stands_for = StandsFor::Cheatcode { memory, origin: machine.tx.caller };
-                cheats.deployments.push(Deployment { depth, stands_for });
+                let replaces = Replaces::Cheatcode { memory, origin: machine.tx.caller };
+                cheats.deployments.push(Deployment { depth, replaces });
                 let Creation { creator, origin, scheme, value, code } = *creation;
                 machine.tx.caller = origin;
                 let create = CreateInputs::new(creator, scheme, value, code, call.gas_limit, call.reservoir);
@@ -81,7 +81,7 @@ pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit) -> Opene
             if matches!(opened, Opened::Frame)
                 && let Some(call) = by_factory(machine, &cheats, create, depth)
             {
-                cheats.deployments.push(Deployment { depth, stands_for: StandsFor::Create2 });
+                cheats.deployments.push(Deployment { depth, replaces: Replaces::Create2 });
                 init.frame_input = FrameInput::Call(Box::new(call));
             }
             opened
@@ -157,7 +157,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
             return ended(call, InstructionResult::OutOfGas, Bytes::new()).into();
         };
         if let Some(text) = console::text(input) {
-            machine.chain.recorder.say(text);
+            machine.chain.recorder.log_console(text);
         }
         return ended_with(call, InstructionResult::Return, Bytes::new(), left).into();
     }
@@ -198,7 +198,7 @@ fn answer(machine: &mut Machine, cheats: &mut Cheats, call: &CallInputs, input: 
         Ok(output) => (InstructionResult::Return, output),
         Err(error @ (CheatError::Unsupported(_) | CheatError::Unset(_))) => return missing(name, error.encode(name)),
         Err(CheatError::Assertion(message)) if !asked.chain().assertions_revert || asked.chain().legacy_assertions => {
-            asked.machine.chain.recorder.say(message);
+            asked.machine.chain.recorder.log_console(message);
             journal::store(asked.machine, CHEATCODE_ADDRESS, FAILED_SLOT, U256::ONE);
             (InstructionResult::Return, Bytes::new())
         }

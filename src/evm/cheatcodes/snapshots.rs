@@ -12,7 +12,7 @@ use super::{
 };
 use crate::evm::{
     account_state::AccountState,
-    cheats::{CHEATCODE_ADDRESS, FAILED_SLOT, KeptState},
+    cheats::{CHEATCODE_ADDRESS, FAILED_SLOT, StateSnapshot},
     hooks::Machine,
     shared_map::SharedMap,
 };
@@ -26,20 +26,20 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
             exist at once. Reverting to one does not clear a recorded test failure.",
     cheatcodes: &[
         supported("snapshotState()", "uint256", keep, "Takes a snapshot and returns its id."),
-        supported("revertToState(uint256)", "bool", go_back, "Reverts to a snapshot."),
-        supported("revertToStateAndDelete(uint256)", "bool", go_back_and_forget, "The same, and deletes it."),
-        supported("deleteStateSnapshot(uint256)", "bool", forget, "Deletes a snapshot."),
-        supported("deleteStateSnapshots()", "", forget_all, "Deletes all snapshots."),
+        supported("revertToState(uint256)", "bool", revert_to_state, "Reverts to a snapshot."),
+        supported("revertToStateAndDelete(uint256)", "bool", revert_and_delete, "The same, and deletes it."),
+        supported("deleteStateSnapshot(uint256)", "bool", delete, "Deletes a snapshot."),
+        supported("deleteStateSnapshots()", "", delete_all, "Deletes all snapshots."),
         supported("snapshot()", "uint256", keep, "The older name of `snapshotState`."),
-        supported("revertTo(uint256)", "bool", go_back, "The older name of `revertToState`."),
+        supported("revertTo(uint256)", "bool", revert_to_state, "The older name of `revertToState`."),
         supported(
             "revertToAndDelete(uint256)",
             "bool",
-            go_back_and_forget,
+            revert_and_delete,
             "The older name of `revertToStateAndDelete`.",
         ),
-        supported("deleteSnapshot(uint256)", "bool", forget, "The older name of `deleteStateSnapshot`."),
-        supported("deleteSnapshots()", "", forget_all, "The older name of `deleteStateSnapshots`."),
+        supported("deleteSnapshot(uint256)", "bool", delete, "The older name of `deleteStateSnapshot`."),
+        supported("deleteSnapshots()", "", delete_all, "The older name of `deleteStateSnapshots`."),
     ],
 };
 
@@ -51,7 +51,7 @@ fn keep(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     let journal = &call.machine.journaled_state;
     let now = journal.database.with(journal.state.clone(), moment);
     let bytes = now.bytes_beside(Some(&journal.database));
-    let id = call.cheats.state_mut().keep(KeptState {
+    let id = call.cheats.state_mut().keep(StateSnapshot {
         accounts: now.accounts().share(),
         moment,
         forks: now.forks().cloned(),
@@ -67,7 +67,7 @@ fn known(call: &CheatCall<'_>, arguments: Arguments<'_>) -> Result<Option<u64>, 
     Ok(id.filter(|id| call.cheats.state().kept.contains_key(id)))
 }
 
-fn go_back(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+fn revert_to_state(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let id = known(call, arguments)?;
     let state = id.and_then(|id| call.cheats.state().kept.get(&id).cloned());
     if let Some(state) = &state {
@@ -76,13 +76,13 @@ fn go_back(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::boolean(state.is_some()))
 }
 
-fn go_back_and_forget(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    let answer = go_back(call, arguments)?;
-    forget(call, arguments)?;
+fn revert_and_delete(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    let answer = revert_to_state(call, arguments)?;
+    delete(call, arguments)?;
     Ok(answer)
 }
 
-fn forget(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+fn delete(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let id = known(call, arguments)?;
     if let Some(id) = id {
         Arc::make_mut(&mut call.cheats.state_mut().kept).remove(&id);
@@ -90,7 +90,7 @@ fn forget(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     Ok(returns::boolean(id.is_some()))
 }
 
-fn forget_all(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+fn delete_all(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     if !call.cheats.state().kept.is_empty() {
         call.cheats.state_mut().kept = Arc::default();
     }
@@ -98,7 +98,7 @@ fn forget_all(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
 }
 
 /// Restores a snapshot.
-fn restore(call: &mut CheatCall<'_>, kept: &KeptState) -> Result<(), CheatError> {
+fn restore(call: &mut CheatCall<'_>, kept: &StateSnapshot) -> Result<(), CheatError> {
     if call.machine.journaled_state.database.forks().is_some_and(|forks| !forks.list.is_empty()) {
         return change_state(call, |state, _| {
             let failed = state.slot(CHEATCODE_ADDRESS, FAILED_SLOT);
@@ -137,8 +137,8 @@ fn changed(machine: &Machine, kept: &SharedMap<Address, Arc<AccountState>>) -> B
 
 /// Restores one account. `slots` must include all that may differ.
 fn restore_account(machine: &mut Machine, at: Address, kept: Option<&AccountState>, slots: BTreeSet<U256>) {
-    let nobody = AccountState::default();
-    let kept = kept.unwrap_or(&nobody);
+    let empty = AccountState::default();
+    let kept = kept.unwrap_or(&empty);
     let mut now = account(machine, at);
     if *now.balance() != kept.info.balance {
         now.set_balance(kept.info.balance);

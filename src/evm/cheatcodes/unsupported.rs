@@ -5,7 +5,7 @@ use super::cheatcode::{CheatFamily, unsupported};
 const FILES_REASON: &str = "files are not written";
 const PROGRAMS: &str = "programs are not run";
 const TEMPO_REASON: &str = "tests run by Ethereum's rules, not Tempo's";
-const NOBODY: &str = "there is no interactive input";
+const NO_INPUT: &str = "there is no interactive input";
 const HOOKS: &str = "storage accesses do not call back; use `record` or `startStateDiffRecording`";
 const TIME: &str = "the machine's time is not read; use block.timestamp and warp";
 
@@ -29,11 +29,11 @@ pub(super) const FILES: CheatFamily = CheatFamily {
         unsupported("ffiString(string[])", "string", PROGRAMS),
         unsupported("ffiUint(string[])", "uint256", PROGRAMS),
         unsupported("tryFfi(string[])", "FfiResult", PROGRAMS),
-        unsupported("prompt(string)", "string", NOBODY),
-        unsupported("promptSecret(string)", "string", NOBODY),
-        unsupported("promptSecretUint(string)", "uint256", NOBODY),
-        unsupported("promptAddress(string)", "address", NOBODY),
-        unsupported("promptUint(string)", "uint256", NOBODY),
+        unsupported("prompt(string)", "string", NO_INPUT),
+        unsupported("promptSecret(string)", "string", NO_INPUT),
+        unsupported("promptSecretUint(string)", "uint256", NO_INPUT),
+        unsupported("promptAddress(string)", "address", NO_INPUT),
+        unsupported("promptUint(string)", "uint256", NO_INPUT),
         unsupported("unixTime()", "uint256", TIME),
         unsupported("sleep(uint256)", "", TIME),
     ],

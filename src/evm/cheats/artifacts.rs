@@ -37,7 +37,7 @@ pub struct BuildArtifacts {
 
 /// A parsed artifact identifier.
 #[derive(Debug, PartialEq, Eq)]
-struct Wanted<'a> {
+struct ArtifactId<'a> {
     /// A suffix of the source path.
     file: Option<&'a str>,
     name: Option<&'a str>,
@@ -45,7 +45,7 @@ struct Wanted<'a> {
     version: Option<&'a str>,
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> ArtifactId<'a> {
     /// Reads `src/File.sol:Name:0.8.23`, of which each part may be missing, or `out/File.sol/Name.0.8.23.json`.
     fn read(text: &'a str) -> Self {
         if let Some(path) = text.strip_suffix(".json") {
@@ -79,7 +79,7 @@ impl<'a> Wanted<'a> {
 
 /// Finds a contract named as `File.sol:Name`, `Name`, `File.sol`, or by its artifact path.
 pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<&'a Arc<Contract>, String> {
-    let wanted = Wanted::read(name);
+    let wanted = ArtifactId::read(name);
     let contracts = build.contracts.iter().filter(|contract| {
         let file = &build.source(contract.source).name;
         wanted.is(contract, file) && !contract.creation.code.is_empty()
@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     fn all_identifier_formats_are_parsed() {
-        let wanted = |file, name, version| Wanted { file, name, version };
+        let wanted = |file, name, version| ArtifactId { file, name, version };
         for (text, expected) in [
             ("A.sol:B", wanted(Some("A.sol"), Some("B"), None)),
             ("B", wanted(None, Some("B"), None)),
@@ -147,7 +147,7 @@ mod tests {
             ("out/A.sol/B.0.8.23.json", wanted(Some("A.sol"), Some("B"), Some("0.8.23"))),
             ("", wanted(None, Some(""), None)),
         ] {
-            assert_eq!(Wanted::read(text), expected, "{text}");
+            assert_eq!(ArtifactId::read(text), expected, "{text}");
         }
     }
 }

@@ -48,7 +48,7 @@ impl ExpectedCall {
     }
 
     /// The failure message, if the expectation is unmet.
-    pub(in crate::evm) fn complaint(&self) -> Option<String> {
+    pub(in crate::evm) fn failure_message(&self) -> Option<String> {
         let holds = if self.is_exact { self.seen == self.count } else { self.seen >= self.count };
         if holds {
             return None;
@@ -87,7 +87,7 @@ pub(in crate::evm) struct ExpectedCreate {
 
 impl ExpectedCreate {
     /// The failure message for a missing creation.
-    pub(in crate::evm) fn complaint(&self) -> String {
+    pub(in crate::evm) fn failure_message(&self) -> String {
         let scheme = if self.by_create2 { "CREATE2" } else { "CREATE" };
         let code = hex::encode_prefixed(&self.code);
         format!("expected {scheme} call by address {:#x} for bytecode {code} but not found", self.deployer)

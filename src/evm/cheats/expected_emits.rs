@@ -123,7 +123,7 @@ pub(in crate::evm) enum EmitEnd {
     /// No expectation failed.
     Fine,
     /// The caller sees it revert with this message.
-    Complaint(String),
+    Unmet(String),
 }
 
 /// The expected logs. Matched ones move to the back.
@@ -197,18 +197,18 @@ impl ExpectedEmits {
             return EmitEnd::Fine;
         }
         if let Some(missing) = self.0.iter().find(|emit| !emit.is_found && emit.checks.count > 0) {
-            let complaint = missing.mismatch.clone().unwrap_or_else(|| "log != expected log".to_owned());
-            return EmitEnd::Complaint(complaint);
+            let failure_message = missing.mismatch.clone().unwrap_or_else(|| "log != expected log".to_owned());
+            return EmitEnd::Unmet(failure_message);
         }
         if let Some(other) = self.0.iter().find(|emit| emit.seen() != emit.checks.count) {
-            return EmitEnd::Complaint(format!("log emitted {} times, expected {}", other.seen(), other.checks.count));
+            return EmitEnd::Unmet(format!("log emitted {} times, expected {}", other.seen(), other.checks.count));
         }
         self.0.clear();
         EmitEnd::Fine
     }
 
     /// The failure message, if expectations remain at the end of the transaction.
-    pub(in crate::evm) fn complaint(&mut self) -> Option<String> {
+    pub(in crate::evm) fn failure_message(&mut self) -> Option<String> {
         self.0.retain(|emit| !emit.is_found && emit.checks.count > 0);
         (!self.0.is_empty()).then(|| {
             "expected an emit, but no logs were emitted afterwards. \
@@ -247,7 +247,7 @@ mod tests {
         let (one, two) = ((CHECKS, log(0, &[1], 1)), (CHECKS, log(0, &[2], 2)));
         let emitted = [log(9, &[1], 1), log(9, &[3], 3), log(9, &[2], 2)];
         assert_eq!(end(&[one.clone(), two.clone()], &emitted), EmitEnd::Fine);
-        assert!(matches!(end(&[two, one], &emitted), EmitEnd::Complaint(_)), "the other way around");
+        assert!(matches!(end(&[two, one], &emitted), EmitEnd::Unmet(_)), "the other way around");
     }
 
     #[test]
@@ -255,19 +255,19 @@ mod tests {
         let emitted = [log(9, &[1, 5], 7)];
         let expected = log(0, &[1, 6], 8);
         let all = end(&[(CHECKS, expected.clone())], &emitted);
-        let EmitEnd::Complaint(text) = all else { panic!() };
+        let EmitEnd::Unmet(text) = all else { panic!() };
         assert!(text.starts_with("log mismatch at param 0: expected=0x0606"), "{text}");
         let loose = EmitChecks { topics: [true, false, true, true], data: false, ..CHECKS };
         assert_eq!(end(&[(loose, expected.clone())], &emitted), EmitEnd::Fine);
         let by_other = EmitChecks { emitter: Some(Address::repeat_byte(8)), ..loose };
-        assert!(matches!(end(&[(by_other, expected)], &emitted), EmitEnd::Complaint(_)));
+        assert!(matches!(end(&[(by_other, expected)], &emitted), EmitEnd::Unmet(_)));
     }
 
     #[test]
     fn logs_are_counted() {
         let twice = EmitChecks { count: 2, ..CHECKS };
         let expected = [(twice, log(0, &[1], 1))];
-        assert!(matches!(end(&expected, &[log(9, &[1], 1)]), EmitEnd::Complaint(_)));
+        assert!(matches!(end(&expected, &[log(9, &[1], 1)]), EmitEnd::Unmet(_)));
         assert_eq!(end(&expected, &[log(9, &[1], 1), log(9, &[1], 1)]), EmitEnd::Fine);
         let never = EmitChecks { count: 0, ..CHECKS };
         let mut emits = ExpectedEmits::default();

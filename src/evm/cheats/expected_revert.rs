@@ -97,12 +97,12 @@ pub(in crate::evm) enum RevertEnd {
     /// It reverted as expected: the caller sees it succeed.
     AsExpected,
     /// It did not: the caller sees it revert with this message.
-    Complaint(String),
+    Unmet(String),
 }
 
 impl ExpectedRevert {
     /// Records the reverting contract.
-    pub(in crate::evm) fn note_reverter(&mut self, reverter: Address) {
+    pub(in crate::evm) fn record_reverter(&mut self, reverter: Address) {
         if self.revert.reverter.is_some() && (self.reverted_by.is_none() || self.count > 1) {
             self.reverted_by = Some(reverter);
         }
@@ -110,18 +110,18 @@ impl ExpectedRevert {
 
     /// Judges the end of the call.
     pub(in crate::evm) fn judge(&self, succeeded: bool, output: &[u8]) -> RevertEnd {
-        match self.complaint(succeeded, output) {
+        match self.failure_message(succeeded, output) {
             None => RevertEnd::AsExpected,
-            Some(complaint) => RevertEnd::Complaint(complaint),
+            Some(failure_message) => RevertEnd::Unmet(failure_message),
         }
     }
 
-    fn complaint(&self, succeeded: bool, output: &[u8]) -> Option<String> {
+    fn failure_message(&self, succeeded: bool, output: &[u8]) -> Option<String> {
         if !self.of_cheatcode && !self.may_be_internal && self.max_depth <= self.depth {
             return Some("call didn't revert at a lower depth than cheatcode call depth".to_owned());
         }
         if self.count == 0 {
-            return self.complaint_of_none(succeeded, output);
+            return self.unexpected_revert_message(succeeded, output);
         }
         if succeeded {
             return Some("next call did not revert as expected".to_owned());
@@ -130,7 +130,7 @@ impl ExpectedRevert {
     }
 
     /// The failure message for an expected count of 0.
-    fn complaint_of_none(&self, succeeded: bool, output: &[u8]) -> Option<String> {
+    fn unexpected_revert_message(&self, succeeded: bool, output: &[u8]) -> Option<String> {
         if succeeded {
             return None;
         }
@@ -206,14 +206,14 @@ mod tests {
         let judge = |revert: AcceptedRevert, output: &[u8]| expected(revert, 1).judge(false, output);
         assert_eq!(judge(with(b"no"), &error()), RevertEnd::AsExpected);
         assert_eq!(judge(AcceptedRevert::default(), &[]), RevertEnd::AsExpected);
-        let complaint = |text: &str| RevertEnd::Complaint(text.to_owned());
-        assert_eq!(judge(with(b"yes"), &error()), complaint("Error != expected error: no != yes"));
-        assert_eq!(judge(with(b"yes"), &[]), complaint("call reverted as expected, but without data"));
+        let failure_message = |text: &str| RevertEnd::Unmet(text.to_owned());
+        assert_eq!(judge(with(b"yes"), &error()), failure_message("Error != expected error: no != yes"));
+        assert_eq!(judge(with(b"yes"), &[]), failure_message("call reverted as expected, but without data"));
         let partial = AcceptedRevert { is_partial: true, ..with(&[1, 2, 3, 4]) };
         assert_eq!(judge(partial, &[1, 2, 3, 4, 5]), RevertEnd::AsExpected);
         assert_eq!(
             expected(with(b"no"), 0).judge(false, &error()),
-            complaint("expected 0 reverts with reason: no, but got one")
+            failure_message("expected 0 reverts with reason: no, but got one")
         );
     }
 

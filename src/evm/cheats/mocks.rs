@@ -172,15 +172,15 @@ mod tests {
     fn responses_are_sequential_and_the_last_repeats() {
         let mut mocks = Mocks::default();
         assert!(add(&mut mocks, &[1], None, &[10, 11]));
-        let mut told = Vec::new();
+        let mut outputs = Vec::new();
         for _ in 0..3 {
             let (answer, goes_on) = mocks.answer(AT, &[1], None).unwrap();
-            told.push(answer.output[0]);
+            outputs.push(answer.output[0]);
             if goes_on {
                 mocks.advance(AT, &[1], None);
             }
         }
-        assert_eq!(told, [10, 11, 11]);
+        assert_eq!(outputs, [10, 11, 11]);
     }
 
     #[test]

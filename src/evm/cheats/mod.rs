@@ -31,6 +31,6 @@ pub(in crate::evm) use mappings::Mappings;
 pub(in crate::evm) use meter::Section;
 pub(in crate::evm) use mocks::{Mock, MockAnswer};
 pub(in crate::evm) use prank::{Broadcast, Prank};
-pub(in crate::evm) use running::{Cheats, Deployment, MAX_EXPECTED, StandsFor};
-pub(in crate::evm) use state::{Arbitrary, CheatState, KeptState, MAX_NAMED};
+pub(in crate::evm) use running::{Cheats, Deployment, MAX_EXPECTED, Replaces};
+pub(in crate::evm) use state::{Arbitrary, CheatState, MAX_NAMED, StateSnapshot};
 pub(in crate::evm) use state_diff::{AccessKind, AccountAccess, SlotUse, StateDiff};

@@ -31,12 +31,12 @@ pub(in crate::evm) struct Deployment {
     /// Its depth.
     pub(in crate::evm) depth: usize,
     /// The operation that it replaces.
-    pub(in crate::evm) stands_for: StandsFor,
+    pub(in crate::evm) replaces: Replaces,
 }
 
 /// The operation that a substituted frame replaces.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::evm) enum StandsFor {
+pub(in crate::evm) enum Replaces {
     /// A `deployCode` call, replaced by a creation.
     Cheatcode {
         /// The caller's return data range.
@@ -171,12 +171,12 @@ impl Cheats {
     }
 
     /// A slot was read.
-    pub(in crate::evm) fn note_read(&mut self, account: Address, slot: U256) {
+    pub(in crate::evm) fn record_read(&mut self, account: Address, slot: U256) {
         Arc::make_mut(&mut self.state_mut().accesses).read(account, slot);
     }
 
     /// A slot was written.
-    pub(in crate::evm) fn note_write(&mut self, account: Address, slot: U256) {
+    pub(in crate::evm) fn record_write(&mut self, account: Address, slot: U256) {
         Arc::make_mut(&mut self.state_mut().accesses).write(account, slot);
     }
 
@@ -185,7 +185,7 @@ impl Cheats {
     /// # Errors
     ///
     /// The message with which the frame that emits it reverts.
-    pub(in crate::evm) fn note_log(&mut self, log: &Log) -> Result<(), &'static str> {
+    pub(in crate::evm) fn record_log(&mut self, log: &Log) -> Result<(), &'static str> {
         let expected = if self.expected_emits.is_empty() { Ok(()) } else { self.expected_emits.emitted(log) };
         if self.state().logs.is_on {
             Arc::make_mut(&mut self.state_mut().logs).add(log);

@@ -19,7 +19,7 @@ pub(in crate::evm) const MAX_NAMED: usize = 4_096;
 
 /// A snapshot taken by `snapshotState`.
 #[derive(Debug, Clone, PartialEq)]
-pub(in crate::evm) struct KeptState {
+pub(in crate::evm) struct StateSnapshot {
     /// Its accounts.
     pub(in crate::evm) accounts: SharedMap<Address, Arc<AccountState>>,
     /// Its block.
@@ -68,7 +68,7 @@ pub(in crate::evm) struct CheatState {
     /// The logs that are recorded.
     pub(in crate::evm) logs: Arc<RecordedLogs>,
     /// The `snapshotState` snapshots, by id.
-    pub(in crate::evm) kept: Arc<BTreeMap<u64, KeptState>>,
+    pub(in crate::evm) kept: Arc<BTreeMap<u64, StateSnapshot>>,
     /// The next snapshot id.
     pub(in crate::evm) next_kept: u64,
     /// The seed of random numbers, if the test set one.
@@ -97,7 +97,7 @@ pub(in crate::evm) struct CheatState {
 
 impl CheatState {
     /// Stores a snapshot and returns its id; `None` at the limit.
-    pub(in crate::evm) fn keep(&mut self, state: KeptState) -> Option<u64> {
+    pub(in crate::evm) fn keep(&mut self, state: StateSnapshot) -> Option<u64> {
         if self.kept.len() >= MAX_KEPT {
             return None;
         }
@@ -125,7 +125,7 @@ impl CheatState {
             + self.pranks.bytes()
             + self.diff.as_ref().map_or(0, |diff| diff.bytes)
             + self.mappings.as_ref().map_or(0, |mappings| mappings.bytes());
-        let kept: u64 = self.kept.values().map(|kept| kept.bytes + size_of::<KeptState>() as u64).sum();
+        let kept: u64 = self.kept.values().map(|kept| kept.bytes + size_of::<StateSnapshot>() as u64).sum();
         (size_of::<Self>() + named + recorded) as u64 + kept
     }
 }

@@ -6,7 +6,7 @@ use crate::{
         annotations,
         hooks::Machine,
         observation::{FailureKind, TraceStep, Unpaid},
-        recorder::MadeCall,
+        recorder::CallSite,
         selectors::{TRANSFER, TRANSFER_FROM},
     },
     spec::hook,
@@ -34,10 +34,10 @@ const TOKEN_CALL: usize = 4 + 3 * 32;
 const STIPEND: u64 = 2300;
 
 /// Records the call site, if failed calls are tracked.
-fn note_call(at: &mut At<'_>, to: Address, pays: bool) {
+fn record_call_site(at: &mut At<'_>, to: Address, pays: bool) {
     let made = at.host.chain.recorder.keeps_failed_call(to).then(|| {
         let account = at.interpreter.input.target_address();
-        MadeCall { pc: pc(at), selector: selector(at), account, to, pays }
+        CallSite { pc: pc(at), selector: selector(at), account, to, pays }
     });
     at.host.chain.recorder.calls(made);
 }
@@ -50,27 +50,27 @@ pub(super) fn static_call(mut at: At<'_>) -> InstructionExecResult {
             return annotations::answer(at.host, at.interpreter);
         }
         if peek(&at, 3).is_some_and(|length| !length.is_zero()) {
-            note_codeless(&mut at, to);
+            check_codeless(&mut at, to);
         }
-        note_call(&mut at, to, false);
+        record_call_site(&mut at, to, false);
     }
     contract::call::<{ opcode::STATICCALL }, _, _>(at)
 }
 
 pub(super) fn code_size(mut at: At<'_>) -> InstructionExecResult {
     if let Some(of) = peek(&at, 0) {
-        note_codeless(&mut at, Address::from_word(of.into()));
+        check_codeless(&mut at, Address::from_word(of.into()));
     }
     host::extcodesize(at)
 }
 
 /// Records the target of an EXTCODESIZE or of a call with calldata, if it has no code.
-fn note_codeless(at: &mut At<'_>, account: Address) {
+fn check_codeless(at: &mut At<'_>, account: Address) {
     if at.host.chain.recorder.keeps_codeless()
         && !is_precompile(account)
         && !at.host.journaled_state.database.has_code(account)
     {
-        at.host.chain.recorder.is_codeless(account);
+        at.host.chain.recorder.record_codeless(account);
     }
 }
 
@@ -86,22 +86,22 @@ pub(super) fn call_out(mut at: At<'_>) -> InstructionExecResult {
             let kind = FailureKind::CallOut { account, to, pays: !value.is_zero(), speaks, may_act };
             at.host.chain.recorder.fail(kind, pc, selector);
             if speaks {
-                at.host.chain.recorder.is_codeless(to);
+                at.host.chain.recorder.record_codeless(to);
             }
         }
         if at.host.chain.recorder.keeps_token_moves() {
-            note_token_call(&mut at, to);
+            record_token_call(&mut at, to);
         }
-        note_call(&mut at, to, !value.is_zero());
+        record_call_site(&mut at, to, !value.is_zero());
         if !value.is_zero() && at.host.chain.recorder.keeps_codeless() {
-            note_unpaid(&mut at, value);
+            check_balance(&mut at, value);
         }
     }
     contract::call::<{ opcode::CALL }, _, _>(at)
 }
 
 /// Records the call if it is a token transfer.
-fn note_token_call(at: &mut At<'_>, token: Address) {
+fn record_token_call(at: &mut At<'_>, token: Address) {
     let (Some(offset), Some(length)) = (peek(at, 3), peek(at, 4)) else { return };
     let Some(data) = memory(at, offset, length.min(U256::from(TOKEN_CALL)), TOKEN_CALL) else { return };
     let word = |index: usize| data.get(4 + 32 * index..4 + 32 * (index + 1)).map(B256::from_slice);
@@ -116,12 +116,12 @@ fn note_token_call(at: &mut At<'_>, token: Address) {
         _ => None,
     };
     if let Some((from, to)) = moved {
-        note_token_move(at, token, from, to);
+        record_token_move(at, token, from, to);
     }
 }
 
 /// Records a token transfer from another account to the transaction's sender. Ignores mints.
-pub(super) fn note_token_move(at: &mut At<'_>, token: Address, from: Address, to: Address) {
+pub(super) fn record_token_move(at: &mut At<'_>, token: Address, from: Address, to: Address) {
     if to == at.host.tx.caller && from != to && !from.is_zero() {
         let (pc, selector) = (pc(at), selector(at));
         let account = at.interpreter.input.target_address();
@@ -130,15 +130,15 @@ pub(super) fn note_token_move(at: &mut At<'_>, token: Address, from: Address, to
 }
 
 /// Records a payment that exceeds the running contract's balance.
-fn note_unpaid(at: &mut At<'_>, value: U256) {
+fn check_balance(at: &mut At<'_>, value: U256) {
     let payer = at.interpreter.input.target_address();
     let has = at.host.balance(payer).map(|balance| balance.data);
     if let Some(missing) = has.and_then(|has| value.checked_sub(has)).filter(|missing| !missing.is_zero()) {
-        at.host.chain.recorder.is_unpaid(Unpaid { payer, missing });
+        at.host.chain.recorder.record_unpaid(Unpaid { payer, missing });
     }
 }
 
-pub(super) fn run_foreign<const OPCODE: u8>(at: At<'_>) -> InstructionExecResult {
+pub(super) fn delegate_call<const OPCODE: u8>(at: At<'_>) -> InstructionExecResult {
     if at.host.chain.recorder.keeps_delegates()
         && let Some(word) = peek(&at, 1)
     {

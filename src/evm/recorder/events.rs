@@ -1,6 +1,6 @@
 //! Filters and records the events that oracles judge: failures, storage accesses, hashes, logs and console output.
 
-use super::{FrameRecord, MAX_FAILURES, MAX_SLOT_ACCESSES, MadeCall, Recorder};
+use super::{CallSite, FrameRecord, MAX_FAILURES, MAX_SLOT_ACCESSES, Recorder};
 use crate::{
     code::{BlockId, HashedSlot, ProgramId, derivation_of},
     evm::{
@@ -27,7 +27,7 @@ const MAX_CODELESS: usize = 8;
 impl Recorder {
     /// Whether the write at `pc` may address an explicit slot.
     #[inline]
-    pub(in crate::evm) fn looks_at_write(&self, pc: usize) -> bool {
+    pub(in crate::evm) fn is_write_watched(&self, pc: usize) -> bool {
         self.watch.as_ref().is_some_and(|watch| watch.looks_at(pc))
     }
 
@@ -49,7 +49,7 @@ impl Recorder {
 
     /// Whether overflow detection is active in the running frame.
     #[inline]
-    pub(in crate::evm) fn looks_at_results(&self) -> bool {
+    pub(in crate::evm) fn detects_overflow(&self) -> bool {
         self.arithmetic.is_some()
     }
 
@@ -100,7 +100,7 @@ impl Recorder {
     }
 
     /// Records an account that lacks expected code, if a frame of the build is on the call stack.
-    pub(in crate::evm) fn is_codeless(&mut self, account: Address) {
+    pub(in crate::evm) fn record_codeless(&mut self, account: Address) {
         let known = &mut self.observation.codeless;
         if known.len() < MAX_CODELESS
             && self.frames.iter().any(|frame| frame.program != NONE)
@@ -112,7 +112,7 @@ impl Recorder {
     }
 
     /// Records the first payment that exceeds its payer's balance.
-    pub(in crate::evm) fn is_unpaid(&mut self, unpaid: Unpaid) {
+    pub(in crate::evm) fn record_unpaid(&mut self, unpaid: Unpaid) {
         if self.program != NONE {
             self.observation.unpaid.get_or_insert(unpaid);
         }
@@ -130,7 +130,7 @@ impl Recorder {
     }
 
     /// Sets the running frame's latest call site; `None` if the call's failure is not tracked.
-    pub(in crate::evm) fn calls(&mut self, call: Option<MadeCall>) {
+    pub(in crate::evm) fn calls(&mut self, call: Option<CallSite>) {
         if let Some(frame) = self.frames.last_mut() {
             frame.called = call;
         }
@@ -231,7 +231,7 @@ impl Recorder {
     }
 
     /// Records a `console.log` line.
-    pub(in crate::evm) fn say(&mut self, mut text: String) {
+    pub(in crate::evm) fn log_console(&mut self, mut text: String) {
         if self.observation.console.len() >= MAX_LINES {
             return;
         }

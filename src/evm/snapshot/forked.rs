@@ -3,7 +3,7 @@
 use super::Snapshot;
 use crate::{
     evm::{
-        cheats::KeptState,
+        cheats::StateSnapshot,
         forks::{Fork, Forks},
     },
     fork::{ForkAccess, Missing, RemoteBlock},
@@ -77,7 +77,7 @@ impl Snapshot {
     }
 
     /// Goes back to a kept state, and to the fork that it was on. Other forks stay as they are.
-    pub(in crate::evm) fn revert_to(&mut self, kept: &KeptState) {
+    pub(in crate::evm) fn revert_to(&mut self, kept: &StateSnapshot) {
         match kept.forks.as_ref().and_then(|forks| Some((forks.active?, forks))) {
             Some((id, forks)) => {
                 self.select_fork(id, &[]);

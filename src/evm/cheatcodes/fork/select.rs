@@ -140,7 +140,7 @@ fn transact(call: &mut CheatCall<'_>, id: Option<U256>, hash: B256) -> Answer {
     let transaction = mined::find(&source, hash)?;
     let (header, cfg, mut logs) = (source.header(transaction.block_number.to())?, call.machine.cfg.clone(), Vec::new());
     change_state(call, |state, _| mined::run(state, id, &cfg, &header, &[transaction]).map(|emitted| logs = emitted))?;
-    logs.iter().try_for_each(|log| call.cheats.note_log(log)).map_err(CheatError::new)?;
+    logs.iter().try_for_each(|log| call.cheats.record_log(log)).map_err(CheatError::new)?;
     Ok(returns::nothing())
 }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 /// The meaning of the instructions read so far.
 #[derive(Default)]
-pub(super) struct Sense {
+pub(super) struct BlockSemantics {
     stack: Vec<Value>,
     /// The number of words below those in `stack` that were taken.
     below: usize,
@@ -27,7 +27,7 @@ enum Value {
     Made(u64),
 }
 
-impl Sense {
+impl BlockSemantics {
     pub(super) fn push(&mut self, word: PushedWord) {
         self.stack.push(match word {
             PushedWord::Constant(word) => Value::Constant(word),
@@ -154,44 +154,44 @@ mod tests {
     use super::*;
     use crate::code::instruction::disassemble;
 
-    fn sense(code: &[u8]) -> u64 {
-        let mut sense = Sense::default();
+    fn semantics(code: &[u8]) -> u64 {
+        let mut semantics = BlockSemantics::default();
         for instruction in disassemble(code) {
             match instruction.pushed(code) {
-                Some(word) => sense.push(PushedWord::Constant(word)),
-                None => sense.step(&instruction),
+                Some(word) => semantics.push(PushedWord::Constant(word)),
+                None => semantics.step(&instruction),
             }
         }
-        sense.digest()
+        semantics.digest()
     }
 
     #[test]
     fn stack_order_is_ignored() {
         use opcode::*;
         // x = found - 5, once with the word on top and once under two others
-        assert_eq!(sense(&[PUSH1, 5, SWAP1, SUB]), sense(&[PUSH1, 5, DUP4, SUB, SWAP3, POP]));
-        assert_eq!(sense(&[PUSH1, 1, PUSH1, 2]), sense(&[PUSH1, 2, PUSH1, 1]));
-        assert_eq!(sense(&[PUSH1, 1, CALLER, EQ]), sense(&[CALLER, PUSH1, 1, EQ]));
+        assert_eq!(semantics(&[PUSH1, 5, SWAP1, SUB]), semantics(&[PUSH1, 5, DUP4, SUB, SWAP3, POP]));
+        assert_eq!(semantics(&[PUSH1, 1, PUSH1, 2]), semantics(&[PUSH1, 2, PUSH1, 1]));
+        assert_eq!(semantics(&[PUSH1, 1, CALLER, EQ]), semantics(&[CALLER, PUSH1, 1, EQ]));
     }
 
     #[test]
     fn operations_and_operands_change_the_digest() {
         use opcode::*;
-        assert_ne!(sense(&[PUSH1, 5, SWAP1, SUB]), sense(&[PUSH1, 5, SUB]));
-        assert_ne!(sense(&[PUSH1, 5, ADD]), sense(&[PUSH1, 6, ADD]));
+        assert_ne!(semantics(&[PUSH1, 5, SWAP1, SUB]), semantics(&[PUSH1, 5, SUB]));
+        assert_ne!(semantics(&[PUSH1, 5, ADD]), semantics(&[PUSH1, 6, ADD]));
         // a - a is not a - b
-        assert_ne!(sense(&[DUP1, SUB]), sense(&[SUB]));
-        assert_ne!(sense(&[PUSH1, 1, PUSH1, 2, SSTORE]), sense(&[PUSH1, 2, PUSH1, 1, SSTORE]));
-        assert_eq!(sense(&[PUSH1, 2, SLOAD, POP]), sense(&[PUSH1, 2, SLOAD, POP]));
+        assert_ne!(semantics(&[DUP1, SUB]), semantics(&[SUB]));
+        assert_ne!(semantics(&[PUSH1, 1, PUSH1, 2, SSTORE]), semantics(&[PUSH1, 2, PUSH1, 1, SSTORE]));
+        assert_eq!(semantics(&[PUSH1, 2, SLOAD, POP]), semantics(&[PUSH1, 2, SLOAD, POP]));
         // 2^64 - 1, written in two ways
         let short = [PUSH1, 1, PUSH1, 1, PUSH1, 64, SHL, SUB, AND];
-        assert_eq!(sense(&short), sense(&[PUSH8, 255, 255, 255, 255, 255, 255, 255, 255, AND]));
+        assert_eq!(semantics(&short), semantics(&[PUSH8, 255, 255, 255, 255, 255, 255, 255, 255, AND]));
     }
 
     proptest::proptest! {
         #[test]
         fn any_bytes_have_a_stable_digest(code: Vec<u8>) {
-            proptest::prop_assert_eq!(sense(&code), sense(&code));
+            proptest::prop_assert_eq!(semantics(&code), semantics(&code));
         }
     }
 }
