@@ -1,6 +1,6 @@
 //! Runs small assembly programs on the real EVM, and checks the lookahead analysis of their paths.
 
-mod laws;
+mod proptests;
 
 use super::*;
 use crate::{

@@ -3,8 +3,9 @@
 
 use super::{
     arguments::Arguments,
+    call_end,
     cheatcode::{Answer, CheatCall, Cheatcode, Creation, Support},
-    closed, console,
+    console,
     error::{CheatError, revert},
     journal::{self, account},
     state_diff, svm, table, transaction,
@@ -162,7 +163,7 @@ fn open_call(machine: &mut Machine, cheats: &mut Cheats, call: &mut CallInputs, 
         return ended_with(call, InstructionResult::Return, Bytes::new(), left).into();
     }
     // Calls without a frame count towards the depth too.
-    closed::enter(cheats, depth);
+    call_end::enter(cheats, depth);
     count_expected(cheats, call, input);
     prank_call(machine, cheats, call, depth);
     if !cheats.state().mocks.is_empty()
