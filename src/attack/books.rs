@@ -2,7 +2,7 @@
 
 use crate::{
     evm::{Preimage, Snapshot},
-    experiment::Run,
+    experiment::{Asset, Record, Run},
 };
 use alloy_primitives::{Address, U256};
 
@@ -20,6 +20,11 @@ pub(crate) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(A
 /// Whether the last call lowers a word of an account.
 pub(crate) fn is_debited(account: Address, run: &Run) -> bool {
     changes(account, &run.last().before, run).iter().any(|(_, old, new)| new < old)
+}
+
+/// Whether a payment of `asset` changes any storage besides the token's own, as a deposit does and a donation does not.
+pub(crate) fn is_booked(payment: &Record, asset: Asset) -> bool {
+    payment.before.changes(&payment.after).iter().any(|change| Some(change.0) != asset.token())
 }
 
 pub(crate) fn is_keyed_by(account: Address, slot: U256, preimages: &[Preimage]) -> bool {

@@ -62,16 +62,16 @@ pub(crate) fn variants(table: &CallTable, call: &Transaction) -> impl Iterator<I
 
 /// The call with its sender in every address of an account, and then with the victim in each of them.
 pub(super) fn addressed(table: &CallTable, call: &Transaction, victim: Address) -> Vec<Transaction> {
-    let is_account = |(field, word): &(Field, U256)| {
-        field.leaf(table.function(call.call)) == Some(&Type::Address)
-            && table.at(Address::from_word((*word).into())).is_none()
-    };
     // An empty address in a struct is an option that is not used, such as the hook of a pool.
     let is_unset = |(field, word): &(Field, U256)| {
         word.is_zero() && matches!(field, Field::Argument { position, .. } if !position.path.is_empty())
     };
-    let fields =
-        Vec::from_iter(call.words(table).into_iter().filter(|it| is_account(it) && !is_unset(it)).map(|it| it.0));
+    let fields = Vec::from_iter(
+        call.words(table)
+            .into_iter()
+            .filter(|it| is_account(table, call.call, &it.0, it.1) && !is_unset(it))
+            .map(|it| it.0),
+    );
     let mut own = call.clone();
     own.replace_words(table, |field, _| fields.contains(field).then(|| call.sender.into_word().into()));
     let others = fields.iter().take(MAX_VARIED).filter_map(|it| with_word(table, &own, it, victim.into_word().into()));
@@ -140,9 +140,7 @@ pub(crate) fn template(lab: &Lab<'_>, id: CallId, account: Address) -> Transacti
     }
     // The accounts inside of structs. One that was empty in a call that worked is an unused option.
     call.replace_words(table, |field, word| {
-        let is_account = field.leaf(table.function(id)) == Some(&Type::Address)
-            && table.at(Address::from_word(word.into())).is_none();
-        (is_account && (known.is_none() || !word.is_zero())).then(|| account.into_word().into())
+        (is_account(table, id, field, word) && (known.is_none() || !word.is_zero())).then(|| account.into_word().into())
     });
     call
 }
@@ -205,4 +203,21 @@ pub(crate) fn leaves(call: &mut Transaction) -> Vec<&mut Value> {
         }
     }
     leaves
+}
+
+/// Whether a call has a `bytes` argument, also inside an array or a struct.
+pub(crate) fn has_bytes(call: &Transaction) -> bool {
+    call.arguments.iter().any(contains_bytes)
+}
+
+fn contains_bytes(value: &Value) -> bool {
+    match value {
+        Value::Array(items) | Value::FixedArray(items) | Value::Tuple(items) => items.iter().any(contains_bytes),
+        leaf => leaf.as_bytes().is_some(),
+    }
+}
+
+/// Whether a field is an `address` argument that is not one of the world's instances.
+fn is_account(table: &CallTable, call: CallId, field: &Field, word: U256) -> bool {
+    field.leaf(table.function(call)) == Some(&Type::Address) && table.at(Address::from_word(word.into())).is_none()
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     code::PANIC_SELECTOR,
-    evm::{Outcome, SlotWrite, Snapshot, Status},
+    evm::{FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status},
     experiment::{Asset, Ledger, Record, Transfer, magnitude},
     harness::Harness,
     input::{CallId, CallTable, FunctionKind, InstanceId, Transaction},
@@ -108,4 +108,9 @@ pub(crate) fn is_paid_for(record: &Record) -> bool {
     let call = &record.transaction;
     !call.value.is_zero()
         || Transfer::all(&record.outcome.logs).any(|it| it.from == call.sender && !it.amount.is_zero())
+}
+
+/// Whether a contract sends ether during the observed call.
+pub(crate) fn sends_ether(observation: &Observation) -> bool {
+    observation.failures.iter().any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
 }

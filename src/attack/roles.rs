@@ -1,8 +1,8 @@
 //! [`Roles`] say what each function was seen to do: who may call it, whether it pays out, and which argument is its amount.
 
-use super::effects::{callee, is_user, moves_silently};
+use super::effects::{callee, is_user, moves_silently, sends_ether};
 use crate::{
-    evm::{Executor, FailureKind, Outcome},
+    evm::{Executor, Outcome},
     experiment::Transfer,
     input::{CallId, CallTable, Field, Transaction, Type},
 };
@@ -34,7 +34,7 @@ impl Roles {
     pub(crate) fn learn(&mut self, table: &CallTable, call: &Transaction, executor: &Executor, outcome: &Outcome) {
         let (seen, before) = (executor.observation(), executor.before());
         let differences = || seen.writes.iter().map(|it| it.value.abs_diff(before.slot(it.address, it.slot)));
-        let pays_ether = seen.failures.iter().any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }));
+        let pays_ether = sends_ether(seen);
         if call.reaction.is_some() || !pays_ether && differences().all(|it| it.is_zero()) {
             return;
         }

@@ -152,7 +152,7 @@ fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
     // A call that writes other storage makes a deposit or a bid.
     let is_gift = found.attack().all(|it| {
         asset.token().is_none_or(|token| token == callee(&lab.harness.calls, &it.transaction))
-            && it.before.changes(&it.after).iter().all(|it| Some(it.0) == asset.token())
+            && !books::is_booked(it, asset)
             && lab.runner.ledger(it).entries().any(|(_, to, change)| change.is_positive() && it.after.has_code(to))
     });
     let loss = format!(

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     attack::{
         Lab, Ordinary,
-        calls::leaves,
+        calls::has_bytes,
         effects::{has_effect, is_user},
     },
     evm::Status,
@@ -63,8 +63,7 @@ impl Oracle for AccessControl {
         };
         let exploit = shown.or_else(|| settings::abuse(lab, &scenario)).or_else(|| {
             let last = run.last();
-            let takes_data = || leaves(&mut last.transaction.clone()).iter().any(|it| it.as_bytes().is_some());
-            let ordinary = (has_effect(last) || takes_data()).then(|| Ordinary::of(lab)).flatten();
+            let ordinary = (has_effect(last) || has_bytes(&last.transaction)).then(|| Ordinary::of(lab)).flatten();
             // A proven harm says more than a missing guard. The call itself comes before its copies, so that an exploit stays as it is.
             (ordinary.as_ref().and_then(|it| search(lab, it.clone(), last)))
                 .or_else(|| is_by_user.then(|| unguarded::judge(lab, &scenario, &run))?)

@@ -28,6 +28,11 @@ const META: OracleMeta = oracle_meta! {
     description: "An unprivileged account can make another user's withdrawal or call revert",
 };
 
+/// Whether a sampled oracle also needs calls that panic. Only this one does: a panic may be a blocked withdrawal.
+pub(crate) fn samples_panics(oracle: &str) -> bool {
+    oracle == META.id
+}
+
 #[derive(Debug)]
 pub(super) struct BlockedExit;
 

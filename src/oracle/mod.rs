@@ -47,6 +47,7 @@ mod weight;
 
 pub(crate) use self::{
     annotation::ANNOTATION,
+    blocked_exit::samples_panics,
     entry::function_place,
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_layout_change, layout_change, proxy_overlap},

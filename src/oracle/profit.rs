@@ -11,9 +11,9 @@ use super::{
 use crate::{
     attack::{
         Lab, Ordinary,
-        effects::{is_customer, moves_silently},
+        effects::{is_customer, moves_silently, sends_ether},
     },
-    evm::{CallTarget, FailureKind, Instruments, Status},
+    evm::{CallTarget, Instruments, Status},
     experiment::Transfer,
     input::{CallId, InstanceId, Parameter, Type},
     judge::{
@@ -57,11 +57,7 @@ impl Oracle for Profit {
         let CallTarget::Account(to, _) = call.target else { return };
         let moves_assets = || {
             !call.value.is_zero()
-                || execution
-                    .observation()
-                    .failures
-                    .iter()
-                    .any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
+                || sends_ether(execution.observation())
                 || Transfer::all(&outcome.logs).any(|it| it.asset.token() != Some(to))
                 || moves_silently(
                     &harness.calls,

@@ -3,11 +3,11 @@
 //! first call with each kind of effect may overdraw that share.
 
 use crate::{
-    attack::effects::{is_user, panics},
-    evm::{Executor, FailureKind, Outcome, Status},
+    attack::effects::{is_user, panics, sends_ether},
+    evm::{Executor, Outcome, Status},
     experiment::Transfer,
     input::{CallId, Transaction},
-    oracle::SAMPLED,
+    oracle::{SAMPLED, samples_panics},
 };
 use alloy_primitives::map::HashMap;
 
@@ -61,7 +61,7 @@ impl SampleGroup {
             let mut changed = seen.writes.iter().filter(|it| it.value != executor.before().slot(it.address, it.slot));
             let first = changed.next();
             let moves = !call.value.is_zero()
-                || seen.failures.iter().any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
+                || sends_ether(seen)
                 || first.is_some_and(|first| {
                     changed.any(|it| it.address != first.address)
                         || Transfer::all(&outcome.logs).any(|it| !it.amount.is_zero())
@@ -94,7 +94,7 @@ impl Sampling {
             let is_first = if has_effect { clock >= due[at] } else { due[at] == 0 };
             let is_affordable = self.total[at] < 2 * allowed && spent[at] * self.groups[at] <= share;
             let is_taken = self.takes_all || is_affordable || is_first && self.total[at] < clock / OVERDRAFT;
-            !is_taken || group.0.effect == Effect::Panic && SAMPLED[at] != "blocked-exit"
+            !is_taken || group.0.effect == Effect::Panic && !samples_panics(SAMPLED[at])
         })
     }
 

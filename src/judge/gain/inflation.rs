@@ -3,7 +3,7 @@
 use super::control::Cause;
 use crate::{
     attack::{
-        Lab,
+        Lab, books,
         effects::{credited, is_of_token, is_plain, is_user, received, spent},
         gain::{Gain, gain},
         numbers,
@@ -29,7 +29,7 @@ pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, foun
     let deposit = Some(&found.run.records[at]).filter(|it| it.transaction.call == enter.call)?;
     let (asset, deposited) = spent(lab.runner.ledger(deposit), deposit.transaction.sender)?;
     // A payment that the contract does not book buys no shares.
-    deposit.before.changes(&deposit.after).into_iter().find(|change| Some(change.0) != asset.token())?;
+    books::is_booked(deposit, asset).then_some(())?;
     let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);
     let others = Vec::from_iter((from + 1..at).filter(|it| scenario.calls[*it].call != enter.call));
     let mut needs = |calls| !gain(lab, &lab.vary(scenario, &[Drop(Select::At(calls))])).is_some_and(|it| is_large(&it));
