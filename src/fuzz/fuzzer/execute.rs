@@ -163,7 +163,7 @@ impl Context {
             // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
             // So would they with ether that was forced in.
             let mut calls = state.ancestors().filter_map(|state| Some(&state.from.as_ref()?.1)).chain([transaction]);
-            let is_test = |it: &Transaction| session.harness.suite().is_some() && session.harness.is_test_call(it.call);
+            let is_test = |it: &Transaction| session.harness.is_test_call(it.call);
             if !is_stated(violation.oracle) && calls.any(|it| is_test(it) || session.harness.forces_ether(it)) {
                 continue;
             }
@@ -252,7 +252,8 @@ impl Context {
             self.withdrawals.note(&transaction, executor.observation(), new_path, &harness.calls, balances);
         }
         let is_change = |it: &SlotWrite| it.value != state.snapshot.slot(it.address, it.slot);
-        if stores && executor.observation().writes.iter().any(is_change) {
+        let has_written = stores && executor.observation().writes.iter().any(is_change);
+        if has_written {
             session.keep_books(state, &transaction, new_path);
         }
         let mut keys = Keys::default();
@@ -274,13 +275,11 @@ impl Context {
                 // No other objective of the search is as close to a target.
                 self.search.break_off();
             }
-            let Observation { writes, blocks, .. } = executor.observation();
             if outcome.status == Status::Success {
-                let has_written = writes.iter().any(|it| it.value != state.snapshot.slot(it.address, it.slot));
                 let is_writer = has_written && harness.calls.can_change_state(transaction.call);
                 self.successes.add(&entry, is_writer, &mut self.rng);
             } else {
-                self.successes.add_revert(&entry, blocks.len());
+                self.successes.add_revert(&entry, executor.observation().blocks.len());
             }
             self.keep_entry(entry.clone());
             session.share(self.index, Shared::Entry(entry));
