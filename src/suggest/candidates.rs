@@ -137,7 +137,7 @@ impl<'a> Builder<'a> {
                 let covered = format!("{} >= {debt}", asset.text);
                 // Stronger: no call changes the surplus. `old` sees the ether of the call as already paid.
                 let less = String::from_iter(parts.iter().map(|it| format!(" - {}", it.text)));
-                let paid = if asset.text.ends_with(".balance") { " - msg.value" } else { "" };
+                let paid = if asset.is_ether() { " - msg.value" } else { "" };
                 let kept = format!("{covered} && {0}{less} == old({0}{paid}{less})", asset.text);
                 self.relation(
                     Kind::Solvency,

@@ -2,14 +2,14 @@
 
 use super::{
     facts::{Claim, Fact, Member, RESULT, facts, negated},
-    terms::{Sort, Terms, is_number},
+    terms::{Sort, Terms, is_number, is_private},
     trial::{Place, Tried},
 };
 use crate::{
-    code::{Layout, Lineage, StorageType as Type},
+    code::{Layout, StorageType as Type},
     compile::{Build, ContractId, SourceRange},
     spec::Expression,
-    syntax::{Definition, NodeKind},
+    syntax::Definition,
 };
 use alloy_json_abi::{Function, StateMutability};
 
@@ -70,13 +70,7 @@ fn old(expression: &Expression) -> Expression {
 /// The clauses of the state-changing functions in the project's own code, and the facts behind them.
 pub(super) fn clauses(build: &Build, id: ContractId, terms: &Terms) -> (Vec<Clause>, Vec<Fact>) {
     let contract = build.contract(id);
-    let bases = Lineage::of(build, contract.source, &contract.name).contracts.into_iter().rev();
-    let bases = bases.filter_map(|(source, declared)| {
-        let mut nodes = build.source(source).ast.nodes.iter();
-        Some((source, nodes.find(|it| it.kind == NodeKind::Contract && it.name == declared.name)?.span))
-    });
-    let members = Vec::from_iter(bases.flat_map(|range| Member::all_of(build, range)));
-    let layout = Layout::of(build, id).unwrap_or_default();
+    let members = Vec::from_iter(terms.bases.iter().rev().flat_map(|range| Member::all_of(build, *range)));
     let (mut clauses, mut all_facts) = (Vec::new(), Vec::new());
     for abi in contract.abi.functions().filter(|it| changes_state(it)) {
         let is_it = |it: &&Member| {
@@ -86,7 +80,7 @@ pub(super) fn clauses(build: &Build, id: ContractId, terms: &Terms) -> (Vec<Clau
         let Some(member) = members.iter().find(is_it).filter(|it| !build.source(it.range.0).foreign) else { continue };
         let Some(place) = Place::of(build, member.range) else { continue };
         let facts = facts(&members, member);
-        let mut writer = Writer { build, layout: &layout, members: &members, abi, place, all: Vec::new() };
+        let mut writer = Writer { build, layout: &terms.layout, members: &members, abi, place, all: Vec::new() };
         writer.quotes(terms);
         facts.iter().for_each(|fact| writer.fact(fact, &facts, terms));
         clauses.extend(writer.all.into_iter().take(MAX_TRIED));
@@ -185,7 +179,7 @@ impl Writer<'_> {
         let words = Vec::from_iter(Definition::at(&self.build.source(source).text, span).words());
         for asset in terms.of_sorts(&[Sort::Asset]) {
             let operators: &[_] = match asset.text.trim_start_matches("this.").split(['.', '(']).next() {
-                Some("address") => &["-"],
+                _ if asset.is_ether() => &["-"],
                 Some(token) if words.contains(&token) => &["+", "-"],
                 _ => &[],
             };
@@ -226,6 +220,14 @@ impl Writer<'_> {
 
     /// The value of an expression before the call. `None` if an annotation of the function cannot evaluate it.
     fn before(&self, expression: &Expression) -> Option<Expression> {
+        if expression.any(&|it| self.is_forbidden(it)) {
+            return None;
+        }
+        self.with_old(expression)
+    }
+
+    /// Wraps the parts that read state in `old(…)`. `None` if one of them depends on the result.
+    fn with_old(&self, expression: &Expression) -> Option<Expression> {
         let reads_state = |it: &Expression| match it {
             Expression::Name(name) => self.layout.fields.iter().any(|field| field.name == *name),
             Expression::Member(_, name) => name == "balance",
@@ -233,10 +235,11 @@ impl Writer<'_> {
             _ => false,
         };
         Some(match expression {
-            _ if expression.any(&|it| self.is_forbidden(it)) => return None,
             _ if !expression.any(&reads_state) => expression.clone(),
-            Expression::Binary(operator, sides) => binary(self.before(&sides[0])?, operator, self.before(&sides[1])?),
-            Expression::Unary(operator, operand) => Expression::Unary(operator, self.before(operand)?.into()),
+            Expression::Binary(operator, sides) => {
+                binary(self.with_old(&sides[0])?, operator, self.with_old(&sides[1])?)
+            }
+            Expression::Unary(operator, operand) => Expression::Unary(operator, self.with_old(operand)?.into()),
             _ if expression.any(&|it| it.name() == Some(RESULT)) => return None,
             _ => old(expression),
         })
@@ -247,7 +250,7 @@ impl Writer<'_> {
         let is_hidden = |(source, span): SourceRange| {
             let file = self.build.source(source);
             let is_own = file.ast.contract_at(span).is_some_and(|it| it.name == self.place.contract);
-            !is_own && Definition::at(&file.text, span).is("private")
+            !is_own && is_private(self.build, (source, span))
         };
         match expression {
             Expression::Name(name) => {

@@ -43,7 +43,7 @@ pub fn suggest<E>(
     mut fuzz: impl FnMut(Round<'_>) -> Result<Survey, E>,
 ) -> Result<Suggestions, E> {
     let mut last = None;
-    let mut run = |number, quarters, tried: BTreeSet<Tried>| {
+    let mut fuzz_annotated = |number, quarters, tried: BTreeSet<Tried>| {
         if tried.is_empty() {
             return Ok(Results::default());
         }
@@ -57,7 +57,7 @@ pub fn suggest<E>(
     let mut run = |number, quarters, mut tried: BTreeSet<Tried>| {
         tried.extend(clauses.iter().map(Clause::refutation));
         tried.extend(clauses.iter().filter(|_| number == 3).map(Clause::support));
-        let results = run(number, quarters, tried)?;
+        let results = fuzz_annotated(number, quarters, tried)?;
         clauses.retain(|it| !results.has_failed(&it.refutation()) && results.count(&it.refutation()) == 0);
         Ok(results)
     };

@@ -4,7 +4,7 @@ use super::trial::Place;
 use crate::{
     code::{Layout, Lineage, StorageField as Field, StorageType as Type},
     compile::{Build, Contract, ContractId, SourceRange},
-    syntax::{Node, NodeKind, tokens::tokens},
+    syntax::{Definition, Node, NodeKind, tokens::tokens},
 };
 use alloy_json_abi::{Function, InternalType, Param, StateMutability};
 use std::collections::BTreeSet;
@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 const MAX_TERMS: usize = 16;
 /// The argument at which a view function of one number is read, such as the price of a share.
 const UNIT: &str = "1e18";
+const ETHER: &str = "address(this).balance";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Sort {
@@ -38,6 +39,13 @@ pub(super) struct Term {
     pub(super) home: usize,
 }
 
+impl Term {
+    /// Whether it is the contract's ether balance.
+    pub(super) fn is_ether(&self) -> bool {
+        self.text == ETHER
+    }
+}
+
 /// A function that returns a number, and a view function that takes its first arguments.
 #[derive(Debug)]
 pub(super) struct Quote {
@@ -53,16 +61,20 @@ pub(super) struct Terms {
     /// What its checks compare with, as the end of an inequality: `<=` or `<`, and a constant or a variable.
     pub(super) limits: Vec<(&'static str, Term)>,
     pub(super) quotes: Vec<Quote>,
+    /// The definitions of all bases, dependencies included, and last of the contract itself.
+    pub(super) bases: Vec<SourceRange>,
+    pub(super) layout: Layout,
 }
 
 impl Terms {
     pub(super) fn of(build: &Build, id: ContractId) -> Self {
         let contract = &**build.contract(id);
-        let own = Lineage::of(build, contract.source, &contract.name).contracts.into_iter();
-        let homes = own.filter(|(source, _)| !build.source(*source).foreign).filter_map(|(source, declared)| {
+        let lineage = Lineage::of(build, contract.source, &contract.name).contracts.into_iter();
+        let bases = Vec::from_iter(lineage.filter_map(|(source, declared)| {
             let is_it = |node: &&Node| node.kind == NodeKind::Contract && node.name == declared.name;
             Some((source, build.source(source).ast.nodes.iter().find(is_it)?.span))
-        });
+        }));
+        let homes = bases.iter().copied().filter(|(source, _)| !build.source(*source).foreign);
         let reader = Reader { build, contract, homes: homes.collect() };
         let layout = Layout::of(build, id).unwrap_or_default();
         let mut all = Vec::from_iter(layout.fields.iter().flat_map(|field| reader.of_variable(&layout, field)));
@@ -70,10 +82,10 @@ impl Terms {
         all.extend(contract.abi.functions().filter(|it| !is_variable(it)).flat_map(|it| reader.of_view(it)));
         let is_payable = |function: &Function| function.state_mutability == StateMutability::Payable;
         if contract.abi.receive.is_some() || contract.abi.functions().any(is_payable) {
-            all.push(Term { sort: Sort::Asset, text: "address(this).balance".to_owned(), home: 0 });
+            all.push(Term { sort: Sort::Asset, text: ETHER.to_owned(), home: 0 });
         }
         let homes = reader.homes.iter().filter_map(|range| Place::of(build, *range)).collect();
-        Self { homes, limits: reader.limits(&all), quotes: reader.quotes(), all }
+        Self { homes, limits: reader.limits(&all), quotes: reader.quotes(), all, bases, layout }
     }
 
     pub(super) fn of_sorts<'a>(&'a self, sorts: &'a [Sort]) -> impl Iterator<Item = &'a Term> {
@@ -109,9 +121,8 @@ impl Reader<'_> {
     /// `None` for a private variable of a dependency.
     fn home_of(&self, field: &Field) -> Option<usize> {
         let (source, span) = field.declaration?;
-        let is_private = || tokens(span.text(&self.build.source(source).text)).iter().any(|it| it.text == "private");
         let own = self.homes.iter().position(|home| home.0 == source && home.1.contains(span));
-        own.or_else(|| (!is_private()).then(|| self.last_home()))
+        own.or_else(|| (!is_private(self.build, (source, span))).then(|| self.last_home()))
     }
 
     fn is_token(&self, type_name: &str) -> bool {
@@ -230,6 +241,11 @@ fn compared(condition: &str) -> Vec<(&'static str, &str)> {
         _ => None,
     });
     limits.collect()
+}
+
+/// Whether a variable or a function is declared `private`.
+pub(super) fn is_private(build: &Build, (source, span): SourceRange) -> bool {
+    Definition::at(&build.source(source).text, span).is("private")
 }
 
 fn is_unsigned(ty: &Type) -> bool {
