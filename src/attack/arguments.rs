@@ -11,7 +11,7 @@ use alloy_primitives::U256;
 /// The most calls that are tried: four arguments with a dozen values each. Heuristic.
 const MAX_TRIED: usize = 48;
 
-/// Lengths that code asks for: an address, a word, and two of them.
+/// Commonly required lengths, in bytes: an address, one word and two words.
 const LENGTHS: [u64; 3] = [20, 32, 64];
 
 /// The call with another value in one argument or in `msg.value`, also near the operands of a comparison.
@@ -68,7 +68,7 @@ fn other_words(lab: &Lab<'_>, call: &Transaction, sides: Option<[ComparedWord; 2
             Some(Type::Address | Type::Contract { .. }) => {
                 ACTORS.iter().map(|actor| actor.address.into_word().into()).collect()
             }
-            // Their first byte is the highest.
+            // `bytesN` values are left-aligned.
             Some(Type::FixedBytes(_)) => plain.flat_map(|word| [word, word << 248]).collect(),
             _ => plain.collect(),
         };

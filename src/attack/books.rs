@@ -9,7 +9,8 @@ use alloy_primitives::{Address, U256};
 /// Members of a struct under one key. Heuristic.
 const MAX_MEMBERS: u64 = 16;
 
-/// The words of an account that the last call addresses and that changed since `earlier`, old and new.
+/// The account's entries that the last call accesses and that changed since `earlier`: contract, old value and new
+/// value.
 pub(crate) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(Address, U256, U256)> {
     let changes = earlier.changes(run.end()).into_iter();
     let own =
@@ -17,7 +18,7 @@ pub(crate) fn changes(account: Address, earlier: &Snapshot, run: &Run) -> Vec<(A
     own.map(|(contract, _, old, new)| (contract, old, new)).collect()
 }
 
-/// Whether the last call lowers a word of an account.
+/// Whether the last call lowers one of the account's entries.
 pub(crate) fn is_debited(account: Address, run: &Run) -> bool {
     changes(account, &run.last().before, run).iter().any(|(_, old, new)| new < old)
 }

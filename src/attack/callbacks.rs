@@ -11,7 +11,7 @@ use alloy_primitives::{Address, U256};
 /// The most callbacks that are tried during one call. Heuristic.
 const MAX_CALLS: usize = 64;
 
-/// Numbers of a call made before that are tried for amounts at most. Heuristic.
+/// The most variants of an earlier call with other amounts. Heuristic.
 const MAX_AMOUNTS: usize = 4;
 
 /// The outer call, and the attacker that it calls.
@@ -127,7 +127,7 @@ impl OpenCall<'_> {
             .collect()
     }
 
-    /// Where the contract is that a call of a created instance goes to; none for any other call, or if there is none yet.
+    /// The address of the runtime-created contract that a call targets. `None` for other calls, or if none exists yet.
     fn created_at(&self, call: CallId) -> Option<Address> {
         let state = self.before.filter(|_| self.harness.calls.is_created(call.target))?;
         state.created().find(|at| self.harness.created_kind(&state.code(*at)) == Some(call.target))

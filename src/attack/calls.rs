@@ -22,21 +22,21 @@ pub(crate) fn is_named(table: &CallTable, scenario: &Scenario, attacker: Address
     scenario.calls.iter().any(|call| call.sender != attacker && call.names(attacker, table))
 }
 
-/// A call as another account makes it for itself.
+/// The call with its sender replaced by `sender`, in the arguments too.
 pub(crate) fn sent_by(table: &CallTable, call: &Transaction, sender: Address) -> Transaction {
     let mut copy = call.clone();
     map_accounts(table, &mut copy, &|account| if account == call.sender { sender } else { account });
     copy
 }
 
-/// A call as `account` makes it for itself, without waiting.
+/// The call with `account` in place of every actor, without a delay or a callback.
 pub(crate) fn own(table: &CallTable, call: &Transaction, account: Address) -> Transaction {
     let mut copy = Transaction { env: EnvStep::default(), reaction: None, ..call.clone() };
     map_accounts(table, &mut copy, &|it| if is_actor(it) || it == call.sender { account } else { it });
     copy
 }
 
-/// A call as an account without funds or history makes it.
+/// The call sent by a fresh account, without ether.
 pub(crate) fn by_outsider(table: &CallTable, call: &Transaction) -> Transaction {
     Transaction { value: U256::ZERO, ..sent_by(table, call, OUTSIDER) }
 }
@@ -60,7 +60,7 @@ pub(crate) fn variants(table: &CallTable, call: &Transaction) -> impl Iterator<I
     others.take(MAX_VARIED)
 }
 
-/// The call with its sender in every address of an account, and then with the victim in each of them.
+/// The call with its sender in every account argument, then with the victim in each one in turn.
 pub(super) fn addressed(table: &CallTable, call: &Transaction, victim: Address) -> Vec<Transaction> {
     // An empty address in a struct is an option that is not used, such as the hook of a pool.
     let is_unset = |(field, word): &(Field, U256)| {
@@ -78,7 +78,8 @@ pub(super) fn addressed(table: &CallTable, call: &Transaction, victim: Address) 
     [own.clone()].into_iter().chain(others).collect()
 }
 
-/// Where a call has its amount: in its ether, in the argument that was seen to move, or else in one of its numbers.
+/// The fields that may hold a call's amount: `msg.value`, the argument that was seen to be transferred, or else some
+/// integer arguments.
 pub(super) fn amount_fields(lab: &Lab<'_>, call: &Transaction) -> Vec<Field> {
     let (function, mut numbers) = (lab.harness.calls.function(call.call), numbers(&lab.harness.calls, call));
     numbers.retain(|it| matches!(it.0.leaf(function), Some(Type::Uint(64..))));
@@ -180,7 +181,8 @@ pub(crate) fn then(scenario: &Scenario, calls: &[Transaction]) -> Scenario {
     longer
 }
 
-/// The call with the first entry of each list so many times; `None` if it has no entry.
+/// The call with each array replaced by copies of its first item, `times(argument index)` of them. `None` if no array
+/// has an item.
 pub(crate) fn with_entries(call: &Transaction, times: &dyn Fn(usize) -> usize) -> Option<Transaction> {
     let (mut changed, mut has_entry) = (call.clone(), false);
     for (at, argument) in changed.arguments.iter_mut().enumerate() {

@@ -41,7 +41,7 @@ pub(crate) fn received(ledger: &Ledger, account: Address) -> Option<(Asset, U256
     ledger.entries().map(|(asset, ..)| (asset, ledger.taken(asset, &[account]))).find(|it| !it.1.is_zero())
 }
 
-/// Who is paid what by others: the sender if it is, or else the first account.
+/// The recipient, asset and amount of a payout: to the sender if it is paid, or else to the first account that is.
 pub(crate) fn payout(ledger: &Ledger, sender: Address) -> Option<(Address, Asset, U256)> {
     let mut accounts = [sender].into_iter().chain(ledger.entries().map(|it| it.1));
     accounts.find_map(|account| received(ledger, account).map(|(asset, amount)| (account, asset, amount)))

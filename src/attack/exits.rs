@@ -27,7 +27,7 @@ pub(crate) struct Exit {
     pub(crate) paid: U256,
 }
 
-/// What an account has in a contract after a run.
+/// An account's position in a contract after a run.
 pub(crate) struct Position<'r> {
     run: &'r Run,
     account: Address,
@@ -87,7 +87,7 @@ impl<'r> Position<'r> {
         Self { run, account, contract, asset, ledger, amounts, ids, calls }
     }
 
-    /// What the account can take out with one call, at once or after a lock period.
+    /// The most that the account can withdraw with one call, at once or after a lock period.
     pub(crate) fn worth(&self, lab: &mut Lab<'_>) -> U256 {
         waits().into_iter().filter_map(|wait| self.exits(lab, wait).pop()).map(|it| it.paid).max().unwrap_or_default()
     }
@@ -109,7 +109,7 @@ impl<'r> Position<'r> {
         exits
     }
 
-    /// A call as it may refer to the position. Each form is a list by falling amount.
+    /// Variants of a call with the position's amounts and ids. Each inner list is sorted by falling amount.
     pub(super) fn forms(&self, lab: &Lab<'_>, call: Transaction) -> Vec<Vec<Transaction>> {
         let (table, call) = (&lab.harness.calls, self.about_it(lab, call));
         let mut forms = Vec::new();
@@ -172,8 +172,8 @@ fn reversed(call: &Transaction) -> Transaction {
     back
 }
 
-/// Whether a word is worth something to an account after a run: it is its token balance, or a call that costs nothing spends it or
-/// pays because of it. A debt and a count are neither.
+/// Whether a slot has value for an account after a run: it holds its token balance, or a free call spends it or pays
+/// because of it. Debts and counters do not qualify.
 pub(crate) fn is_claim(lab: &mut Lab<'_>, run: &Run, account: Address, (contract, slot): (Address, U256)) -> bool {
     let (table, word) = (&lab.harness.calls, run.end().slot(contract, slot));
     if Term::holding(Asset::Erc20(contract), account).value(&mut lab.runner, run.last()) == Some(word) {

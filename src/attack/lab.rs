@@ -182,8 +182,8 @@ impl<'a> Lab<'a> {
             && !self.runner.ledger(record).has_loss(&[call.sender])
     }
 
-    /// Whether a call pays its sender what the books say: it debits the sender, or pays an amount that neither the sender nor the payer's
-    /// funds decide. A loan and an owner's sweep do neither.
+    /// Whether a call pays out its sender's recorded claim: it debits the sender, or pays an amount that depends on
+    /// neither its arguments nor the payer's funds. A loan and an owner's sweep do neither.
     pub(crate) fn pays_claim(&mut self, record: &Record, asset: Asset) -> bool {
         let (call, ledger) = (&record.transaction, self.runner.ledger(record));
         let (paid, Some(payer)) = (ledger.taken(asset, &[call.sender]), payer(ledger, asset)) else { return false };

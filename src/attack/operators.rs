@@ -185,7 +185,7 @@ impl Ordinary {
     }
 }
 
-/// Each user whom the last call of a run calls reverts.
+/// One scenario for each user that the last call calls, in which that user reverts.
 pub(crate) fn refusals(lab: &Lab<'_>, scenario: &Scenario, run: &Run) -> Vec<Scenario> {
     let called = run.calls.iter().filter(|it| it.kind != CallKind::Delegate).map(|it| it.target);
     let others = BTreeSet::from_iter(called.filter(|it| is_user(*it) && *it != run.last().transaction.sender));

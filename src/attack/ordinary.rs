@@ -1,4 +1,4 @@
-//! An [`Ordinary`] sequence is the start of each attack: a sampled one, without what no honest user would do.
+//! An [`Ordinary`] sequence is the start of each attack: a sampled sequence, reduced to the calls of honest users.
 
 use super::{
     calls::{call_of, donation, moves, own, sized},
@@ -128,7 +128,7 @@ impl Ordinary {
         shares.collect()
     }
 
-    /// Takes other calls if the last one still does as much.
+    /// Switches to `calls` if the last one still succeeds with no less effect. Returns whether it did.
     fn prefer(&mut self, lab: &mut Lab<'_>, calls: Vec<Transaction>) -> bool {
         let other = Scenario::new(self.scenario.start.clone(), calls);
         let Some(run) = (other.calls != self.scenario.calls).then(|| lab.success(&other, &[])).flatten() else {

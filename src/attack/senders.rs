@@ -1,4 +1,4 @@
-//! Gives the calls of a sequence to an attacker.
+//! Reassigns the calls of a sequence to an attacker.
 
 use super::calls::sent_by;
 use crate::{

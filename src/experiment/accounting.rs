@@ -1,5 +1,5 @@
-//! [`Books`] read what a call adds to a contract's numbers, to the sums of its mappings and to its assets. A [`Rule`] relates two of
-//! them. Nothing is instrumented, so this works on any call that was run with its hashes recorded.
+//! [`Books`] measure how a call changes a contract's variables, the sums of its mappings and its assets. A [`Rule`]
+//! relates two of these quantities. It needs no instrumentation, only the call's hash preimages.
 
 use super::ledger::{Amount, Asset, Ledger};
 use crate::{
@@ -134,7 +134,7 @@ impl Books {
         has(left) && has(right)
     }
 
-    /// What one call changed, and whether that is all: the optimizer hides the mapping of a constant key.
+    /// The changes of one call, and whether they are complete: the optimizer hides the mapping of a constant key.
     pub(crate) fn movement(
         &self,
         harness: &Harness,

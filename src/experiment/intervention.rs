@@ -27,7 +27,7 @@ pub(crate) enum Intervention {
     Insert(usize, Vec<Transaction>),
     /// Replaces a call by others, for example by its flattened callback.
     Replace(usize, Vec<Transaction>),
-    /// Makes these calls so many more times, in the same block.
+    /// Repeats these calls this many more times, in the same block.
     Repeat(Range<usize>, usize),
     /// Moves calls to the end, in their order.
     Postpone(Select),

@@ -112,7 +112,7 @@ pub(crate) enum Law {
     /// It also succeeds after one wei was forced into this account.
     SurvivesGift(Address),
     Emits(Event),
-    /// Where it calls this hook of the contract without hooks, it passes these first arguments.
+    /// If it calls this hook on the non-receiver contract, it passes these first arguments.
     CallsHook(Event),
     /// This getter does not revert after it.
     Answers(Query),
@@ -121,7 +121,7 @@ pub(crate) enum Law {
 }
 
 impl Term {
-    /// What an account holds after the call.
+    /// An account's balance after the call.
     pub(crate) fn holding(asset: Asset, account: Address) -> Self {
         let (contract, signature, id) = match asset {
             Asset::Ether => return Self::Ether(account),
@@ -155,7 +155,7 @@ impl Term {
         }
     }
 
-    /// The term for people, with `old(...)` around a value before the call.
+    /// The term for display, with `old(...)` around a value before the call.
     pub(crate) fn text(&self, names: Names<'_>) -> String {
         let name = |account: &Address| names(*account).unwrap_or_else(|| account.to_string());
         let list = |terms: &[Self]| Vec::from_iter(terms.iter().map(|term| term.text(names)));
@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn arguments_without_padding_are_the_same() {
+    fn missing_padding_is_restored() {
         let padded = encoded(&[Term::Number(U256::ONE), Term::Bytes(vec![7])]);
         assert_eq!(canonical("hook(uint256,bytes)", &padded[..padded.len() - 31]), Some(padded));
     }

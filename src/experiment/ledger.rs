@@ -18,7 +18,7 @@ pub(crate) fn magnitude(amount: Amount) -> U256 {
     amount.unsigned_abs().saturating_to()
 }
 
-/// Something that accounts hold.
+/// Ether or a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Asset {
     Ether,
@@ -37,7 +37,7 @@ impl Asset {
         )
     }
 
-    /// An amount of it, for people.
+    /// Formats an amount of it.
     pub(crate) fn text(self, harness: &Harness, units: U256) -> String {
         let number = short(&units.to_string());
         match self {
@@ -116,7 +116,7 @@ impl Ledger {
         self.entries().any(|(asset, ..)| self.net(asset, accounts).is_negative())
     }
 
-    /// What these accounts gained of an asset at the expense of all others. Minted tokens are at nobody's expense.
+    /// The amount that these accounts gained at the expense of all others. Minted tokens do not count.
     pub(crate) fn taken(&self, asset: Asset, accounts: &[Address]) -> U256 {
         let others = self.entries().filter(|entry| entry.0 == asset && !accounts.contains(&entry.1));
         let lost: Amount = others.map(|entry| -entry.2).sum();

@@ -14,7 +14,7 @@ pub(crate) struct Record {
     pub(crate) outcome: Outcome,
     pub(crate) before: Snapshot,
     pub(crate) after: Snapshot,
-    /// Read on demand, since tokens have to be asked.
+    /// Computed on demand, since it needs `balanceOf` calls.
     pub(super) ledger: OnceCell<Ledger>,
 }
 

@@ -37,7 +37,7 @@ pub enum Event {
         generation: u64,
         /// The contract's harness.
         harness: Arc<Harness>,
-        /// The reason, for people.
+        /// The reason, for display.
         why: String,
     },
     /// A contract cannot be fuzzed, since it has no world: a library that it is linked to cannot be deployed, or the world cannot be
@@ -49,7 +49,7 @@ pub enum Event {
         build: Arc<Build>,
         /// The contract in that build.
         contract: ContractId,
-        /// The reason, for people.
+        /// The reason, for display.
         why: String,
     },
     /// A contract is fuzzed, but is larger than a chain accepts.
@@ -61,7 +61,7 @@ pub enum Event {
         /// The code that is too large, with its size.
         what: String,
     },
-    /// A fuzzer panicked and was replaced: a defect of bellwether.
+    /// A fuzzer panicked and was replaced. This is a bug in Bellwether.
     Panicked {
         /// The generation of the build.
         generation: u64,

@@ -8,7 +8,7 @@ use crate::{
 };
 use std::{ops::RangeInclusive, path::PathBuf, sync::Arc};
 
-/// The default of [`Options::quiet_after`], in transactions. Chosen by hand.
+/// The default of [`Options::quiet_after`], in transactions. Heuristic.
 pub(super) const QUIET_AFTER: u64 = 1_000_000;
 
 /// How to fuzz.
@@ -21,10 +21,11 @@ pub struct Options {
     /// The total number of transactions, if limited. Shrinking does not count; once they are spent, it takes at most 10 billion
     /// gas more.
     pub executions: Option<u64>,
-    /// Whether to stop fuzzing contracts that are quiet.
+    /// Whether to stop fuzzing a contract once its coverage has plateaued.
     pub until_quiet: bool,
-    /// A contract is quiet when this many transactions in a row showed nothing new, and when three times as many were run as it
-    /// took to see the last new thing. A million by default; a tenth of it is enough where each branch went both ways.
+    /// A contract is quiet (its coverage has plateaued) after this many transactions without new coverage or findings,
+    /// and at least three times as many in total as it took to reach the last. A million by default; a tenth is enough
+    /// at full branch coverage.
     pub quiet_after: u64,
     /// The contracts to fuzz, as `NAME`, `path.sol:NAME`, or `path.sol:*` for those of a file. Empty means all.
     pub contracts: Vec<String>,
@@ -34,11 +35,11 @@ pub struct Options {
     pub techniques: Techniques,
     /// Whether the threads run at the lowest priority. In a shared pool, the pool's setting counts.
     pub background: bool,
-    /// Whether only the corpus that is there is replayed, and nothing is fuzzed. It ends with `until_quiet`.
+    /// Whether to only replay the stored corpus, without fuzzing. The run ends if `until_quiet` is set.
     pub replays_only: bool,
     /// The store that keeps corpus and findings for the next process. Without one, they end with this process.
     pub archive: Option<Arc<CorpusStore>>,
-    /// Where what is found is shared with other machines. Without one, it is not shared.
+    /// Syncs corpus and findings with other machines, if set.
     pub exchange: Option<Arc<dyn Exchange>>,
 }
 
@@ -83,8 +84,8 @@ impl Options {
         Targets::of_places(harness, &places.collect::<Vec<_>>())
     }
 
-    /// The contracts of a build that are fuzzed: the project's own ones that can be deployed and that these options name, and of those in its
-    /// tests the ones that state something or are named.
+    /// The contracts of a build to fuzz: the project's deployable contracts that these options select. A contract in a
+    /// test file must have tests or properties, or be selected by name.
     pub fn contracts_of(&self, build: &Build) -> Vec<ContractId> {
         build.contract_ids().filter(|id| self.wants(build, *id)).collect()
     }

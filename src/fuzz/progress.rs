@@ -13,10 +13,10 @@ pub struct Progress {
     pub suite: Option<String>,
     /// Transactions executed.
     pub executions: u64,
-    /// Those of them that came to their end; probes of the search on states that may not be reachable do not count.
+    /// The transactions that succeeded. The search's probes on possibly unreachable states do not count.
     pub succeeded: u64,
-    /// Transactions that were run beside those, to weigh violations by how other runs end. A violation that comes to nothing is weighed
-    /// again when it is seen for the second, fourth, eighth time, and so on.
+    /// Additional transactions that were run to triage violations. An unproven violation is triaged again when it is
+    /// seen for the second, fourth, eighth time, and so on.
     pub trial_runs: u64,
     /// Why the contract is no longer fuzzed, if so: its constructor always fails, or its fuzzers panicked too often.
     pub given_up: Option<String>,
@@ -28,7 +28,7 @@ pub struct Progress {
     pub instructions: Share,
     /// Whether it is support code (a test, mock or example), which gets a small share of the slices.
     pub support: bool,
-    /// Whether it is quiet: nothing new was seen for a long time.
+    /// Whether its coverage has plateaued.
     pub quiet: bool,
     /// The memory that its corpus takes, in bytes.
     pub memory: u64,
@@ -38,7 +38,7 @@ pub struct Progress {
     pub awaiting_rerun: usize,
 }
 
-/// The targets of a contract and how far they are.
+/// The targets of a contract, with their states.
 #[derive(Debug, Clone)]
 pub struct TargetReport {
     /// The session's harness.

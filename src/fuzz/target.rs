@@ -23,13 +23,13 @@ use std::{
     time::Duration,
 };
 
-/// Targets of a first build after which those of further companions are left out; chosen by hand.
+/// Beyond this many targets, a first build adds none for further dependencies. Heuristic.
 const MAX_FIRST_TARGETS: usize = 1_024;
 
 /// A block of a program.
 pub type At = (ProgramId, BlockId);
 
-/// A place to be reached.
+/// A source location to reach.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Target {
     /// The source.
@@ -59,14 +59,14 @@ pub enum TargetState {
 }
 
 impl Target {
-    /// Where it is, and whether it is about a failure there.
+    /// Its source and line, and whether it is a failure on that line.
     pub(super) fn place(&self) -> (SourceId, u32, bool) {
         (self.source, self.line, self.fails)
     }
 }
 
 impl TargetState {
-    /// The state of a target that is looked for in two worlds.
+    /// Combines the states of a target in two worlds.
     pub(super) fn or(self, other: Self) -> Self {
         match (self, other) {
             (reached @ Self::Reached { .. }, _) | (_, reached @ Self::Reached { .. }) => reached,
@@ -93,8 +93,8 @@ pub struct Targets {
 }
 
 impl Targets {
-    /// The targets of a first build: failing assertions and panics first, then all lines. In a large world, not those of all
-    /// companions, whose own sessions aim at them.
+    /// The targets of a first build: failing assertions and panics first, then all lines. A large world leaves out some
+    /// dependencies, which have sessions of their own.
     pub fn of_first_build(harness: &Harness) -> Self {
         let lines = Lines::of(&harness.build, &harness.programs);
         let mut groups = BTreeMap::new();

@@ -7,7 +7,7 @@ use crate::search::Switches;
 /// The techniques that are switched on: all of them by default.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Techniques {
-    /// Predicts words from how differences changed (HARVEY §IV).
+    /// Predicts input values from how branch distances changed (HARVEY §IV).
     pub prediction: bool,
     /// Tries whether another state would let a transaction go further (HARVEY §V).
     pub aggressive: bool,
@@ -19,7 +19,7 @@ pub struct Techniques {
     pub rare_split_points: bool,
     /// Searches from the inputs that missed a branch by the least (sFuzz §3.2).
     pub just_missed: bool,
-    /// Uses words that the code mentions, and words seen at run time.
+    /// Uses constants from the code, and values seen at run time.
     pub dictionary: bool,
     /// Replaces an operand that appears in the input by the other operand; hashes likewise.
     pub input_to_state: bool,
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_name_switches_something_else_off() {
+    fn each_name_disables_a_distinct_technique() {
         let mut seen = vec![Techniques::default()];
         for name in Techniques::NAMES {
             let mut techniques = Techniques::default();

@@ -16,7 +16,7 @@ use crate::{
 use alloy_primitives::U256;
 use revm::context::result::HaltReason;
 
-/// Bits from which on a number that is equal to a part of a hash is that part, and not equal by chance. Heuristic.
+/// The fewest bits at which an operand that equals a truncated hash is no coincidence. Heuristic.
 const MIN_HASH_BITS: u16 = 32;
 
 /// The effect of the wrapped result, if it has one that the code does not test for.
@@ -44,7 +44,7 @@ pub(crate) fn saturate(
     };
     let mut compared = experiment.run(runner)?;
     let (wrapped, exact) = (&compared.actual, &compared.counterfactual);
-    // A loop that ends because its counter wraps is meant to.
+    // If a loop ends only because its counter wraps, that is intended.
     let is_endless = matches!(exact.last().outcome.status, Status::Halt(HaltReason::OutOfGas(_)));
     if !wrapped.succeeded() || is_endless || is_tested(wrapped, exact, &wrap) || is_of_a_hash(wrapped, &wrap) {
         return None;
@@ -83,7 +83,7 @@ pub(crate) fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transa
         || lab.starts().into_iter().any(|start| lab.shows(&Scenario::new(start, capped.clone()), &[], violation))
 }
 
-/// Whether it is a difference that is compared with zero: the exact one is below, and nothing of its type is.
+/// Whether it is an unsigned difference in a check such as `a - b >= 0`, which always holds.
 fn always_holds(harness: &Harness, place: Place) -> bool {
     let operations = &harness.build.source(place.source).ast.operations;
     operations.iter().any(|operation| operation.always_holds && operation.span == place.span)

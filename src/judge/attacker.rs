@@ -16,7 +16,7 @@ use crate::{
 };
 use alloy_primitives::{Address, address};
 
-/// What unprivileged accounts can do.
+/// The control that unprivileged accounts have over a violation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StrangerPower {
     /// Not all of them can trigger the violation.
@@ -28,12 +28,12 @@ pub enum StrangerPower {
     Choose,
 }
 
-/// What unprivileged accounts can do, and how.
+/// The control that unprivileged accounts have, with the attack that shows it.
 #[derive(Debug, Clone, Default)]
 pub struct Strangers {
-    /// What they can do.
+    /// The degree of control.
     pub power: StrangerPower,
-    /// The transactions in which one of them does it.
+    /// The transactions of one such account's attack.
     pub attack: Vec<Transaction>,
 }
 
@@ -42,7 +42,7 @@ const MAX_TARGETS: usize = 4;
 /// An unused address without code.
 const NOBODY: Address = address!("0xb16b00b59d2f4e71c3085a66e7129c407df32895");
 
-/// What every user can do in the place of the senders.
+/// Replays the sequence with each unprivileged user as the attacker.
 pub(crate) fn unprivileged(lab: &mut Lab<'_>, violation: &Violation) -> Strangers {
     in_roles(lab, &lab.sequence.transactions, &ROLES[..4], violation)
 }
@@ -61,7 +61,7 @@ pub(crate) fn unprivileged_with_victims(lab: &mut Lab<'_>, violation: &Violation
     in_roles(lab, &lab.sequence.transactions, &ROLES, violation)
 }
 
-/// The most that every user can do in one of these roles.
+/// The strongest attack that works for every user, in one of these roles.
 pub(super) fn in_roles(lab: &mut Lab<'_>, calls: &[Transaction], roles: &[Role], violation: &Violation) -> Strangers {
     strongest(lab, calls, roles, violation).map(|(strangers, _)| strangers).unwrap_or_default()
 }

@@ -97,7 +97,7 @@ pub(crate) fn sources(lab: &Lab<'_>, mover: Mover) -> (Vec<(SourceRange, &'stati
     (read.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect(), is_entropy)
 }
 
-/// The instructions of a basic block that read what the mover changes, each with its opcode.
+/// The instructions of a basic block that read the shifted block field, each with its opcode.
 pub(crate) fn reads(program: &Program, block: BlockId, mover: Mover) -> impl Iterator<Item = (u8, SourceRange)> {
     let opcodes: &[u8] = match mover {
         Mover::Seconds => &[opcode::TIMESTAMP],
@@ -166,7 +166,7 @@ fn hashes_block(mover: Mover, preimages: &[Preimage], now: Moment) -> bool {
 }
 
 impl Mover {
-    /// Other blocks, each with how much later it is than `now`, the nearest first: none is earlier than the one before it.
+    /// Other blocks with their offsets from `now`, the nearest first. None is earlier than `before`.
     pub(crate) fn others(self, now: Moment, before: Moment) -> impl Iterator<Item = (i64, Moment)> {
         // After a long wait, also a block in which the hashes had not expired yet.
         let waited = i64::try_from(now.number.saturating_sub(before.number)).unwrap_or(i64::MAX);
@@ -182,14 +182,14 @@ impl Mover {
             Self::Seconds => vec![word(now.timestamp)],
             Self::Blocks => {
                 let mut words = vec![word(now.number), block_hash(now.number.saturating_sub(1))];
-                // Zeros are everywhere.
+                // Zero would match unrelated preimages.
                 words.extend((!now.prevrandao.is_zero()).then(|| B256::from(now.prevrandao)));
                 words
             }
         }
     }
 
-    /// The block that is so much later.
+    /// The block environment shifted by `by` seconds or blocks.
     fn moved(self, now: Moment, by: i64) -> Moment {
         match self {
             Self::Seconds => Moment { timestamp: now.timestamp.saturating_add_signed(by), ..now },

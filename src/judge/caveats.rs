@@ -61,8 +61,8 @@ pub(crate) fn impossible_answers(lab: &mut Lab<'_>, calls: &[Transaction], viola
     }
 }
 
-/// Lowers a finding that disappears once every stand-in answers one token where it is asked for a number. Its zeros, and
-/// the numbers that the search chose for it, say nothing about the real contract. Returns whether it did.
+/// Lowers a finding that disappears once every stub returns 1e18 for each number. A stub's zeros and fuzzed values say
+/// nothing about the real contract. Returns whether it lowered the finding.
 pub(crate) fn arbitrary_numbers(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let table = &lab.harness.calls;
     let is_number = |call: &CallId| {

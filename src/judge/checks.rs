@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 /// The spellings of `msg.sender`.
 const SENDERS: [&str; 3] = ["sender", "msgSender", "_msgSender"];
 
-/// The check that a violation failed at, as the code has it.
+/// The bytecode-level details of a failed check.
 struct FailedCheck {
     program: ProgramId,
     /// A block of the failing expression, if the source map shows one.
@@ -31,7 +31,7 @@ struct FailedCheck {
     operands: Option<[ComparedWord; 2]>,
 }
 
-/// The property that the last call states, and its outcome, if it shows the violation.
+/// The last call's property kind and outcome, if it shows the violation.
 pub(crate) fn last_outcome(lab: &mut Lab<'_>, violation: &Violation) -> Option<(Option<PropertyKind>, Outcome)> {
     let kind = lab.harness.calls.property(lab.last.as_ref()?.transaction.call);
     let outcome = lab.replay_last_step()?;
@@ -69,7 +69,8 @@ pub(crate) fn fails_from_the_start(lab: &mut Lab<'_>, violation: &Violation) -> 
     lab.run(&start, &transaction).iter().any(|(_, shown)| shown == violation)
 }
 
-/// Whether the check compares with a variable that no call has written, so that the earlier calls only opened the way to it.
+/// Whether the check compares with a variable that no call has written, so that the earlier calls only made it
+/// reachable.
 pub(crate) fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
     let (scenario, table) = (lab.minimal(violation)?, &lab.harness.calls);
     let run = lab.runner.run(&scenario)?;

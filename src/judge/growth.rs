@@ -1,4 +1,4 @@
-//! A call whose gas grows each time an unprivileged account repeats a call, until no block holds it.
+//! Gas griefing: a call costs more each time an unprivileged account repeats another, until it exceeds the gas limit.
 
 use crate::{
     attack::{

@@ -42,7 +42,7 @@ impl Interference {
         self.positions.iter().map(|at| &*self.run.records[*at])
     }
 
-    /// An asset of which the victim's call leaves it with less than without the attack, by more than rounding, and how much.
+    /// The asset and amount that the attack costs the victim's call, if that is more than rounding.
     pub(super) fn shortfall(&self, lab: &mut Lab<'_>) -> Option<(Asset, U256)> {
         let [actual, fair] = [&self.run, &self.honest].map(|it| lab.runner.ledger(it.last()));
         fair.entries().chain(actual.entries()).find_map(|(asset, ..)| {

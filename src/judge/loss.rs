@@ -24,8 +24,8 @@ pub(crate) fn judge(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Witnes
     (!asks_mock_authority(lab, run.last())).then_some(exploit)
 }
 
-/// The calls of a run in one block, without those that may be the victim's consent: an order, a subscription or a loan. It keeps those
-/// that `gives` the victim what it loses, and the deployer's before the first of them.
+/// The calls of a run in one block, without those that may be the victim's consent: an order, a subscription or a loan.
+/// It keeps the calls that fund the victim (`gives`), and the deployer's calls before the first of them.
 fn unasked(lab: &mut Lab<'_>, run: &Run, victim: Address, gives: impl Fn(&Record) -> bool) -> Option<Scenario> {
     let (table, (last, earlier)) = (&lab.harness.calls, run.records.split_last()?);
     let first = earlier.iter().position(|it| gives(it)).unwrap_or(0);
@@ -39,7 +39,7 @@ fn unasked(lab: &mut Lab<'_>, run: &Run, victim: Address, gives: impl Fn(&Record
     lab.scenario_of(calls.collect())
 }
 
-/// The fewest calls with which a condition holds, if it also does for an account that has no funds and that nobody names.
+/// The minimal scenario in which a condition holds, if it also holds for an unfunded account that no call mentions.
 fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_>, &Run) -> bool) -> Option<Scenario> {
     let shows = |lab: &mut Lab<'_>, it: &Scenario| lab.success(it, &[]).is_some_and(|run| holds(lab, &run));
     (shows(lab, &by_outsider(lab, &scenario)) && shows(lab, &scenario)).then_some(())?;
@@ -48,7 +48,7 @@ fn open_to_all(lab: &mut Lab<'_>, scenario: Scenario, holds: impl Fn(&mut Lab<'_
     (is_stranger && shows(lab, &by_outsider(lab, &scenario))).then_some(scenario)
 }
 
-/// The attacker gets what a deposit was credited with, or the funds behind it, and the depositor can no longer withdraw it.
+/// The attacker takes a deposit's credit or the funds behind it, and the depositor can no longer withdraw it.
 fn claim(lab: &mut Lab<'_>, run: &Run, deposit: &Record) -> Option<Witness> {
     let (table, call, victim) = (&lab.harness.calls, &run.last().transaction, deposit.transaction.sender);
     let is_deposit =
@@ -116,7 +116,7 @@ fn tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Witness> {
         return None;
     }
     let is_own_token = asset.token() == Some(table.main().address);
-    // What a callback asks of another token is not this contract's doing.
+    // A callback's direct call to another token is not this contract's fault.
     let mut direct = run.calls.iter().filter(|it| is_actor(it.caller) && Some(it.target) == asset.token());
     if !is_own_token && direct.any(|it| it.success && has_part(&it.input, &victim[..])) {
         return None;

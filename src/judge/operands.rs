@@ -1,4 +1,4 @@
-//! Who supplies the operands of an overflow: an attacker's contract, or an account with a role.
+//! The origin of an overflow's operands: an attacker's contract, or a privileged account.
 
 use crate::{
     attack::{

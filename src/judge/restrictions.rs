@@ -22,7 +22,7 @@ pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Option<Witness> {
     let [from, to, amount] = &call.arguments[..] else { return None };
     let by = |sender, signature, arguments| call_of(table, (sender, token), signature, arguments);
     let direct = by(moved.from, "transfer(address,uint256)", vec![to.clone(), amount.clone()])?;
-    // A listed operator may be exempt, so the spender is one that nobody has named.
+    // An allowlisted operator may be exempt, so the spender is a fresh account.
     let approve = by(moved.from, "approve(address,uint256)", vec![OUTSIDER.into(), amount.clone()])?;
     let spend = by(OUTSIDER, "transferFrom(address,address,uint256)", vec![from.clone(), to.clone(), amount.clone()])?;
     let mut succeeds = |mut calls: Vec<Transaction>| {

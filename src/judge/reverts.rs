@@ -210,17 +210,17 @@ struct RevertedCall {
 }
 
 impl RevertedCall {
-    /// The number of words behind the selector.
+    /// The number of calldata words after the selector.
     fn words(&self) -> usize {
         self.input.len().saturating_sub(SELECTOR) / WORD
     }
 
-    /// Whether another call has something else in the place of a word.
+    /// Whether `input` differs in the word with this index.
     fn differs(&self, input: &[u8], word: usize) -> bool {
         input.get(place_of(word)) != self.input.get(place_of(word))
     }
 
-    /// The same call with some words of another one.
+    /// The calldata with these words taken from `input`.
     fn with_words(&self, input: &[u8], words: &[usize]) -> Bytes {
         let mut own = self.input.to_vec();
         for place in words.iter().map(|word| place_of(*word)) {
@@ -231,19 +231,19 @@ impl RevertedCall {
         own.into()
     }
 
-    /// Whether a call is one of the same function.
+    /// Whether a call goes to the same function of the same contract.
     fn is_asked_by(&self, node: &CallNode) -> bool {
         node.target == self.by && node.selector() == Some(self.selector)
     }
 }
 
-/// The bytes of a word of calldata, the first one behind the selector.
+/// The byte range of a calldata word. Word 0 follows the selector.
 fn place_of(word: usize) -> Range<usize> {
     let start = SELECTOR + word * WORD;
     start..start + WORD
 }
 
-/// What a word is compared with in these branches, and what lies beside that.
+/// The values that a word is compared with in these branches, each also plus and minus one.
 fn compared_with(word: U256, branches: &[Branch]) -> BTreeSet<U256> {
     let sides = branches.iter().flat_map(|branch| [(branch.left, branch.right), (branch.right, branch.left)]);
     let others = sides.filter(|(side, other)| *side == word && *other != word).map(|(_, other)| other);
@@ -255,7 +255,7 @@ fn reads_state(nodes: &[CallNode], at: usize) -> bool {
     !nodes[at].storage.is_empty() || nodes.iter().any(|node| node.parent == Some(at))
 }
 
-/// A word in which each byte is another one, but for those of an account in it.
+/// XORs each byte of a word with `change`, except those that hold `account`.
 fn changed(word: U256, change: u8, account: Address) -> U256 {
     let mut bytes = word.to_be_bytes::<32>();
     let kept = bytes.windows(20).position(|bytes| bytes == account.as_slice()).map(|at| at..at + 20);

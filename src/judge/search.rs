@@ -8,7 +8,7 @@ use crate::{
 
 pub(crate) type Judge = fn(&mut Lab<'_>, &Scenario) -> Option<Witness>;
 
-/// The judge that runs a scenario for one that takes its successful run.
+/// Adapts a judge that needs a successful run to one that takes a scenario.
 pub(crate) fn if_succeeds(
     judge: fn(&mut Lab<'_>, &Scenario, &Run) -> Option<Witness>,
 ) -> impl Fn(&mut Lab<'_>, &Scenario) -> Option<Witness> {

@@ -60,7 +60,8 @@ impl SignedRun {
         changes
     }
 
-    /// What the call gives away. `None` if its sender pays: an allowlist entry or a partly filled order is used many times.
+    /// Describes the call's payout or grant. `None` if its sender pays: an allowlist entry or a partly filled order is
+    /// used many times.
     fn payout(&self, lab: &mut Lab<'_>) -> Option<String> {
         let ledger = Some(lab.runner.ledger(self.run.last()))
             .filter(|it| !it.has_loss(&[self.run.last().transaction.sender]))?;

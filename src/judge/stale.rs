@@ -97,7 +97,7 @@ fn inconsistent_read(lab: &mut Lab<'_>, getter: &Transaction, run: &Run) -> Opti
         .then_some(OutOfOrder::Told { getter: getter.call, told: [meanwhile, earlier, later] })
 }
 
-/// What a call reads that was written in the same transaction.
+/// The slots that a view reads and that the same transaction writes.
 #[derive(Debug, Default)]
 struct Seen {
     /// Slots that were written before.

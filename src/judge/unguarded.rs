@@ -1,4 +1,4 @@
-//! Privilege without a guard: a free call that never looks at its sender does what a contract with roles reserves for them.
+//! Missing access checks: in a contract with roles, a free call that ignores `msg.sender` performs a privileged action.
 
 use super::{
     caveats::has_unseen_payment,
@@ -71,7 +71,7 @@ fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
     })
 }
 
-/// Of these calls, those that a check of the sender reserves in a state, each as its holder makes it.
+/// The calls that an access check restricts in this state, each sent by the role's holder.
 fn restricted(lab: &mut Lab<'_>, state: &Snapshot, calls: impl Iterator<Item = Transaction>) -> Vec<Transaction> {
     let state = Rc::new(state.clone());
     let reserved = calls.filter(|it| it.call.target == InstanceId::MAIN).filter_map(|call| {
@@ -83,7 +83,7 @@ fn restricted(lab: &mut Lab<'_>, state: &Snapshot, calls: impl Iterator<Item = T
     reserved.collect()
 }
 
-/// The name of a restricted function that takes only an account, a role and a flag, as those do that appoint one.
+/// The name of a restricted function that looks like a role grant: it takes an account, and no number.
 fn appointment(lab: &mut Lab<'_>, run: &Run) -> Option<String> {
     let (table, user) = (&lab.harness.calls, run.last().transaction.sender);
     let calls = moves(lab, World::owner()).into_iter().filter_map(|mut call| {
@@ -200,7 +200,8 @@ fn revocation(lab: &mut Lab<'_>, _: &Scenario, run: &Run) -> Option<Witness> {
     Some(Witness::new(scenario, law, "anyone can revoke a role", loss, REMEDY))
 }
 
-/// The call takes at most accounts, does nothing but what a restricted call undoes exactly, and needs neither a wait nor a payment.
+/// An unguarded switch: the call takes only addresses, needs no wait or payment, and a restricted call undoes it
+/// exactly.
 fn switch(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
     let (table, last) = (&lab.harness.calls, run.last());
     let changes = last.before.changes(&last.after);

@@ -1,4 +1,4 @@
-//! `access-control`: an unprivileged account takes a role, or spends what another account did not offer it.
+//! `access-control`: an unprivileged account takes a role, or spends another account's assets without approval.
 
 use super::{
     entry::{called, function_place},
@@ -76,7 +76,7 @@ impl Oracle for AccessControl {
     }
 }
 
-/// Tries to make an ordinary call without the right to, or to profit from it.
+/// Tries to make an ordinary call without authorisation, or to profit from it.
 fn search(lab: &mut Lab<'_>, ordinary: Ordinary, last: &Record) -> Option<Witness> {
     let taken = if !is_user(last.transaction.sender) && privilege::is_restricted(lab, last) {
         first_exploit(lab, |lab| ordinary.takeovers(lab), if_succeeds(privilege::judge))

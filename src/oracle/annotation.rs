@@ -1,4 +1,4 @@
-//! `annotation`: a comment that says what must hold is false, or cannot be evaluated.
+//! `annotation`: a Scribble annotation is false, or cannot be evaluated.
 
 use super::{
     execution::Execution,

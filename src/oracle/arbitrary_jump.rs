@@ -1,5 +1,5 @@
-//! `arbitrary-jump`: a caller makes the code jump to where the compiler never meant it to go on (SWC-127), through a variable of a function
-//! type. It is proven by having each user do it, and by other words, which lead somewhere else.
+//! `arbitrary-jump`: a caller redirects a function pointer to a destination that the compiler never intended (SWC-127).
+//! Triage checks that every user can do it, and that other arguments change the destination.
 
 use super::{
     call_sites,
@@ -50,8 +50,8 @@ impl Oracle for ArbitraryJump {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        // A variable that was never set leads to 0 in code of old compilers: that is nobody's choice. Where the code goes on after a wild
-        // jump, others may follow from it.
+        // With old compilers, an uninitialised pointer jumps to 0, which no caller chose. Only the first wild jump
+        // counts, since it may cause the later ones.
         let mut jumps = 0;
         let is_sought = |kind| match kind {
             FailureKind::WildJump { to } => {
@@ -72,7 +72,7 @@ impl Oracle for ArbitraryJump {
             let because = "Any unprivileged account can make the call, and its input controls the jump destination.";
             return Some(Weight::always(because));
         }
-        // Whoever has a role may have overwritten it.
+        // A privileged account may have overwritten the pointer.
         let is_by_users = attack.iter().all(|transaction| !is_deployer(transaction.sender));
         let because = "Any unprivileged account can make the contract jump through an overwritten function \
                        pointer.";
@@ -84,7 +84,7 @@ impl Oracle for ArbitraryJump {
     }
 }
 
-/// Whether a source may have a variable of a function type. A fallback function of old looks the same.
+/// Whether a source may have a variable of a function type. An old-style fallback function also matches.
 fn has_function_type(source: &Source) -> bool {
     let follows =
         |text: &str, marks: &[char]| text.split("function").skip(1).any(|it| it.trim_start().starts_with(marks));

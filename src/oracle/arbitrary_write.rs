@@ -31,19 +31,20 @@ const META: OracleMeta = oracle_meta! {
     description: "A caller can write to any storage slot",
 };
 
-/// The SSTOREs that wrote another word than zero to the sentinel.
+/// The SSTOREs that wrote a nonzero value to the sentinel slot.
 pub(crate) fn proven(observation: &Observation) -> impl Iterator<Item = (ProgramId, u32)> {
     let writes = observation.failures.iter().filter(|failure| failure.kind == FailureKind::Write(META.id));
     writes.map(|failure| (failure.program, failure.pc))
 }
 
-/// Whether a write proves the defect. Constructors do not count, since the deployer chooses what they write, and neither does
-/// zero, which is there already.
+/// Whether a write proves the bug. Constructors do not count, since the deployer controls them. Nor does zero, which
+/// changes nothing.
 fn proves(kind: CallKind, slot: U256, word: U256) -> bool {
     slot == sentinel_near(slot) && !word.is_zero() && kind != CallKind::Create
 }
 
-/// The only write inside of another one, which is a block of assembly then: the IR knows no smaller place. Else that one.
+/// Narrows an assembly block to its only write, since via-IR source maps have only the block. Otherwise returns
+/// `outer`.
 fn only_inside<'a>(ast: &'a Ast, outer: &'a Node) -> &'a Node {
     let mut inside = ast
         .nodes
@@ -88,7 +89,7 @@ impl Oracle for ArbitraryWrite {
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let because = "The caller's input controls the slot, and here it writes one that no code uses. Any unprivileged account can do this.";
-        // An owner who may write anything is meant to.
+        // If only the owner can do it, it is intended.
         (attacker::unprivileged_operation(trial, violation).power != StrangerPower::None)
             .then(|| Weight::always(because))
     }

@@ -68,7 +68,7 @@ impl Oracle for Assertion {
         isolation::weigh(trial, violation, None);
         let is_strict = trial.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
-            // It is a check of what was passed, as the compiler makes it from 0.8 on.
+            // It validates its input, as the compiler's own checks do since 0.8.
             let weight = check::weigh(violation, trial);
             return Some(Weight { most: weight.most.max(Level::Warning), ..weight });
         }

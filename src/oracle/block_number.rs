@@ -1,5 +1,6 @@
-//! `block-number`: who is paid is decided by the number or the randomness of the block, which are known or chosen beforehand (SWC-120). It is proven by
-//! running the same call in other blocks: who is paid goes back and forth. A deadline changes it once, which is none.
+//! `block-number`: a payout's recipient depends on the block's number or randomness, which can be predicted or chosen
+//! (SWC-120). Triage reruns the call in other blocks, where the recipient must alternate. A deadline changes it only
+//! once, and is not reported.
 
 use super::{
     block_payment::BlockPayment,
@@ -23,7 +24,7 @@ const META: OracleMeta = oracle_meta! {
     description: "The recipient of a payout depends on predictable block values, such as `block.number` or `blockhash`",
 };
 
-/// What this oracle looks for.
+/// The block fields and messages of this oracle.
 const VALUES: BlockPayment = BlockPayment {
     mover: Mover::Blocks,
     pays_ether: "the block decides who is paid here",

@@ -17,12 +17,12 @@ use crate::{
 
 const DRAWN: Cause = Cause::Other("block value is a predictable source of randomness");
 
-/// What decides who is paid, and the words for that.
+/// The block field that an oracle varies, and its messages.
 pub(super) struct BlockPayment {
     pub(super) mover: Mover,
-    /// Where ether is paid.
+    /// The message for an ether payout.
     pub(super) pays_ether: &'static str,
-    /// Where tokens are.
+    /// The message for a token payout.
     pub(super) pays_tokens: &'static str,
 }
 

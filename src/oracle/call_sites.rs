@@ -66,7 +66,7 @@ impl Replay<'_> {
         self.after.balance(account).saturating_add(sent) > self.before.balance(account)
     }
 
-    /// The token that the call moves first, and who gets it.
+    /// The first token that the call transfers, and its recipient.
     pub(super) fn moved_tokens(&self) -> Result<(InstanceId, Address), &'static str> {
         let moved = self.failures.iter().find_map(|failure| match failure.kind {
             FailureKind::TokenMove { token, to, .. } => Some((token, to)),

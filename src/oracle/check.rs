@@ -1,5 +1,4 @@
-//! Failing checks: the code that is common to the oracles that report them. Which check belongs to which oracle is not known
-//! here.
+//! Reporting, triage and regression assertions for failing checks, shared by several oracles.
 
 use super::{execution::Execution, interface::Trial, violations::Violations, weight::Weight};
 use crate::{
@@ -15,7 +14,7 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-/// Why a check that fails is only worth knowing where a contract misbehaves that not everybody can put in its place.
+/// The explanation for a failure that needs a malicious contract which only a privileged account can install.
 const APPOINTED: &str = "This failure requires a privileged account and a malicious contract that it controls.";
 
 /// Reports the checks that failed for a cause that `is_own`.
@@ -27,8 +26,8 @@ pub(super) fn tell(execution: &Execution<'_>, violations: &mut Violations<'_>, i
     }
 }
 
-/// Whether the transaction fails with this cause. A check of the compiler that fails in a call whose failure is handled does what it is
-/// there for.
+/// Whether the failure propagates to the transaction. A compiler check that fails in a call whose revert is caught
+/// works as intended.
 pub(super) fn is_passed_on(cause: Cause, outcome: &Outcome) -> bool {
     match cause {
         Cause::Panic(code) => is_panic(outcome, code),
@@ -36,8 +35,8 @@ pub(super) fn is_passed_on(cause: Cause, outcome: &Outcome) -> bool {
     }
 }
 
-/// Weighs a failing check that may only refuse what the caller asked for: it is a defect if other calls led to a state in which it
-/// fails, and no choice of the caller avoids that.
+/// Triages a failing check that may only be input validation. It is a bug if earlier calls led to a state in which it
+/// fails for all arguments tried.
 pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
     let told = |grounds| Weight::at_most(Level::Information, grounds);
     if trial.is_in_setup() {

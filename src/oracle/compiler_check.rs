@@ -38,7 +38,7 @@ impl Oracle for CompilerCheck {
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let is_own = |cause| match cause {
             Cause::Panic(code) => matches!(code, 0x12 | 0x21 | 0x31 | 0x32 | 0x51),
-            // Of what kind a check is may not be known; that it fails is.
+            // A check of unknown kind is reported too.
             Cause::Invalid(kind) => kind != Some(NodeKind::Assert),
             Cause::Event | Cause::Guard | Cause::Collision(..) | Cause::Other(_) => false,
         };

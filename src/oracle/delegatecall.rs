@@ -1,5 +1,5 @@
-//! `delegatecall`: a caller without a role chooses the code that works on the contract's storage (SWC-112). It is proven by running
-//! the same calls with another address: what is delegated to moves with it.
+//! `delegatecall`: an unprivileged caller chooses the code that runs on the contract's storage (SWC-112). Triage reruns
+//! the calls with another address, and the target must follow.
 
 use super::{
     call_sites,
@@ -41,7 +41,8 @@ impl Oracle for Delegatecall {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        // The contracts of the world were there before anybody chose; whoever chooses can choose another one as well.
+        // The world's own contracts are legitimate targets. An attacker who controls the target can also pick another
+        // one.
         let is_of_the_world = |code| execution.harness.is_some_and(|harness| harness.calls.at(code).is_some());
         let is_sought = |kind| matches!(kind, FailureKind::Delegate { code, .. } if !is_of_the_world(code));
         call_sites::report_unprivileged(execution, violations, is_sought, "delegatecall can run anyone's code");

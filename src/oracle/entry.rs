@@ -1,4 +1,4 @@
-//! The function through which a transaction enters the fuzzed contract, and its place.
+//! The function through which a transaction enters the fuzzed contract, and its source location.
 
 use super::execution::Execution;
 use crate::{

@@ -30,16 +30,16 @@ const META: OracleMeta = oracle_meta! {
     description: "An unprivileged account can take ether or tokens that it did not deposit",
 };
 
-/// What anyone can do.
+/// Theft of ether.
 const TAKEN: &str = "anyone can take ether";
-/// The same of tokens.
+/// Theft of tokens.
 const TOKENS_TAKEN: &str = "anyone can take tokens";
-/// What anyone can do who sees a call before it is mined.
+/// Front-running.
 const COPIED: &str = "anyone who sees this call before it is mined can make it first, and take the ether";
-/// What anyone can do whose contract is called.
+/// `tx.origin` phishing.
 const TRICKED: &str = "anyone whose contract is called can take ether in the name of the caller";
 
-/// Bits that a hash has at least, but for one in 2^64; chosen by hand.
+/// Values with more bits are taken for hashes. Heuristic: only one hash in 2^64 is smaller.
 const MIN_HASH_BITS: usize = 192;
 
 #[derive(Debug)]
@@ -78,7 +78,7 @@ impl Oracle for EtherTheft {
         if users().any(|user| user == sender) {
             call_sites::report(execution, violations, call_sites::is_first_move(), TOKENS_TAKEN);
         }
-        // Whoever knows what a hash was made of is paid.
+        // The payout may reward knowing a hash preimage.
         let is_hash = |branch: &Branch| branch.left == branch.right && branch.left.bit_len() > MIN_HASH_BITS;
         if execution.observation().branches.iter().any(is_hash) {
             call_sites::report_unprivileged(execution, violations, is_sought, COPIED);
@@ -92,14 +92,14 @@ impl Oracle for EtherTheft {
         }
         if violation.cause == Cause::Other(COPIED) {
             let Copied { taken, author, attack } = hijack::front_running(trial, violation)?;
-            // What everybody can take needs no call to be copied.
+            // A plain theft needs no front-running.
             if theft::theft(trial, violation).is_some() {
                 return None;
             }
             return Some(Weight::at_most(Level::Warning, Grounds::Copied { taken, author }).shown_by(attack));
         }
         let Theft { token, taken, share, only_first, attack } = theft::theft(trial, violation)?;
-        // Whoever deploys the contract may well be the first.
+        // The deployer may well make that call first.
         let most = if only_first { Level::Warning } else { Level::Error };
         Some(Weight::at_most(most, Grounds::Taken { token, taken, share, only_first }).shown_by(attack))
     }

@@ -1,5 +1,5 @@
-//! `exception-disorder`: a contract that is called fails, and the caller goes on as if it had not (SWC-104). It is proven by running the
-//! same call with a callee that succeeds and says the same: nothing else is different.
+//! `exception-disorder`: a called contract reverts, and the caller continues as if it had succeeded (SWC-104). Triage
+//! reruns the call with a callee that succeeds and returns the same data, and nothing else may differ.
 
 use super::{
     call_sites,
@@ -41,13 +41,13 @@ impl Oracle for ExceptionDisorder {
         if execution.outcome.status != Status::Success || execution.call.scripted.is_some() {
             return;
         }
-        // People who refuse are no contracts of the project.
+        // Actors that revert are not contracts of the project.
         let is_sought = |kind| matches!(kind, FailureKind::FailedCall { to, .. } if !is_actor(to));
         call_sites::report(execution, violations, is_sought, "failure of the called contract goes unnoticed");
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        // Whoever writes `try` says what happens if it fails.
+        // A `try` handles the failure explicitly.
         let text = &trial.harness().build.source(violation.place.source).text;
         let is_tried = text.get(..violation.place.span.start as usize)?.trim_end().ends_with("try");
         let because = "Check the call's return value.";

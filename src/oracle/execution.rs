@@ -45,7 +45,7 @@ impl<'a> Execution<'a> {
         self.executor.before()
     }
 
-    /// The state after it. The first one to ask waits as long as for a commit, so ask for it last.
+    /// The state after it. The first call costs as much as a commit, so check cheaper conditions first.
     pub fn after(&self) -> &Snapshot {
         self.executor.after()
     }
@@ -66,12 +66,12 @@ impl<'a> Execution<'a> {
         self.observation().writes.iter().any(|write| is_changed(write.address, write.slot))
     }
 
-    /// Whether the account of a person is an attacker's, whose call succeeded in it.
+    /// Whether `account` is an attacker's contract whose callback succeeded in it.
     pub fn called_back(&self, account: Address) -> bool {
         attacker::tells_success(self.slot_after(account, attacker::SUCCESS_SLOT)) && self.before().has_code(account)
     }
 
-    /// Whether a test has noted that it failed, after the call.
+    /// Whether a test's failure flag is set after the call.
     pub(super) fn has_failed(&self) -> bool {
         !self.slot_after(CHEATCODE_ADDRESS, FAILED_SLOT).is_zero()
     }
@@ -90,7 +90,7 @@ impl<'a> Execution<'a> {
         self.executor.observation()
     }
 
-    /// The calls in it, as far as the oracle's needs ask for them.
+    /// The call tree, with the details that the oracles' needs request.
     pub fn calls(&self) -> &CallTree {
         &self.observation().calls
     }

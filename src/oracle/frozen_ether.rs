@@ -1,5 +1,5 @@
-//! `frozen-ether`: a contract takes ether that no way through its code sends on (SWC-132). That it takes ether is seen; that it sends none
-//! is proven by lookahead, over all code that a call can reach.
+//! `frozen-ether`: a contract accepts ether but can never send it (SWC-132). The deposit is observed, and the lookahead
+//! analysis proves that no reachable code sends ether.
 
 use super::{
     execution::Execution,
@@ -48,7 +48,7 @@ impl Oracle for FrozenEther {
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let call = execution.call;
-        // What only the deployer pays in, they may have meant to.
+        // A deposit by the deployer may be intended.
         let is_paid =
             !call.value.is_zero() && matches!(call.target, CallTarget::Account(..)) && !is_deployer(call.sender);
         if !is_paid || execution.outcome.status != Status::Success {
@@ -102,8 +102,8 @@ fn has_unreached_senders(programs: &Arc<Programs>, code: &[u8]) -> bool {
     })
 }
 
-/// Counts the instructions of deployed code that may send ether, as somebody does who knows nothing but the bytes. The last two say how long
-/// the metadata in front of them is.
+/// Counts the instructions that may send ether, from the bytecode alone. The metadata is skipped: the last two bytes
+/// give its length.
 fn sending_instructions(code: &[u8]) -> usize {
     let metadata = code.last_chunk::<2>().map_or(0, |length| usize::from(u16::from_be_bytes(*length)) + 2);
     let end = code.len().checked_sub(metadata).unwrap_or(code.len());
@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn instructions_that_send_ether_are_counted_in_front_of_the_metadata() {
+    fn sending_instructions_exclude_the_metadata() {
         for (code, expected) in [
             (&[][..], 0),
             (&[opcode::CALL], 1),

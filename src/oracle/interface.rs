@@ -1,4 +1,4 @@
-//! The interface of oracles. Which oracles there are is not known here.
+//! The `Oracle` trait and its inputs, independent of any particular oracle.
 
 use super::{execution::Execution, meta::OracleMeta, violations::Violations, weight::Weight};
 use crate::{
@@ -13,7 +13,7 @@ use alloy_primitives::U256;
 /// The context in which an oracle triages one violation.
 pub use crate::attack::Lab as Trial;
 
-/// A judge of transactions.
+/// Detects one class of bugs in executed transactions.
 pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// Its name, title and default level.
     fn meta(&self) -> &'static OracleMeta;
@@ -21,7 +21,7 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// The facts that it reads. Only facts that an enabled oracle asks for are kept.
     fn needs(&self) -> Needs;
 
-    /// The same on a build, for an oracle that looks at what the build's contracts have.
+    /// Its needs on one build, if they depend on the build's contracts.
     fn needs_on(&self, _: &Build, _: &Programs) -> Needs {
         self.needs()
     }
@@ -31,7 +31,7 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
         false
     }
 
-    /// Whether it can find anything in a world with these calls. It is asked nothing there if not.
+    /// Whether it can find anything in a world with these calls. If not, it is skipped there.
     fn applies_to(&self, _: &CallTable) -> bool {
         true
     }
@@ -42,15 +42,15 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// Adds goals for the search, given a transaction that is kept.
     fn goals(&self, _execution: &Execution<'_>, _goals: &mut Vec<WriteGoal>) {}
 
-    /// Weighs one of its violations, once it is confirmed: how serious it is at most, and why it is a defect. A claim that has an
-    /// alternative is run against it in the trial. None if nothing is left of the claim then: another sequence may still prove it.
+    /// Triages one of its violations, with counterfactual replays in `trial` where needed. Returns the highest severity
+    /// and the explanation, or `None` if this sequence does not prove a bug. Another sequence still may.
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight>;
 
     /// How a regression test can observe one of its violations when the sequence is replayed.
     ///
     /// # Errors
     ///
-    /// Why a test does not see it, as it follows "because ".
+    /// Why no test can observe it, as a clause that follows "because ".
     fn evidence(&self, _violation: &Violation, _replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         Err("a test cannot observe the difference")
     }
@@ -61,9 +61,9 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
 pub struct Needs {
     /// Whether it judges every transaction, and not only those in which something failed.
     pub every_transaction: bool,
-    /// The instruments that keep what it reads.
+    /// The instrumentation that it needs.
     pub instruments: Instruments,
-    /// Whether arithmetic is noted that nobody checks and whose result does not fit its type.
+    /// Whether to record overflows of unchecked arithmetic.
     pub arithmetic: bool,
 }
 
@@ -74,6 +74,6 @@ pub struct WriteGoal {
     pub program: ProgramId,
     /// The byte offset of the SSTORE in it.
     pub pc: u32,
-    /// The distance of the slot from the slot that it should be.
+    /// The distance of the written slot from the target slot.
     pub distance: U256,
 }

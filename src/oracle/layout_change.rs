@@ -1,5 +1,6 @@
-//! `layout-change`: an upgradeable contract whose storage layout does not fit the words that an older build left in it. It judges
-//! builds, not transactions: whoever has both compares their layouts, runs the new code on the old storage, and makes the finding.
+//! `layout-change`: an upgradeable contract's storage layout is incompatible with the data of an older build. This
+//! oracle ignores transactions. The upgrade check compares both layouts, runs the new code on the old storage, and
+//! creates the finding.
 
 use super::{
     execution::Execution,
@@ -23,7 +24,7 @@ const META: OracleMeta = oracle_meta! {
     description: "The storage layout of an upgradeable contract changed so that existing data is read as another variable",
 };
 
-/// The name of the oracle, for those who judge builds.
+/// The oracle's id, for the code that compares builds.
 pub(crate) const LAYOUT_CHANGE: &str = META.id;
 
 #[derive(Debug)]

@@ -1,6 +1,6 @@
-//! `layout-collision`: code that a proxy runs in its own place writes a variable where the proxy keeps another one (SWC-124). It is seen
-//! when a DELEGATECALL does so. It does not know which implementations a proxy is meant for: if another contract declares the proxy's
-//! variable too, it is meant for that one, and nothing is claimed.
+//! `layout-collision`: under DELEGATECALL, an implementation writes a slot in which its proxy keeps another variable
+//! (SWC-124). The oracle does not know a proxy's intended implementation. If another contract also declares the proxy's
+//! variable, that one is assumed, and nothing is reported.
 
 use super::{
     execution::Execution,
@@ -21,7 +21,7 @@ use alloy_primitives::{Address, U256};
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Slots of a proxy that are looked at; chosen by hand. A proxy has a few variables.
+/// The most slots of a proxy that are watched. Heuristic: a proxy has few variables.
 const MAX_SLOTS: usize = 64;
 
 const META: OracleMeta = oracle_meta! {
@@ -115,8 +115,8 @@ impl Oracle for LayoutCollision {
     }
 }
 
-/// Whether a contract runs other code in its own place: for all that it does not know, or that whose address its constructor takes, or
-/// that of a contract that it creates itself.
+/// Whether a contract looks like a proxy: it uses DELEGATECALL, and has a fallback function or a constructor that takes
+/// an address or creates a contract.
 fn is_proxy(build: &Build, programs: &Programs, id: ContractId) -> bool {
     let contract = build.contract(id);
     let takes_code = contract.abi.constructor.as_ref().is_some_and(|it| it.inputs.iter().any(|it| it.ty == "address"));
@@ -129,7 +129,8 @@ fn is_proxy(build: &Build, programs: &Programs, id: ContractId) -> bool {
         && programs.get(programs.id(id, Stage::Runtime)).has_opcode(opcode::DELEGATECALL)
 }
 
-/// The declarations of the variable of an account and of the other one that code keeps in these bytes of a slot.
+/// The declarations of the proxy's variable and of the implementation's variable that share the changed bytes of a
+/// slot.
 fn collision(
     execution: &Execution<'_>,
     account: Address,

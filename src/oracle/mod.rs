@@ -1,6 +1,6 @@
-//! An [`Oracle`] judges transactions: it reads the record of one and reports defects with their places. It sees facts, and does
-//! not know how they came about or what becomes of its verdicts. Each oracle has a file, and a line in the list below
-//! (CONTRIBUTING.md, "Adding an oracle").
+//! An [`Oracle`] inspects an executed transaction and reports violations with their source locations. It does not know
+//! how the transaction was generated, or how findings are reported. Each oracle has a file, and a line in the list
+//! below (CONTRIBUTING.md, "Adding an oracle").
 
 mod access_control;
 mod annotation;
@@ -79,7 +79,7 @@ pub use crate::{
     },
 };
 
-/// All oracles, in the order in which they are asked, and in which documents and settings list them.
+/// All oracles, in the order in which they run and in which docs and settings list them.
 static ORACLES: &[&dyn Oracle] = &[
     &assertion::Assertion,
     &compiler_check::CompilerCheck,
@@ -150,7 +150,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn nobody_pays_for_what_no_oracle_asks_for() {
+    fn only_enabled_oracles_add_instrumentation() {
         let build = Arc::new(Build::default());
         let programs = Arc::new(Programs::of(&build));
         let instruments = |level| {

@@ -1,9 +1,8 @@
-//! `overflow`: a result that does not fit its type goes around, where nobody checks it (SWC-101): below 0.8, in `unchecked` blocks, in
-//! assembly, and in conversions to narrower types. It is proven by another run: with the number of the type that is nearest to the
-//! exact result, the same call stores, pays, passes or logs something else, or is refused. Where a branch tests right there whether the
-//! result went around, nothing is claimed.
+//! `overflow`: unchecked arithmetic wraps (SWC-101): before 0.8, in `unchecked` blocks, in assembly, and in narrowing
+//! conversions. Triage reruns the call with a saturated result, which must change storage, payments, external calls or
+//! events, or make it revert. An overflow that the code tests for right away is not reported.
 //!
-//! Amounts of more than [`MAX_BITS`] bits that no caller passes, and times that are decades away, are not reported.
+//! Nor are amounts of more than [`MAX_BITS`] bits that no caller passes, and timestamps that are decades away.
 
 use super::{
     execution::Execution,
@@ -37,13 +36,14 @@ const META: OracleMeta = oracle_meta! {
     description: "Unchecked arithmetic overflows, or a conversion truncates, and the result is used",
 };
 
-/// Bits of an amount that somebody may have: 5 · 10^15 units of a token with 18 decimals. Chosen by hand.
+/// The bits of the largest realistic amount: 5 · 10^15 tokens with 18 decimals. Heuristic.
 const MAX_BITS: usize = 112;
-/// Bits that a word has at least which is passed and multiplied: a number divides others by chance where it is small. Chosen by hand.
+/// The fewest bits of an argument that counts as a factor of an operand. Heuristic: small numbers divide others by
+/// chance.
 const MIN_FACTOR_BITS: usize = 64;
-/// Blocks before a cut in which the call is looked for that it was made for; chosen by hand.
+/// The basic blocks before a truncation that are searched for the helper's call site. Heuristic.
 const MAX_WAY_BACK: usize = 8;
-/// Seconds after the start in which code may run that is deployed today: thirty years, chosen by hand.
+/// The assumed lifetime of a contract, in seconds: thirty years. Heuristic.
 const MAX_AGE: u64 = 30 * 365 * 24 * 3600;
 
 /// The deployer's overflows have a cause of their own, so that they do not use up the triage of an attacker's.
@@ -106,7 +106,7 @@ impl Oracle for Overflow {
             trial.lower(Level::Information, reason);
         }
         let is_told = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);
-        // What is narrowed may be a mark or a part of something else.
+        // A truncation may extract a flag or a packed field on purpose.
         let is_minor = is_told || difference.wrap.kind == OperationKind::Narrow;
         let most = if is_minor { Level::Warning } else { Level::Error };
         Some(Weight::at_most(most, Grounds::Wraps(Box::new(difference))))
@@ -164,13 +164,13 @@ fn is_negated_offset(word: &U256) -> bool {
     (2..=16).contains(&word.wrapping_neg().bit_len())
 }
 
-/// Whether somebody may have these numbers: amounts that exist, or words that the caller passes.
+/// Whether the operands are realistic: plausible amounts, or values that the caller passes.
 fn is_ordinary(wrap: &Wrap, call: &Call) -> bool {
     let data = match &call.target {
         CallTarget::Account(_, data) => data.get(4..).unwrap_or_default(),
         CallTarget::Create(..) => &[],
     };
-    // What is passed may have been moved by an amount, or have been multiplied with one, such as a price.
+    // An argument may have been offset by an amount, or multiplied by one, such as a price.
     let is_near = |passed: U256, word: U256| passed.abs_diff(word).bit_len() <= MAX_BITS;
     let is_multiple = |passed: U256, word: U256| {
         let [most, least] = [MAX_BITS, MIN_FACTOR_BITS];
@@ -183,7 +183,7 @@ fn is_ordinary(wrap: &Wrap, call: &Call) -> bool {
     large.peek().is_none() || large.any(|(word, _)| is_passed(word))
 }
 
-/// The conversion for which the function was called that cuts, by the last call on the way there.
+/// The conversion that called the truncating helper, from the latest internal call on the path.
 fn called_for<'a>(
     build: &'a Build,
     program: &Program,
@@ -216,8 +216,8 @@ fn caller_of_helper(
     (!build.source(source).foreign).then_some((source, operation.span))
 }
 
-/// Where it is in the source. Where the code tells only which function was called, that is the place, unless it has one operation of
-/// that kind only, or the way shows for which one a function of the compiler's own was called.
+/// The source location of an overflow. Without one in the source map, it is the operation that called the compiler's
+/// helper, the called function's only operation of that kind, or else the whole function.
 fn place(build: &Build, programs: &Programs, failure: &Failure) -> Option<Place> {
     let arithmetic = programs.arithmetic(build).of_program(failure.program)?;
     let ArithmeticSite { kind, ty, place, .. } = *arithmetic.site(failure.pc as usize)?;

@@ -1,9 +1,9 @@
-//! The place of a failure: the smallest expression that can fail this way. It is found by walking back from the failing block
-//! along the blocks that led there, to the first block whose last instruction lies in a fitting expression. The failing block
-//! itself maps to generated code or to the whole contract, and so may the check in front of it.
+//! Locates a failure at the smallest expression that can fail this way. The search walks back from the failing block
+//! along the executed path, to the first instruction that lies in a matching expression. The failing block itself maps
+//! to generated code or to the whole contract, and so may the check before it.
 //!
-//! An INVALID maps to the place of its check, so it is handled apart: see `invalid`. Any other place is then moved out of code
-//! that the optimizer has merged: see `merged`.
+//! An INVALID maps to its check, and is handled separately: see `invalid`. Any other location is then corrected for
+//! code that the optimizer has merged: see `merged`.
 
 mod backtrace;
 mod call_graph;
@@ -40,15 +40,15 @@ type MappedPlace = Option<(Located, usize)>;
 
 /// An expression that is looked for around a failure.
 pub(super) struct Sought<'a> {
-    /// Whether an expression of this kind can be it.
+    /// Whether an expression of this kind matches.
     pub(super) fits: &'a dyn Fn(NodeKind) -> bool,
-    /// Whether the failing instruction itself belongs to it; else it stands in front of the block that fails.
+    /// Whether the failing instruction is part of the expression. Otherwise the expression precedes the failing block.
     pub(super) made_by_itself: bool,
-    /// Finds a smaller expression in the one that was found, where the code tells no more.
+    /// Narrows the match where the source map is too coarse.
     pub(super) narrow: for<'n> fn(&'n Ast, &'n Node) -> &'n Node,
 }
 
-/// The places found so far: the same blocks before the same instruction always lead to the same place.
+/// A cache of locations. The same path to the same instruction always gives the same location.
 #[derive(Debug, Default)]
 pub(super) struct Places {
     known: BTreeMap<FailureKey, MappedPlace>,
@@ -61,9 +61,9 @@ pub(super) struct Places {
     pub(super) frozen: BTreeMap<ProgramId, Option<Place>>,
 }
 
-/// Blocks that the walk back looks at; chosen by hand. A check in generated code may be several blocks long.
+/// The basic blocks that the walk back examines. Heuristic: a generated check may span several.
 const MAX_WAY_BACK: usize = 12;
-/// Places that are remembered; chosen by hand.
+/// The most cached locations. Heuristic.
 const MAX_KNOWN: usize = 4096;
 
 impl Places {
@@ -102,7 +102,7 @@ impl Places {
         })
     }
 
-    /// Where an expression is.
+    /// The location of the sought expression.
     pub(super) fn expression(
         &mut self,
         execution: &Execution<'_>,
@@ -147,7 +147,7 @@ impl Places {
     }
 }
 
-/// Whether the code was made through the IR, whose checks are functions of their own.
+/// Whether the code was compiled via-IR, which puts checks in helper functions.
 fn is_through_ir(execution: &Execution<'_>, failure: &Failure) -> bool {
     execution.build.contract(execution.programs.get(failure.program).contract).is_through_ir()
 }
@@ -157,7 +157,7 @@ fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> 
     let fits = |node: &Node| (sought.fits)(node.kind);
     let own = sought.made_by_itself.then_some((failure.pc, 0));
     let blocks = failure.history.iter().rev().enumerate().skip(1).take(MAX_WAY_BACK);
-    // In each block what decided comes last; the optimizer may have kept only the place of what led to it.
+    // The deciding instruction ends its block, but the optimizer may have kept only the ranges of earlier ones.
     let before = blocks.flat_map(|(later, block)| {
         program.instructions_of(program.block(*block)).iter().rev().map(move |instruction| (instruction.pc, later))
     });
@@ -171,15 +171,15 @@ fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> 
                 return Some((Located { range: (*source, function.span), kind: None }, *later));
             }
             let node = (sought.narrow)(ast, node);
-            // Of assembly before 0.6 the tree has the whole block, and the code knows the instruction.
+            // Before 0.6 the AST has only the whole assembly block, while the source map has the instruction.
             let text = |span: Span| span.text(&execution.build.source(*source).text);
             let is_instruction = text(node.span).starts_with("assembly") && names_instruction(text(*span));
             let span = if is_instruction { *span } else { node.span };
             return Some((Located { range: (*source, span), kind: Some(node.kind) }, *later));
         }
     }
-    // The places that are left name a whole function or contract. If only one expression in the function that was called
-    // can fail this way, that is it; else the function is all that is known.
+    // The remaining ranges cover a whole function or contract. Use the called function's only matching expression, or
+    // else the function.
     let called = |node: &Node| node.selector.is_some() && node.selector == failure.selector;
     for ((source, span), later) in &way {
         let ast = &execution.build.source(*source).ast;
@@ -194,7 +194,7 @@ fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> 
         };
         return Some((Located { range: (*source, span), kind }, *later));
     }
-    // No syntax tree, or a shape that it does not show: the smallest range on the way, if the text says what it is.
+    // There is no AST, or no matching node. Use the smallest range on the path, and take its kind from the text.
     let (range @ (source, span), later) = way.iter().min_by_key(|((_, span), _)| span.len()).copied()?;
     let text = span.text(&execution.build.source(source).text);
     let kind = text.starts_with("assert").then_some(NodeKind::Assert);

@@ -1,5 +1,5 @@
-//! `property`: a function that states something about the world, as people write them for Foundry, Echidna and Medusa, says that it does not
-//! hold. Which functions are properties, and when they are called, is not known here.
+//! `property`: a Foundry, Echidna or Medusa test, invariant or property fails. This module does not decide which
+//! functions are properties, or when they are called.
 
 use super::{
     check,
@@ -30,7 +30,7 @@ const META: OracleMeta = oracle_meta! {
     description: "A property that you wrote does not hold: an invariant, a fuzz test, or a function `echidna_…`, `property_…`",
 };
 
-/// The name of this oracle: while a property is called, only this one is asked.
+/// The oracle's id. Outside of test contracts, no other oracle judges the call of a property.
 pub(super) const PROPERTY: &str = META.id;
 
 #[derive(Debug)]
@@ -83,7 +83,7 @@ impl Oracle for PropertyHolds {
     }
 }
 
-/// How a call ends of a property that holds, or of a function that states nothing.
+/// The expected outcome of a property that holds, or of a function that is not a property.
 fn expected(kind: Option<PropertyKind>) -> Expected {
     match kind {
         Some(PropertyKind::IsTrue) => Expected::True,
@@ -92,7 +92,7 @@ fn expected(kind: Option<PropertyKind>) -> Expected {
     }
 }
 
-/// The property that a call is of, and what it states.
+/// The property that a call runs, and its kind.
 pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(&'a Harness, CallId, PropertyKind)> {
     let properties = &harness.calls.rules().properties;
     let CallTarget::Account(to, data) = &call.target else { return None };
@@ -153,7 +153,7 @@ pub(super) fn called(harness: &Harness, execution: &Execution<'_>) -> Option<Cal
     Some(CallId { target, function })
 }
 
-/// Whether a call ends as an `assert` of Solidity that fails.
+/// Whether a call ends in a failed Solidity `assert`.
 pub(super) fn is_assertion(outcome: &Outcome) -> bool {
     const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
     match outcome.status {
@@ -163,7 +163,7 @@ pub(super) fn is_assertion(outcome: &Outcome) -> bool {
     }
 }
 
-/// Whether a property says that it does not hold. A test that assumes something else, or skips itself, says nothing.
+/// Whether a property fails. A rejected `vm.assume` or a `vm.skip` is not a failure.
 pub(super) fn fails(
     execution: &Execution<'_>,
     violations: &mut Violations<'_>,
@@ -180,7 +180,7 @@ pub(super) fn fails(
             !says_nothing && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))
         }
         (Status::Success, PropertyKind::IsTrue) => output.iter().all(|byte| *byte == 0),
-        // Before reverts said it, a failure was noted here.
+        // Older assertion libraries set a failure flag instead of reverting.
         (Status::Success, _) => execution.has_failed(),
     }
 }
@@ -202,7 +202,7 @@ fn reverts_by_assertion(harness: &Harness, execution: &Execution<'_>, violations
             })
 }
 
-/// In a few words, as they follow "this ... ".
+/// The message, as a phrase that follows "this ".
 fn told(kind: PropertyKind) -> &'static str {
     match kind {
         PropertyKind::Invariant | PropertyKind::AfterInvariant => "invariant can be broken",

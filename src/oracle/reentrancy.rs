@@ -1,6 +1,6 @@
-//! `reentrancy`: whoever is called calls back while the contract's state is not up to date (SWC-107). It is proven by running the same
-//! calls one after the other: there they gain less ether, or the books say less under their name. Where nobody gains anything, a number
-//! that a function returns meanwhile and that never holds is a warning, and a word that those calls do not leave is for information.
+//! `reentrancy`: a callee re-enters while the contract's state is stale (SWC-107). Triage runs the same calls one after
+//! the other, which must leave the attacker with less ether or a smaller internal balance. Without a gain, read-only
+//! reentrancy is a warning, and a storage value that no sequential order produces is information.
 
 use super::{
     call_sites,
@@ -35,24 +35,24 @@ const META: OracleMeta = oracle_meta! {
 #[derive(Debug)]
 pub(super) struct Reentrancy;
 
-/// Payments to one user in one transaction from which on it may be a gain whatever they paid in before.
+/// With this many payments to one user in one transaction, it is a candidate whatever the user deposited.
 const SEVERAL: usize = 2;
 
-/// What is wrong where somebody is paid, and where a function of theirs is called.
+/// The messages for a gain of ether, and for a gain through a hook.
 const PAID: &str = "call can be re-entered for a gain";
 const HOOKED: &str = "call of a hook can be re-entered for a gain";
-/// What is wrong where the books say more under the name of somebody who is paid.
+/// The message for a gain of internal balance during a payment.
 const NOTED: &str = "payment can be re-entered for a gain";
-/// What is wrong where nobody gains anything.
+/// The message for stale state without a gain.
 const OUT_OF_ORDER: &str = "call can be re-entered while state is not up to date";
 
-/// Whether users called back, and are paid several times, or have, with one who is paid now, more ether together than they began with.
+/// Whether users re-entered, and `paid` is paid several times or has, together with them, more ether than at the start.
 fn gains(execution: &Execution<'_>, paid: Address) -> bool {
     let called_back: Vec<Address> = users().filter(|user| execution.called_back(*user)).collect();
     let together = called_back.iter().copied().chain((!called_back.contains(&paid)).then_some(paid));
     let (count, wealth) = together
         .fold((0, U256::ZERO), |(count, sum), user| (count + 1, sum.saturating_add(execution.balance_after(user))));
-    // The calls of a transaction in which somebody reacts are kept.
+    // A transaction with a callback always records its call tree.
     let is_payment = |call: &&CallNode| call.depth > 0 && call.target == paid && call.success && !call.value.is_zero();
     let payments = execution.calls().nodes().iter().filter(is_payment).count();
     !called_back.is_empty() && (payments >= SEVERAL || wealth > INITIAL_BALANCE * U256::from(count))
@@ -71,7 +71,7 @@ impl Oracle for Reentrancy {
         if execution.outcome.status != Status::Success {
             return;
         }
-        // A call of somebody without code is one that they could answer; where somebody has code, they did.
+        // A payment to an EOA is a candidate. If an actor has code, the attack has run and must show a gain.
         let is_attacked = ACTORS.iter().any(|actor| execution.before().has_code(actor.address));
         let is_sought = |kind| match kind {
             FailureKind::CallOut { to, may_act: true, .. } if is_attacked => gains(execution, to),
@@ -79,7 +79,7 @@ impl Oracle for Reentrancy {
             _ => false,
         };
         call_sites::report(execution, violations, is_sought, PAID);
-        // Who has no code could call back, and who reacts did.
+        // An EOA could re-enter if it had code. An attacker's contract must have done so.
         let may_call_back = |to: Address| match execution.call.scripted.as_deref() {
             Some(scripted) => scripted.account == to && execution.called_back(to),
             None => is_actor(to),
@@ -94,7 +94,7 @@ impl Oracle for Reentrancy {
             _ => false,
         };
         call_sites::report(execution, violations, is_called, OUT_OF_ORDER);
-        // They accept what is asked of them, or call back.
+        // The attacker's contract accepts the hook, or re-enters from it.
         let scripted = execution.call.scripted.as_deref().filter(|scripted| !attacker::lets_calls_fail(scripted));
         let hooked =
             scripted.filter(|scripted| attacker::only_answers(scripted) || execution.called_back(scripted.account));
@@ -107,7 +107,7 @@ impl Oracle for Reentrancy {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         if violation.cause == Cause::Other(OUT_OF_ORDER) {
             let (found, attack) = stale::stale_state(trial, violation)?;
-            // Other contracts go by what they are told.
+            // Other contracts rely on the view's result.
             let most = match found {
                 OutOfOrder::Told { .. } => Level::Warning,
                 OutOfOrder::Left { .. } => Level::Information,
@@ -138,13 +138,13 @@ impl Oracle for Reentrancy {
     }
 }
 
-/// Whether what the books say is what is gained.
+/// Whether the gain may be an internal balance instead of ether.
 fn is_of_books(violation: &Violation) -> bool {
     [HOOKED, NOTED].map(Cause::Other).contains(&violation.cause)
 }
 
 impl Replay<'_> {
-    /// The function that is asked while the call is open, and only reads.
+    /// The view function that the attacker's callback calls.
     fn told_meanwhile(&self) -> Option<Evidence> {
         let Deed::Call(asked) = &self.transaction.as_ref()?.reaction.as_deref()?.deed else { return None };
         let calls = &self.harness.calls;
@@ -154,7 +154,7 @@ impl Replay<'_> {
         Some(Evidence::Tells(Getter { instance: asked.call.target, selector, key }))
     }
 
-    /// A word that the call leaves only with its callback.
+    /// A storage value that the call leaves only with its callback.
     fn left_by_callback(&self) -> Option<Evidence> {
         let (mut runner, scenario) = self.experiment().ok()?;
         let accepts = Reaction { deed: Deed::Answer, ..*scenario.calls[0].reaction.as_deref()? };

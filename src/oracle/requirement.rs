@@ -1,5 +1,5 @@
-//! `requirement`: a contract calls another one in a way that it always refuses (SWC-123). It is proven by running the call with other words,
-//! by every sender, and right after the setup: none of them is accepted, and the contract that refuses looks at nothing else.
+//! `requirement`: a call from one contract to another always reverts (SWC-123). Triage reruns it with other arguments
+//! and every sender. The callee must reject them all, and depend on nothing but its calldata.
 
 use super::{
     call_sites,
@@ -37,7 +37,7 @@ impl Oracle for Requirement {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        // Whoever catches it says what happens then.
+        // A caught revert is handled on purpose.
         let is_sought =
             |kind| execution.outcome.status == Status::Revert && matches!(kind, FailureKind::Refused { .. });
         call_sites::report(execution, violations, is_sought, "called contract always refuses this");

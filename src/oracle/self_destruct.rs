@@ -1,5 +1,5 @@
-//! `self-destruct`: anyone can destroy the contract (SWC-106). It is proven by having each user do it; if they choose who gets the
-//! ether as well, it is theft.
+//! `self-destruct`: anyone can destroy the contract (SWC-106). Triage checks that every user can. If they also choose
+//! the beneficiary, it is theft.
 
 use super::{
     call_sites,

@@ -1,5 +1,5 @@
-//! An [`OracleSet`] holds the enabled oracles and the places that they looked up so far. It asks them one after another, and
-//! knows the facts that they need together.
+//! An [`OracleSet`] runs the enabled oracles in order. It holds their combined instrumentation and a cache of source
+//! locations.
 
 use super::{
     annotation::ANNOTATION,
@@ -23,7 +23,7 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// The oracles that judge what people state themselves.
+/// The oracles for user-written checks.
 const STATED: [&str; 3] = ["assertion", PROPERTY, ANNOTATION];
 
 /// The oracles that build attacks around ordinary calls. A fuzzer shows them only a sample of its transactions.
@@ -33,7 +33,7 @@ pub(crate) const SAMPLED: [&str; 5] =
 const UNAUTHORISED: [&str; 6] =
     ["access-control", "arbitrary-jump", "arbitrary-write", "delegatecall", "ether-theft", "self-destruct"];
 
-/// Whether an oracle judges what people state themselves.
+/// Whether an oracle judges user-written checks: assertions, properties or annotations.
 pub(crate) fn is_stated(oracle: &str) -> bool {
     STATED.contains(&oracle)
 }
@@ -55,15 +55,15 @@ pub struct OracleSet {
     /// The instruments that any of them needs.
     instruments: Instruments,
     places: Places,
-    /// Transactions that were run to weigh violations, and that nobody asked for yet.
+    /// The triage transactions since the last `take_trial_runs`.
     trial_runs: u64,
     /// All such transactions.
     runs: u64,
-    /// Calls that trials make again.
+    /// Calls that triage reuses as callbacks.
     made: Arc<MadeCalls>,
-    /// What the functions were seen to do.
+    /// The observed role of each function.
     pub(crate) roles: Arc<Roles>,
-    /// The number of trials that ran out of budget.
+    /// The number of triages that ran out of budget.
     pub(crate) exhausted: u64,
     /// Whether sampled oracles search for attacks.
     pub(crate) may_search: bool,
@@ -102,8 +102,8 @@ impl OracleSet {
         }
     }
 
-    /// A set of these oracles for a contract with its world. Where contracts can use cheatcodes, states may be reached that no chain can
-    /// reach: only what people state themselves is judged there.
+    /// A set of these oracles for a harness. Handlers can use cheatcodes to reach states that are impossible on a
+    /// chain, so only user-written checks are judged there.
     pub fn of(harness: &Arc<Harness>, oracles: impl Iterator<Item = &'static dyn Oracle>) -> Self {
         let is_test = harness.calls.has_handlers();
         let is_product = harness.kind() == HarnessKind::Contract && !harness.build.is_wrapper(harness.contract);
@@ -183,8 +183,8 @@ impl OracleSet {
         found
     }
 
-    /// Weighs a confirmed violation of the last call of a sequence, which is none if its last step belongs to the setup. Returns none
-    /// if its oracle claims nothing, given how other runs end.
+    /// Triages a violation in the last step of a sequence. `last` is `None` if that step belongs to the setup. Returns
+    /// `None` if the oracle's counterfactual replays do not prove a bug.
     pub(crate) fn weigh(
         &mut self,
         violation: &Violation,
@@ -236,12 +236,12 @@ impl OracleSet {
         weight.map(|weight| witness.weighing(weight))
     }
 
-    /// Notes a call that led to a new state: trials make it again while another one is open.
+    /// Records a call that led to a new state, for triage to reuse as a callback.
     pub(crate) fn note_made(&mut self, transaction: &Transaction, calls: &CallTable) {
         Arc::make_mut(&mut self.made).note(transaction, calls);
     }
 
-    /// The number of transactions that were run to weigh violations.
+    /// The transactions spent on triage.
     pub(crate) fn runs(&self) -> u64 {
         self.runs
     }
@@ -251,12 +251,12 @@ impl OracleSet {
         &self.made
     }
 
-    /// The same oracles, whose trials make the calls again that those of others made.
+    /// Takes over the calls and roles that another set has learned.
     pub(crate) fn in_place_of(self, others: &mut Self) -> Self {
         Self { made: std::mem::take(&mut others.made), roles: std::mem::take(&mut others.roles), ..self }
     }
 
-    /// The number of transactions that were run to weigh violations since this was asked last.
+    /// The transactions spent on triage since the last call.
     pub(crate) fn take_trial_runs(&mut self) -> u64 {
         std::mem::take(&mut self.trial_runs)
     }

@@ -1,11 +1,11 @@
-//! `slot-collision`: a write at a slot that the code chose by itself changes another thing that is kept there (SWC-124): two structs that
-//! pointers put at one position, a constant of assembly that is the slot of a variable or of another constant, or a hash by hand that
-//! leads to a value of a declared mapping; also in transient storage. It is proven by the write. Who has which slot follows from the
-//! sources and the compiler's layout (`code/claims/`).
+//! `slot-collision`: a write to an explicit storage slot overwrites another variable (SWC-124), also in transient
+//! storage. Two structs may be placed at one slot, an assembly constant may equal the slot of a variable or another
+//! constant, or a manual hash may reach an entry of a declared mapping. The write is the proof. Slot owners come from
+//! the sources and the compiler's layout.
 //!
-//! Nothing is claimed where the two are meant to be one: members of one struct, also within another one; the same name and type; a constant
-//! that the other one is made of, or that is named after the variable; variables whose slot the code asks for; the slots of ERC-1967. Nor
-//! where the caller chooses the slot, which is `arbitrary-write`.
+//! Intended aliases are not reported: members of one struct, also nested; the same name and type; a constant that is
+//! derived from the other, or named after the variable; variables whose `.slot` the code reads; the ERC-1967 slots. A
+//! slot that the caller chooses is left to `arbitrary-write`.
 
 use super::{
     execution::Execution,
@@ -27,11 +27,11 @@ use alloy_primitives::Address;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
-/// Words of an account that are looked at for addresses of code that it runs; chosen by hand.
+/// The storage words of an account that are searched for implementation addresses. Heuristic.
 const MAX_WORDS: usize = 1024;
-/// Blocks before a write in which the call is looked for that passes the slot; chosen by hand.
+/// The basic blocks before a write that are searched for the call that passes the slot. Heuristic.
 const MAX_WAY_BACK: usize = 12;
-/// Letters that a name has at least to be recognised in another one; chosen by hand.
+/// The shortest name that is matched inside another. Heuristic.
 const MIN_NAME: usize = 3;
 
 const META: OracleMeta = oracle_meta! {
@@ -88,7 +88,7 @@ impl Oracle for SlotCollision {
             true => (write.before, write.after),
             false => (shown.before.slot(write.account, write.slot), shown.after.slot(write.account, write.slot)),
         };
-        // A number that nobody named may be meant.
+        // A write to a literal slot may be intended.
         let (source, span) = written;
         let is_named = code.build.source(source).ast.declared(span).is_some();
         let most = if is_named { Level::Error } else { Level::Warning };
@@ -142,21 +142,21 @@ fn is_changed(write: &PlacedWrite, met: &Collision, before: &Snapshot, after: &S
     !((word(before) ^ word(after)) & met.rival.part.mask).is_zero()
 }
 
-/// Two that have the same bytes of a slot.
+/// Two variables that share bytes of a slot.
 struct Collision {
-    /// What is overwritten.
+    /// The overwritten variable.
     rival: SlotOwner,
-    /// As what it is written: the declaration of a member or a constant, or else the slot as it stands there.
+    /// The write's intended target: the declaration of a member or a constant, or else the slot expression.
     written: SourceRange,
 }
 
-/// As what something is written.
+/// The intended target of a write.
 enum WriteTarget<'a> {
-    /// As what is stored under a constant, or a number.
+    /// A slot given by a constant or a literal.
     Raw(&'a RawSlot),
-    /// As a member of a struct.
+    /// A struct member.
     Members(Vec<&'a MemberWrite>),
-    /// As what a hash leads to that the code computed by itself.
+    /// A slot from a manually computed hash.
     ByHand,
 }
 
@@ -171,8 +171,8 @@ impl<'a> BuildCode<'a> {
         self.programs.contests(self.build).of_program(program).map(|watch| watch.claims())
     }
 
-    /// Where a write comes from, and what was run before it, the latest first. Through the IR a function of the compiler's own writes, and of
-    /// equal code the optimizer keeps one copy, so that the write may have the place of another one.
+    /// The source ranges of a write and of the code before it, the latest first. The write's own range may be wrong:
+    /// via-IR writes in a helper, and the optimizer merges equal code.
     fn way(&self, failure: &Failure) -> impl Iterator<Item = SourceRange> {
         let program = self.programs.get(failure.program).as_ref();
         let blocks = failure.history.iter().rev().skip(1).take(MAX_WAY_BACK);
@@ -181,7 +181,8 @@ impl<'a> BuildCode<'a> {
         std::iter::once(failure.pc).chain(before).filter_map(|pc| program.range(pc))
     }
 
-    /// The place of a write that says by itself where it is: an `sstore`, a call that passes the slot, or a write to a member of a struct.
+    /// The location of a write to an explicit slot: an `sstore`, a call that passes the slot, or an assignment to a
+    /// struct member.
     fn place(&self, failure: &Failure, write: &PlacedWrite, before: &Snapshot) -> Option<Place> {
         let owners = self.owners(failure.program, write, before)?;
         let is_stated = |raw: &&RawSlot| {
@@ -200,7 +201,7 @@ impl<'a> BuildCode<'a> {
             let members = members.filter(is_it).map(|member| (range.0, member.span));
             stores.chain(calls).copied().chain(members).min_by_key(|at| at.1.len())
         });
-        // What computes its slot is known by the instruction alone.
+        // A write to a computed slot is located by its instruction alone.
         let computed = || {
             let range = self.way(failure).next()?;
             let stores = self.stores(range.0, write).map(|store| (range.0, store.span));
@@ -210,20 +211,20 @@ impl<'a> BuildCode<'a> {
         Some(Place { source, span, kind: PlaceKind::Span })
     }
 
-    /// The writes of assembly of a source, to storage or to transient storage.
+    /// The assembly stores of a source that match the write's kind, persistent or transient.
     fn stores(&self, source: SourceId, write: &PlacedWrite) -> impl Iterator<Item = &'a RawAccess> {
         let is_transient = write.is_transient;
         let accesses = self.build.source(source).ast.placements.accesses.iter();
         accesses.filter(move |access| access.stores && access.is_transient == is_transient)
     }
 
-    /// Whether code comes from a write of assembly. Through the IR all that is known is the block.
+    /// Whether a range belongs to an assembly store. Via-IR source maps have only the whole block.
     fn is_store_at(&self, write: &PlacedWrite, store: SourceRange, (source, span): SourceRange) -> bool {
         let is_block = |access: &RawAccess| access.span == store.1 && access.block == span;
         store.0 == source && (store.1.contains(span) || self.stores(source, write).any(is_block))
     }
 
-    /// What has the bytes that a write changes; what the compiler placed comes first.
+    /// The owners of the bytes that a write changes, declared variables first.
     fn owners(&self, program: ProgramId, write: &PlacedWrite, before: &Snapshot) -> Option<Vec<SlotOwner>> {
         let claims = self.claims(program)?;
         let mut owners = claims.owners(write.slot, write.derivation.as_ref(), write.is_transient);
@@ -237,7 +238,7 @@ impl<'a> BuildCode<'a> {
         Some(owners)
     }
 
-    /// What a write changes that it is not meant for; none if it is meant for what is there, or nobody knows what it is meant for.
+    /// The collision that a write causes. `None` if it changes only its intended target, or that target is unknown.
     fn meets(&self, failure: &Failure, write: &PlacedWrite, place: Place, before: &Snapshot) -> Option<Collision> {
         let claims = self.claims(failure.program)?;
         let owners = self.owners(failure.program, write, before)?;
@@ -285,9 +286,9 @@ impl<'a> BuildCode<'a> {
         Some(Collision { rival, written })
     }
 
-    /// What a write under a constant or a number changes.
+    /// The collision of a write to a constant or literal slot.
     fn met_by_raw(&self, owners: Vec<SlotOwner>, raw: &RawSlot, written: SourceRange) -> Option<Collision> {
-        // What is only loaded under another name may have that name for it elsewhere.
+        // A constant that another contract only loads from may be an alias.
         let is_beside = |declaration: SourceRange| {
             let contract = |(source, span): SourceRange| {
                 (source, self.build.source(source).ast.contract_at(span).map(|it| it.span))
@@ -315,7 +316,7 @@ impl<'a> BuildCode<'a> {
         Some(Collision { rival, written })
     }
 
-    /// As what a place writes.
+    /// The intended target of the write at a location.
     fn written(&self, claims: &'a ProgramClaims, place: Place, write: &PlacedWrite) -> Option<WriteTarget<'a>> {
         let placements = &self.build.source(place.source).ast.placements;
         let is_raw = placements.accesses.iter().any(|access| access.stores && access.span == place.span);
@@ -340,7 +341,7 @@ impl<'a> BuildCode<'a> {
         Some(WriteTarget::Members(members.collect())).filter(|_| !write.is_transient)
     }
 
-    /// The slot as a place has it.
+    /// The slot expression of the write at a location.
     fn written_slot(&self, place: Place) -> SourceRange {
         let Placements { accesses, members, .. } = &self.build.source(place.source).ast.placements;
         let store =
@@ -349,7 +350,8 @@ impl<'a> BuildCode<'a> {
         (place.source, store.or_else(target).unwrap_or(place.span))
     }
 
-    /// What other programs keep in a slot that run on the same storage: the account's own, and those whose addresses it stores.
+    /// The slot's owners in other programs that share the storage: the account's own code, and implementations whose
+    /// addresses it stores.
     fn owners_of_others(&self, program: ProgramId, write: &PlacedWrite, before: &Snapshot) -> Vec<SlotOwner> {
         let code = before.code(write.account);
         let Some(own) = self.programs.recognise(&code, Stage::Runtime).first().copied() else { return Vec::new() };
@@ -377,7 +379,7 @@ impl<'a> BuildCode<'a> {
     }
 }
 
-/// Whether something is kept where a member of a struct is that a write is meant for.
+/// Whether `owner` is an unrelated variable that overlaps the struct members which a write targets.
 fn is_rival(owner: &SlotOwner, meant: &[SlotOwner]) -> bool {
     let is_apart = |meant: &SlotOwner| {
         let is_related = match (&owner.kind, &meant.kind) {
@@ -402,7 +404,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn constants_that_are_named_after_variables() {
+    fn recognises_constants_named_after_variables() {
         for (constant, variable, expected) in [
             ("OWNER_SLOT", "_owner", true),
             ("feeRecipientPosition", "feeRecipient", true),

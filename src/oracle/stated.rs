@@ -321,7 +321,7 @@ mod tests {
     use super::told_values;
 
     #[test]
-    fn what_an_assertion_says_ends_with_the_two_values() {
+    fn parses_both_values_from_an_assertion_message() {
         for (told, values) in [
             ("revert \"assertion failed: 2 != 1\"", Some(["2", "1"])),
             ("revert \"shares: do not add up: -2 >= 1\"", Some(["-2", "1"])),

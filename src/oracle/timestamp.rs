@@ -1,5 +1,5 @@
-//! `timestamp`: who is paid is decided by the time of the block, which its proposer chooses (SWC-116). It is proven by
-//! running the same call in other blocks: who is paid goes back and forth. A deadline changes it once, which is none.
+//! `timestamp`: a payout's recipient depends on `block.timestamp`, which the proposer chooses (SWC-116). Triage reruns
+//! the call in other blocks, where the recipient must alternate. A deadline changes it only once, and is not reported.
 
 use super::{
     block_payment::BlockPayment,
@@ -23,7 +23,7 @@ const META: OracleMeta = oracle_meta! {
     description: "The recipient of a payout depends on the exact `block.timestamp`",
 };
 
-/// What this oracle looks for.
+/// The block field and messages of this oracle.
 const TIME: BlockPayment = BlockPayment {
     mover: Mover::Seconds,
     pays_ether: "the time of the block decides who is paid here",

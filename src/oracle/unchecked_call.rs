@@ -1,5 +1,5 @@
-//! `unchecked-call`: a call fails, and the contract goes on as if it had not (SWC-104). It is proven by running the same transaction
-//! with a callee that refuses: it takes the same path, and ends in the same way.
+//! `unchecked-call`: a low-level call fails, and the contract continues as if it had succeeded (SWC-104). Triage reruns
+//! the transaction with a callee that reverts, and it must take the same path to the same outcome.
 
 use super::{
     call_sites,

@@ -1,4 +1,4 @@
-//! [`Violations`] collects the verdicts of all oracles on one transaction, and finds the places of failures for them.
+//! [`Violations`] collects the reports of all oracles on one transaction, and locates its failures for them.
 
 use super::{
     execution::Execution,
@@ -11,17 +11,17 @@ use crate::{
 };
 use revm::bytecode::opcode;
 
-/// The verdicts of all oracles on one transaction, while they are asked one after another.
+/// The violations of one transaction, collected as the oracles run.
 #[derive(Debug)]
 pub struct Violations<'a> {
     pub(super) places: &'a mut Places,
-    /// The place and cause of each failing check, by the index of the failure, as far as an oracle asked.
+    /// The location and cause of each failing check, by failure index. Computed on demand.
     checks: Vec<Option<Option<(Place, Cause)>>>,
-    /// The place of the contract's own call that each failure is about, likewise.
+    /// The call site of each failure, likewise.
     calls: Vec<Option<Option<Place>>>,
-    /// The oracle that is asked.
+    /// The running oracle.
     oracle: &'static str,
-    /// Each with the index of the failure that it judges; those that judge something else come behind.
+    /// Each with its failure index, or `usize::MAX` for the transaction as a whole.
     found: Vec<(usize, Violation)>,
 }
 
@@ -61,7 +61,7 @@ impl<'a> Violations<'a> {
         *self.calls[failure].get_or_insert_with(|| self.places.expression(execution, &failures[failure], &sought))
     }
 
-    /// The place of the expression around the failure with this index that an oracle asks for.
+    /// The location of the sought expression around the failure with this index.
     pub(super) fn expression(
         &mut self,
         execution: &Execution<'_>,
@@ -79,7 +79,7 @@ impl<'a> Violations<'a> {
         Place::of(execution.build, source, span)
     }
 
-    /// The place where the transaction reads what the mover changes: a block's hash or randomness, or else its number or time.
+    /// Where the transaction reads the block field: a block's hash or randomness, or else its number or timestamp.
     pub(super) fn block_read(&mut self, execution: &Execution<'_>, mover: Mover) -> Option<Place> {
         let mut found = Vec::new();
         for visits in execution.observation().blocks.chunk_by(|one, next| one.program == next.program) {
@@ -98,7 +98,7 @@ impl<'a> Violations<'a> {
         Some(Place::of(execution.build, source, span))
     }
 
-    /// All of them once, in the order of the failures, each with the index of the one that it judges.
+    /// The distinct violations, each with its failure index, in that order.
     pub(super) fn finish(mut self) -> Vec<(usize, Violation)> {
         self.found.sort_by_key(|(failure, _)| *failure);
         let mut violations: Vec<(usize, Violation)> = Vec::new();

@@ -7,43 +7,43 @@ use crate::{
     witness::{Grounds, Witness},
 };
 
-/// How much a violation weighs.
+/// The severity and explanation of a violation.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Weight {
-    /// The most serious level at which it is told, whatever level the oracle has.
+    /// The highest level at which it is reported, whatever the oracle's configured level.
     pub most: Level,
-    /// Why it is a defect.
+    /// Why it is a bug.
     pub grounds: Grounds,
-    /// Whether the same calls do not show it if none of them is made while another one is open.
+    /// Whether the same calls are safe without reentrancy.
     pub takes_call_back: bool,
-    /// The transactions that show it best, if not those of the sequence: those of somebody without a role.
+    /// A better counterexample than the original sequence, sent by an unprivileged account.
     pub attack: Option<Vec<Transaction>>,
 }
 
 impl Weight {
-    /// A violation that is one whatever else may happen.
+    /// An uncapped severity with a fixed explanation.
     pub(super) fn always(sentence: &'static str) -> Self {
         Self::at_most(Level::Error, Grounds::Always(sentence))
     }
 
-    /// A violation that is not told at a higher level than this.
+    /// A severity capped at `most`.
     pub(super) fn at_most(most: Level, grounds: Grounds) -> Self {
         Self { most, grounds, takes_call_back: false, attack: None }
     }
 
-    /// The same where it may take somebody who calls back.
+    /// Sets whether the violation needs reentrancy.
     pub(super) fn that_takes_call_back(self, takes_call_back: bool) -> Self {
         Self { takes_call_back, ..self }
     }
 
-    /// The same, shown by other transactions.
+    /// Sets the counterexample.
     pub(super) fn shown_by(self, attack: Vec<Transaction>) -> Self {
         Self { attack: Some(attack), ..self }
     }
 }
 
 impl Witness {
-    /// Leaves it in the lab, and returns its public part.
+    /// Stores the witness in the lab, and returns its public part.
     pub(super) fn weight(mut self, lab: &mut Lab<'_>) -> Weight {
         let weight = Weight { attack: self.sequence.take(), ..Weight::at_most(self.level, self.values.clone()) };
         self.caveats.append(&mut lab.witness.caveats);
@@ -51,7 +51,7 @@ impl Witness {
         weight
     }
 
-    /// The same with the result of an oracle.
+    /// Merges an oracle's triage result into the witness.
     pub(super) fn weighing(self, Weight { most, grounds, takes_call_back, attack }: Weight) -> Self {
         Self { level: most, values: grounds, needs_callback: takes_call_back, sequence: attack, ..self }
     }

@@ -19,7 +19,7 @@ use std::{
 
 /// The most suggestions for one contract.
 const MAX_SUGGESTIONS: usize = 5;
-/// The most clauses in the postcondition of a function. Heuristic: somebody reads it.
+/// The most clauses in a function's postcondition. Heuristic, for readability.
 const MAX_CLAUSES: usize = 6;
 /// A longer annotation gets a line for each clause.
 const MAX_LINE: usize = 100;

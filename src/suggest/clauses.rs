@@ -15,7 +15,7 @@ use alloy_json_abi::{Function, StateMutability};
 
 /// The most clauses that are tried for one function. Heuristic: each is compiled three times.
 const MAX_TRIED: usize = 32;
-/// The longest clause. Heuristic: somebody reads it.
+/// The longest clause. Heuristic, for readability.
 const MAX_LENGTH: usize = 140;
 
 #[derive(Debug, Clone)]

@@ -16,7 +16,7 @@ const MAX_TOKENS: usize = 300;
 const MAX_BRACES: usize = 16;
 /// The most calls that are followed from one function. Heuristic.
 const MAX_CALLS: usize = 32;
-/// The longest text that replaces a local variable. Heuristic: somebody reads it.
+/// The longest text that replaces a local variable. Heuristic, for readability.
 const MAX_VALUE: usize = 80;
 pub(super) const RESULT: &str = "$result";
 
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn a_branch_has_its_condition_and_hides_what_it_assigns() {
+    fn branches_add_conditions_and_make_assigned_locals_unknown() {
         let found = read(&["function f(uint n) external {
             uint fee = 1; (uint a, ) = g();
             if (n == 0) return;

@@ -35,7 +35,7 @@ pub(super) enum Sort {
 pub(super) struct Term {
     pub(super) sort: Sort,
     pub(super) text: String,
-    /// The first of [`Terms::homes`] that sees it.
+    /// The first of [`Terms::homes`] in which it is visible.
     pub(super) home: usize,
 }
 
@@ -58,7 +58,7 @@ pub(super) struct Terms {
     /// The project's own contracts among the bases, and last the contract itself.
     pub(super) homes: Vec<Place>,
     pub(super) all: Vec<Term>,
-    /// What its checks compare with, as the end of an inequality: `<=` or `<`, and a constant or a variable.
+    /// The upper bounds in its checks: `<=` or `<`, and a constant or a variable.
     pub(super) limits: Vec<(&'static str, Term)>,
     pub(super) quotes: Vec<Quote>,
     /// The definitions of all bases, dependencies included, and last of the contract itself.
@@ -92,7 +92,7 @@ impl Terms {
         sorts.iter().flat_map(|sort| self.all.iter().filter(move |term| term.sort == *sort).take(MAX_TERMS))
     }
 
-    /// The contract that sees all of these terms.
+    /// The first contract in which all of these terms are visible.
     pub(super) fn home(&self, terms: &[&Term]) -> Option<&Place> {
         self.homes.get(terms.iter().map(|term| term.home).max()?)
     }

@@ -29,7 +29,7 @@ impl Place {
     }
 }
 
-/// An annotation from its `#` to its `;`, and what it stands before.
+/// An annotation from its `#` to its `;`, and the declaration that it annotates.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Tried {
     pub(super) place: Place,

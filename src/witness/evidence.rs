@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 pub enum Evidence {
     /// The call reverts with `Panic(code)`.
     Reverts(u64),
-    /// A call inside of it does, and the contract hides that. The same call, made alone afterwards, does so again.
+    /// An inner call panics, and the contract catches that. The inner call panics again when made alone afterwards.
     RevertsInside(u64),
     /// It consumes nearly all the gas that it gets, as INVALID does.
     Burns,
@@ -30,15 +30,15 @@ pub enum Evidence {
     Says(U256),
     /// It leaves an account with this wrong balance, in wei.
     Leaves(Address, U256),
-    /// It pays a contract whose code has so few instructions that may send ether, all of them calls and creations that send none.
+    /// It pays a contract whose code has only this many instructions that could send ether, and none of them does.
     Freezes(usize),
-    /// It has other code write this slot of an instance, which the instance's own code uses.
+    /// Delegated code writes this slot of an instance, which the instance's own code also uses.
     Shares(InstanceId, U256),
     /// It runs the code of this account by DELEGATECALL or CALLCODE.
     Delegates(Address),
     /// It destroys a contract.
     Destroys,
-    /// Users, one or two, have more ether afterwards than they began with.
+    /// One user, or two together, end with more ether than they began with.
     Gains(Address, Option<Address>),
     /// It succeeds although this callee reverts.
     Unnoticed(Address),
@@ -48,29 +48,30 @@ pub enum Evidence {
     Moved {
         /// The other block.
         moment: Moment,
-        /// Who is paid in one of the two only.
+        /// The account that is paid in only one of the two blocks.
         who: Address,
-        /// The call that returns their tokens, if they are paid in tokens.
+        /// Its `balanceOf` call, if it is paid in tokens.
         tokens: Option<Getter>,
     },
     /// It is a property that does not hold.
     Broken(Expected),
-    /// What it returns shows that a stored word is read as another variable.
+    /// Its return value shows that a stored word is read as another variable.
     Reads(StoredRead),
-    /// Another call returns something else afterwards: a variable that the call does not name.
+    /// It changes the result of this getter, whose variable it should not touch.
     Alters(Getter),
-    /// Another call returns something else afterwards: the tokens of a user.
+    /// It changes a user's token balance, which this getter returns.
     GainsTokens(Getter),
-    /// During its callback, a view returns what it returns neither before nor afterwards.
+    /// Read-only reentrancy: during the callback, this view returns a value that it returns neither before nor
+    /// afterwards.
     Tells(Getter),
 }
 
 /// A word in the storage of an instance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StoredWord {
-    /// Whose storage.
+    /// The instance.
     pub instance: InstanceId,
-    /// Which slot.
+    /// The slot.
     pub slot: U256,
     /// The word.
     pub word: U256,
@@ -79,15 +80,15 @@ pub struct StoredWord {
 /// A call that returns a variable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Getter {
-    /// Whom it asks.
+    /// The instance that is called.
     pub instance: InstanceId,
     /// The selector of its function.
     pub selector: [u8; 4],
-    /// The word that it takes, if it takes one.
+    /// Its argument, if it takes one.
     pub key: Option<U256>,
 }
 
-/// How a property ends that holds.
+/// The outcome of a property that holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Expected {
     /// It succeeds.
@@ -103,7 +104,7 @@ pub enum Expected {
 pub struct StoredRead {
     /// The slot of the contract.
     pub slot: U256,
-    /// The slot with the length of a list that has to have an item.
+    /// The length slot of an array that must not be empty.
     pub list: Option<U256>,
     /// The word.
     pub word: U256,

@@ -93,7 +93,7 @@ impl Replay<'_> {
     }
 }
 
-/// Whether a text has a word.
+/// Whether source text contains this token.
 fn mentions(text: &str, word: &str) -> bool {
     tokens(text).iter().any(|token| token.text == word)
 }

@@ -47,7 +47,7 @@ pub(crate) struct Witness {
 #[derive(Debug, Clone)]
 pub(crate) struct Blame {
     pub(crate) title: &'static str,
-    /// Who loses what.
+    /// A sentence on the victim and its loss.
     pub(crate) loss: String,
     /// The position of the first call that a fix may reject.
     pub(crate) from: usize,
@@ -99,7 +99,7 @@ impl Witness {
         Self { blame: self.blame.map(|it| Blame { from, ..it }), ..self }
     }
 
-    /// The same as information.
+    /// Lowers it to information, for this reason.
     pub(crate) fn lowered(mut self, reason: &str) -> Self {
         self.caveats.push((Level::Information, reason.to_owned()));
         self

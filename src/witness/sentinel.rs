@@ -2,9 +2,9 @@
 
 use alloy_primitives::U256;
 
-/// A slot that no contract uses by itself, since no text is known that hashes to it: a caller who makes a contract write there
-/// can make it write anywhere (HARVEY §IV-C, memory accesses). It is the same in every session, so that a sequence proves the
-/// same in every replay.
+/// A slot that no contract uses, since it has no known hash preimage. A caller who makes a contract write there can
+/// make it write anywhere (HARVEY §IV-C, memory accesses). It is constant, so that every replay of a sequence proves
+/// the same.
 pub const SENTINEL_SLOT: U256 =
     U256::from_limbs([0x3a0c_9d4e_71b5_f268, 0x86e1_2b7f_c05d_934a, 0xd17a_40f3_9b6c_e825, 0x5c92_e6a8_1f37_0bd4]);
 

@@ -38,11 +38,11 @@ pub enum Grounds {
     OutOfOrder(Box<OutOfOrder>),
     /// An attacker takes ether or tokens that it did not deposit.
     Taken {
-        /// The contract that keeps the tokens; none for ether.
+        /// The token contract; `None` for ether.
         token: Option<Address>,
         /// How much, in wei or in the token's smallest unit.
         taken: U256,
-        /// How much of what is there.
+        /// Why it is not an intended payout.
         share: Share,
         /// Whether only the first of the users can do it.
         only_first: bool,
@@ -51,19 +51,19 @@ pub enum Grounds {
     Tricked {
         /// How much, in wei.
         taken: U256,
-        /// Who calls the contract.
+        /// The victim, who calls the attacker's contract.
         tricked: Address,
     },
     /// An attacker takes ether by front-running.
     Copied {
         /// How much, in wei.
         taken: U256,
-        /// Whose call it is.
+        /// The sender of the original call.
         author: Address,
     },
     /// In another block the same call pays others.
     Moved {
-        /// What is different about the block.
+        /// The block field that differs.
         mover: Mover,
         /// The other block.
         moved: Moved,
@@ -73,11 +73,11 @@ pub enum Grounds {
         /// The number of calls with other arguments that were tried.
         tried: usize,
     },
-    /// A property does not hold: how its call ends.
+    /// A property does not hold.
     Broken {
-        /// How it would end if it held.
+        /// The expected outcome.
         expected: Expected,
-        /// How it ends, with what it returns.
+        /// The actual outcome.
         ended: Outcome,
         /// The comparison that failed, as far as it is known.
         compared: Option<StatedComparison>,
@@ -88,12 +88,12 @@ pub enum Grounds {
     Overwrites(Box<Overwriting>),
 }
 
-/// A variable that is changed by a write which is meant for something else.
+/// A variable that is overwritten by a write to another one.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Overwriting {
-    /// What is changed: its declaration, and the part of it.
+    /// The overwritten variable's declaration, and the affected part.
     pub variable: (SourceRange, Part),
-    /// As what it is written: the declaration of a member or a constant, or else the slot as it stands in the source.
+    /// The write's intended target: the declaration of a member or a constant, or else the slot expression.
     pub written: SourceRange,
     /// The write.
     pub write: PlacedWrite,
@@ -103,18 +103,18 @@ pub struct Overwriting {
     pub preimages: Vec<Preimage>,
 }
 
-/// The difference that the exact result of arithmetic makes.
+/// The effect of an overflow, compared with exact arithmetic.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Difference {
     /// The operation that wrapped.
     pub wrap: Wrap,
-    /// Where it arrives.
+    /// The effect of the wrapped result.
     pub arrival: Arrival,
     /// The hashes that the call computes.
     pub preimages: Vec<Preimage>,
 }
 
-/// Where a result arrives.
+/// The observable effect of a wrapped result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Arrival {
     /// With the exact result, the call reverts.
@@ -123,11 +123,11 @@ pub enum Arrival {
     AlwaysHolds,
     /// A slot holds another word.
     Stored {
-        /// Whose storage.
+        /// The contract.
         address: Address,
-        /// Which slot.
+        /// The slot.
         slot: U256,
-        /// The word as it is.
+        /// The word with the wrapped result.
         wrapped: U256,
         /// The word with the exact result.
         exact: U256,
@@ -158,22 +158,22 @@ pub struct Moved {
     pub by: i64,
     /// An account that is paid in only one of the blocks.
     pub who: Address,
-    /// Whether they are paid in the block of the sequence.
+    /// Whether it is paid in the original block.
     pub is_paid: bool,
-    /// The token that they are paid in; none for ether.
+    /// The token of the payout; `None` for ether.
     pub token: Option<Address>,
 }
 
-/// A result of a callback that no order of the same calls has.
+/// A result of reentrancy that no sequential order of the same calls produces.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OutOfOrder {
     /// A word of storage.
     Left {
-        /// Whose storage it is.
+        /// The contract.
         account: Address,
         /// The slot.
         slot: U256,
-        /// What is there in the end.
+        /// The final value.
         left: U256,
         /// The value if the callback is made afterwards.
         in_turn: U256,
@@ -200,12 +200,12 @@ pub struct StatedComparison {
     pub holds: bool,
 }
 
-/// The values of two sides.
+/// The operands of a comparison.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StatedSides {
     /// As the assertion reports them, the left one first.
     Told([String; 2]),
-    /// As they were compared; which is which is not certain.
+    /// As the instruction saw them, in unknown order.
     Compared([ComparedWord; 2]),
 }
 

@@ -1,5 +1,5 @@
-//! A [`Violation`] is a verdict: the oracle, the place in the source, and the cause. It does not depend on the transactions
-//! that led to it: two equal violations are the same bug.
+//! A [`Violation`] is an oracle, a source location and a cause. It does not depend on the transactions that led to it:
+//! two equal violations are the same bug.
 
 use crate::{
     compile::{Build, Bytecode, ContractKind, Node, NodeKind, SourceElement, SourceId, SourceRange, Span},
@@ -12,13 +12,13 @@ use crate::{
 pub struct Violation {
     /// The name of the oracle.
     pub oracle: &'static str,
-    /// The place in the source.
+    /// The source location.
     pub place: Place,
     /// The cause.
     pub cause: Cause,
 }
 
-/// A part of a source that a violation is about.
+/// The source location of a violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
     /// The source.
@@ -39,27 +39,27 @@ pub enum PlaceKind {
 }
 
 impl Place {
-    /// The place of a range, which is a function if it is exactly that of one.
+    /// The location of a range. Its kind is `Function` if the range is exactly a function's.
     pub(crate) fn of(build: &Build, source: SourceId, span: Span) -> Self {
         let is_whole = |node: &Node| node.span == span && node.kind != NodeKind::Getter;
         let is_function = build.source(source).ast.function_at(span).is_some_and(is_whole);
         Self { source, span, kind: if is_function { PlaceKind::Function } else { PlaceKind::Span } }
     }
 
-    /// Whether the function that it is in does nothing else.
+    /// Whether it is the whole body of its function.
     pub fn is_all_of_its_function(self, build: &Build) -> bool {
         let source = build.source(self.source);
         let function = source.ast.function_at(self.span);
         function.and_then(|node| Definition::at(&source.text, node.span).statements()) == Some(self.span)
     }
 
-    /// Whether some of this code was made from it.
+    /// Whether any of this bytecode maps to it.
     pub fn is_in_code(self, code: &Bytecode) -> bool {
         let is_it = |made: &SourceElement| made.source == Some(self.source) && self.span.contains(made.span);
         code.map.iter().any(is_it)
     }
 
-    /// Whether the function that it is in is one that an interface of the build declares, so that other contracts call it.
+    /// Whether an interface of the build declares the enclosing function, so that other contracts call it.
     pub fn is_in_function_of_interface(self, build: &Build) -> bool {
         let function = build.source(self.source).ast.function_at(self.span);
         let Some(selector) = function.and_then(|function| function.selector) else { return false };
@@ -90,14 +90,15 @@ pub enum Cause {
     Guard,
     /// It emits an `AssertionFailed` event.
     Event,
-    /// A variable, declared at the first range, is written as another one, declared at the second, or as the slot that stands there.
+    /// The variable declared at the first range is overwritten through the declaration or slot expression at the
+    /// second.
     Collision(SourceRange, SourceRange),
-    /// Something that only its oracle knows, in a few words, as they follow "this ... ".
+    /// An oracle-specific cause, as a phrase that follows "this ".
     Other(&'static str),
 }
 
 impl Cause {
-    /// In a few words, as they follow "this ... ".
+    /// A short phrase that follows "this ".
     pub fn describe(self) -> &'static str {
         match self {
             Self::Panic(0x01) | Self::Event | Self::Invalid(Some(NodeKind::Assert)) => "assertion can fail",

@@ -27,7 +27,7 @@ pub(super) struct Baseline {
 /// The build of the last commit.
 #[derive(Debug)]
 struct Committed {
-    /// What it is, in words.
+    /// The revision's name in messages.
     name: &'static str,
     build: Arc<Build>,
     programs: Arc<Programs>,
@@ -43,7 +43,7 @@ impl Baseline {
         self.checks.get_or_insert_with(read).2.clone()
     }
 
-    /// The older build of a contract, or why there is none, and what it is in words. `None` if the contract is new.
+    /// The older build of a contract, or why there is none, with its name for messages. `None` if the contract is new.
     pub(super) fn of(&mut self, harness: &Arc<Harness>, config: &Config) -> Option<(Earlier, &'static str)> {
         let key = harness.key();
         let Some(Committed { name, build, programs, planned }) = &mut self.committed else {
@@ -80,7 +80,7 @@ impl Baseline {
         }
     }
 
-    /// Forgets how contracts were first seen.
+    /// Drops the first-seen builds.
     pub(super) fn forget_first(&mut self) {
         self.first.clear();
     }

@@ -1,5 +1,5 @@
-//! Which ways the branches of the source went, in the sessions of a campaign. It is asked for once, for a report: the survey, which an
-//! editor asks for all the time, counts edges only.
+//! Source-level branch coverage of a campaign. It is computed once, for a report. The survey, which editors poll, only
+//! counts edges.
 
 use super::model::Campaign;
 use crate::{
@@ -9,16 +9,16 @@ use crate::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-/// The ways that a branch of the source went.
+/// The outcomes of a source branch that were covered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct BranchSurvey {
-    /// Whether it went on with its condition true.
+    /// Whether its condition was ever true.
     pub was_true: bool,
-    /// Whether it went on with its condition false.
+    /// Whether its condition was ever false.
     pub was_false: bool,
 }
 
-/// Branches by their places. Code that was compiled into several programs has its branches once.
+/// Branch coverage by source range. A branch that was compiled into several programs appears once.
 pub type BranchSurveys = BTreeMap<SourceRange, BranchSurvey>;
 
 impl Campaign {

@@ -1,5 +1,5 @@
-//! [`IdleIgnore`]s are ignores that match no finding although the code that they are about was run. Of code that no session ran,
-//! nothing is said. That a defect is gone is not proved by it either: it was not found.
+//! An [`IdleIgnore`] is an unused suppression: it matches no finding although the code that it covers was executed.
+//! Suppressions of unexecuted code are not reported. An unused suppression does not prove that the bug is fixed.
 
 use super::model::Campaign;
 use crate::{
@@ -16,7 +16,7 @@ use std::{
     path::PathBuf,
 };
 
-/// An ignore that matches no finding.
+/// A suppression that matches no finding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IdleIgnore {
     /// The file that holds it: a source or `bellwether.toml`.
@@ -40,10 +40,10 @@ impl std::fmt::Display for IdleIgnore {
     }
 }
 
-/// The place of an ignore, and an oracle that it names.
+/// The file and line of a suppression, and one oracle that it names.
 type Key = (PathBuf, u32, String);
 
-/// What is known of the ignores of a campaign.
+/// The usage of a campaign's suppressions.
 #[derive(Default)]
 struct Tally {
     /// The transactions of sessions that ran the code.
@@ -53,7 +53,7 @@ struct Tally {
 }
 
 impl Campaign {
-    /// The ignores that match no finding of any session, by file and line.
+    /// The suppressions that match no finding of any session, by file and line.
     pub fn idle_ignores(&self) -> Vec<IdleIgnore> {
         let sessions: Vec<_> = self.sessions().values().cloned().collect();
         let mut tally = Tally::default();
@@ -114,7 +114,7 @@ impl Tally {
     }
 }
 
-/// The lines of a source that a rule is about; none if it is about another source.
+/// The lines of a source that a rule covers. Empty if the rule is for another source.
 fn lines_of(rule: &IgnoreRule, source: &Source) -> Vec<RangeInclusive<u32>> {
     let place = &rule.place;
     if !place.fits_file(&source.name) {

@@ -33,7 +33,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// All sessions of a project, and its place in a pool.
+/// All sessions of a project, and their queue in a pool.
 pub struct Campaign {
     options: Mutex<Options>,
     pub(super) listener: EventSink,
@@ -136,7 +136,7 @@ impl Campaign {
         Ok(())
     }
 
-    /// Has what other machines shared run now, also on contracts that rest. Those that are fuzzed come to them by themselves.
+    /// Wakes idle sessions that have received sequences from other machines. Active sessions poll for them anyway.
     pub fn receive(&self) {
         let generation = self.queue.generation();
         let wakes =
@@ -164,12 +164,12 @@ impl Campaign {
         self.queue.rank_again();
     }
 
-    /// Whether [`Campaign::configure`] is not enough, since an oracle is switched on, or a world is another one.
+    /// Whether [`Campaign::configure`] is not enough, because an oracle was enabled or the world settings changed.
     pub fn needs_rebase(before: &Config, after: &Config) -> bool {
         Self::switches_on(before, after) || before.world != after.world
     }
 
-    /// Whether an oracle is switched on, or may be at some place.
+    /// Whether an oracle was enabled, or may have been for some location.
     pub(super) fn switches_on(before: &Config, after: &Config) -> bool {
         before.levels != after.levels
             || OracleMeta::ids().any(|oracle| before.level(oracle) == Level::Off && after.level(oracle) != Level::Off)
@@ -235,13 +235,13 @@ impl Campaign {
         Worlds::of(&self.sessions()).iter().map(Worlds::progress).collect()
     }
 
-    /// What was and was not reached, for the contracts of [`Campaign::progress`].
+    /// The coverage summary of the contracts of [`Campaign::progress`].
     pub fn survey(&self) -> Survey {
         let sessions = self.sessions().clone();
         Survey::of(&Worlds::of(&sessions), &self.outlines)
     }
 
-    /// What there is to say of each contract beside its findings.
+    /// The remarks on all contracts: diagnostics that are not findings.
     pub fn remarks(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
         let scripts = self.unused_scripts.lock().unwrap_or_else(PoisonError::into_inner).clone();

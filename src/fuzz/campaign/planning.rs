@@ -40,7 +40,7 @@ pub(super) fn unused_script(build: &Build, (id, planned): &Planned) -> Option<Re
     })
 }
 
-/// What the worlds of one build are planned from.
+/// The inputs for planning the worlds of one build.
 #[derive(Clone)]
 pub(super) struct Planning<'a> {
     pub(super) plans: &'a Plans,

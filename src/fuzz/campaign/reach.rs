@@ -1,4 +1,4 @@
-//! What the fuzzer's own calls and the project's tests have reached, each by themselves.
+//! Coverage split by caller: the fuzzer's own calls, or the project's tests.
 
 use super::model::Campaign;
 use crate::{
@@ -19,7 +19,7 @@ impl Campaign {
         self.sessions().values().filter(is_theirs).cloned().collect()
     }
 
-    /// Tells whether these callers have entered a block.
+    /// A predicate for the blocks that these callers have entered.
     pub(crate) fn entered(&self, build: &Arc<Build>, callers: Callers) -> impl Fn(ProgramId, BlockId) -> bool + use<> {
         let sessions = self.sessions_of(build, callers);
         move |program, block| {

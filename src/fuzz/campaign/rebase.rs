@@ -87,7 +87,7 @@ struct Rebase<'a> {
     back: Vec<Arc<Session>>,
     /// Contracts without a world of their own, and why.
     worldless: Vec<(ContractId, String)>,
-    /// Contracts that the `setUp()` of a test contract makes.
+    /// Contracts that a test's `setUp()` deploys.
     made: BTreeSet<ContractId>,
     /// The test contracts of the build.
     suites: Vec<Arc<Harness>>,
@@ -155,7 +155,8 @@ impl Campaign {
 }
 
 impl Rebase<'_> {
-    /// Opens a session for each contract as soon as its world is planned: those of the open file first, then the products.
+    /// Opens a session for each contract as soon as its world is planned: the open file first, then production
+    /// contracts.
     fn first_build(&mut self, mut ids: Vec<ContractId>) {
         let (queue, products, count) = (&self.campaign.queue, self.config.products(), ids.len());
         let looked = queue.looked();
@@ -214,8 +215,9 @@ impl Rebase<'_> {
         self.tell_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
     }
 
-    /// Whether a session goes on that the build has no contract for: its file does not compile now, or that of the test contract that sets
-    /// its world up does not, while the contract is the same, or is compiled later. Then the last good code is still fuzzed.
+    /// Whether a session that is missing from the build keeps fuzzing its last good code. It does if its file fails to
+    /// compile, if its test contract is compiled later, or if that fails to compile while the contract itself is
+    /// unchanged.
     fn is_of_last_good_code(&self, key: &Key, session: &Session) -> bool {
         let fails = |file: &String| self.build.failed.contains(wrapped_file(file));
         let is_same = || {
@@ -226,8 +228,8 @@ impl Rebase<'_> {
         fails(&key.file) || key.suite.as_ref().is_some_and(|(file, _)| comes_later(file) || fails(file) && is_same())
     }
 
-    /// Adds the contracts of the project that the `setUp()` of a test contract makes, each in the world of one such setup. Their sessions
-    /// are beside those in the worlds of their own. Tells which contracts have no world at all.
+    /// Adds each production contract that a test's `setUp()` deploys, in that test's world, in addition to its inferred
+    /// world. Reports the contracts that have no world at all.
     fn add_set_up_worlds(&mut self, opened: &Sessions, contracts: &mut Vec<Contract>, old: &mut Sessions) {
         let harnesses = contracts.iter().map(|contract| &contract.harness);
         let harnesses = opened.values().map(|session| &session.harness).chain(harnesses);
@@ -317,7 +319,7 @@ impl Rebase<'_> {
             exchange.subscribe(&contracts.iter().map(|contract| Topic::of(&contract.key)).collect::<Vec<_>>());
         }
         for Contract { key, harness, lineage } in contracts {
-            // No test is meant for a chain, and what a test makes is told where it is fuzzed by itself.
+            // Tests are never deployed on a chain, and a contract that a test deploys is reported by its own session.
             let is_test = harness.has_fixed_setup();
             if let Some(what) = oversize(&harness).filter(|_| !is_test) {
                 (self.campaign.listener)(Event::Oversized {
@@ -334,7 +336,7 @@ impl Rebase<'_> {
         }
     }
 
-    /// Lets the fuzzers of these `new` sessions run, which are among all of them by now; there will be so many in the end.
+    /// Starts the fuzzers of the `new` sessions, which `sessions` already includes. `count` is the expected total.
     fn start(&self, sessions: &Sessions, new: &Sessions, count: usize) {
         let campaign = self.campaign;
         rank_support(sessions, self.config);
@@ -367,7 +369,7 @@ impl Rebase<'_> {
                 Err(_) => self.worldless.push((id, NOT_PLANNED.to_owned())),
             }
         }
-        // What is made by a `setUp()` is looked at when all of those are known.
+        // Sessions in a test's world are handled later, once all test contracts are known.
         let is_gone = |(key, _): &(&Key, &Arc<Session>)| key.suite.is_none() && !self.build.failed.contains(&key.file);
         let mut gone: Vec<(Key, Arc<Session>)> =
             old.iter().filter(is_gone).map(|(key, session)| (key.clone(), session.clone())).collect();
@@ -523,7 +525,7 @@ impl Rebase<'_> {
         session
     }
 
-    /// Notes whether the contract of a session is fuzzed in another world as well.
+    /// Records whether a session's contract is also fuzzed in another world.
     fn know_worlds(&self, session: &Session) {
         if session.harness.suite().is_none() && self.made.contains(&session.harness.contract) {
             session.set_has_other_world();

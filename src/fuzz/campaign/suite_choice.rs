@@ -3,7 +3,7 @@
 use crate::{code::Stage, compile::ContractId, harness::Harness, world::foundry::is_dedicated_world};
 use std::sync::Arc;
 
-/// The branches from which on a contract gets a second world. Heuristic.
+/// A contract with at least this many branches gets a second world. Heuristic.
 const LARGE: usize = 24;
 
 /// The test contracts whose tests are seeds for a contract: they deploy it in `setUp()` or can do so in a test.
@@ -18,7 +18,7 @@ pub(super) fn seeding(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Arc<
 /// the one with the most tests, since a world's own tests are repeated most faithfully. If no `setUp()` deploys the contract, the
 /// test contracts that can create it take their place. One that was written only to be a world is always among them.
 pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<ContractId> {
-    // Of equals the last one is taken, so the first of all comes last.
+    // `max_by_key` keeps the last maximum, so iterate in reverse to prefer the first.
     let sets_up = |suite: &Harness| suite.members_made_by_setup().any(|made| made == contract);
     let is_set_up = suites.iter().any(|suite| sets_up(suite));
     let deploying = || suites.iter().rev().filter(|it| if is_set_up { sets_up(it) } else { it.can_create(contract) });

@@ -29,7 +29,7 @@ impl Campaign {
         self.lock_baseline().set_committed(base, name);
     }
 
-    /// Compares the layout of a session's contract with that of its older build, and reports what stored words do not survive.
+    /// Compares the storage layout of a session's contract with its older build, and reports incompatible changes.
     pub(super) fn compare_layout(&self, session: &Session, config: &Config) {
         let harness = &session.harness;
         let elapsed = Some(session.shared.started.elapsed());
@@ -70,7 +70,7 @@ impl Campaign {
         findings.filter(|finding| is_layout_change(&finding.violation)).map(|finding| finding.id.clone()).collect()
     }
 
-    /// Forgets how contracts were first seen.
+    /// Drops the first-seen builds.
     pub(super) fn forget_first_layouts(&self) {
         self.lock_baseline().forget_first();
     }

@@ -1,5 +1,5 @@
-//! An [`Obstacle`] is why code was not entered: the branch in front of it that always went the other way, and how close a call came to
-//! going its way. It is looked for when somebody asks, since that reads the whole corpus; what it says is in `unreached.rs`.
+//! An [`Obstacle`] is the blocking branch in front of uncovered code, with the call that came closest to flipping it.
+//! It is computed on demand, because that scans the whole corpus. `unreached.rs` renders it.
 
 use super::survey::BlockState;
 use crate::{
@@ -20,33 +20,33 @@ use std::{
 pub(crate) struct Obstacle {
     /// Its range in the source.
     pub(super) branch: SourceRange,
-    /// What never happened.
+    /// The outcome that was never seen.
     pub(super) never: Never,
-    /// Whether that is proved: no call enters what is right behind it.
+    /// Whether the block on that side is proved unreachable.
     pub(super) proved: bool,
     /// The call that came closest, if one is known.
     pub(super) closest: Option<ClosestCall>,
 }
 
-/// What never happened at a branch, in the source of the branch.
+/// The uncovered outcome of a branch. Spans are in the branch's source file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Never {
     /// The condition never had this value.
     Was(Span, bool),
-    /// The call of a `try` never ended in this way: true is success.
+    /// The call of a `try` never had this result: true is success.
     Ended(Span, bool),
-    /// The expression never came to a value without failing.
+    /// The expression failed each time.
     Succeeded,
-    /// Control never went that way, whatever decides.
+    /// The edge was never taken, and its condition is unknown.
     WentThere,
 }
 
-/// A call that came close to another side of a branch.
+/// A call that came close to flipping a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ClosestCall {
     /// The call.
     pub(super) call: String,
-    /// What it compared, if the condition is one comparison.
+    /// The operands, if the condition is a single comparison.
     pub(super) compared: Option<Compared>,
 }
 
@@ -54,12 +54,12 @@ pub(crate) struct ClosestCall {
 #[derive(Debug, Clone, Copy)]
 struct Guard {
     edge: Edge,
-    /// The block right behind it on that side.
+    /// The successor block on that side.
     behind: BlockId,
 }
 
 impl Session {
-    /// What stands in the way to the first of these blocks of a program of which that is known. All of them are in this state.
+    /// The nearest blocking branch in front of `blocks`, all of which are in `state`.
     pub(super) fn obstacle(&self, id: ProgramId, blocks: &[BlockId], state: BlockState) -> Option<Obstacle> {
         let program = self.harness.programs.get(id);
         let states: Vec<BlockState> = program.code_blocks().map(|block| self.state_of((id, block))).collect();
@@ -75,7 +75,7 @@ impl Session {
         Some(Obstacle { branch: (source, span), never, proved: state == BlockState::Unreachable, closest })
     }
 
-    /// What never happened at a branch.
+    /// The uncovered outcome of a branch.
     fn never(&self, program: &Program, guard: Guard, (source, span): SourceRange) -> Never {
         let ast = &self.harness.build.source(source).ast;
         if let Some(decision) = ast.decision_at(span) {
@@ -111,11 +111,10 @@ impl Session {
     }
 }
 
-/// The nearest branch that control never took to one of these blocks, all of which are in this state: an edge between a block in
-/// another state, which is not proved to be unreachable, and a block in this one, from which control gets there.
+/// The nearest untaken edge that leads to one of `blocks`, all of which are in `state`. It starts at a block in another
+/// state, which is not proved unreachable, and ends at a block in `state`.
 ///
-/// Where a block may go on is read from the addresses that it pushes, so that the block behind a call of an internal function counts,
-/// too.
+/// Successors are read from the addresses that a block pushes, so the return site of an internal call counts too.
 fn guard(
     program: &Program,
     id: ProgramId,
@@ -134,7 +133,7 @@ fn guard(
             guards.extend(sides.map(|(taken, behind)| Guard { edge: Edge { program: id, pc: last, taken }, behind }));
         }
     }
-    // Blocks that fail are shared between branches: one that is a part of what the branch decides is its own.
+    // Branches share their revert blocks, so prefer a branch whose source range contains its successor.
     guards.sort_by_key(|guard| Reverse(is_own(program, *guard)));
     let mut waiting: VecDeque<(BlockId, Guard)> = guards.into_iter().map(|guard| (guard.behind, guard)).collect();
     let mut met = BTreeSet::new();
@@ -158,7 +157,7 @@ fn next(program: &Program, id: BlockId) -> impl Iterator<Item = BlockId> {
     pushed.filter_map(|word| program.jump_target(word)).chain(behind)
 }
 
-/// Whether a part of the block right behind a branch stands within what the branch decides.
+/// Whether part of the successor block maps into the branch's source range.
 fn is_own(program: &Program, guard: Guard) -> bool {
     let Some((source, span)) = program.range(guard.edge.pc) else { return false };
     let is_part = |(range, is_own): &(Span, bool)| *is_own && span.contains(*range) && *range != span;

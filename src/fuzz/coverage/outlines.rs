@@ -1,5 +1,5 @@
-//! [`Outlines`] keep the [`ProgramOutline`]s of the newest build that was asked about: they follow from its code and sources, and
-//! are asked for once a second.
+//! [`Outlines`] caches the [`ProgramOutline`]s of the last queried build. They depend only on its code and sources, and
+//! are polled once a second.
 
 use crate::{
     code::{ProgramId, ProgramOutline, Programs},
@@ -29,7 +29,7 @@ impl Outlines {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner).selectors.entry((source, span)).or_insert_with(find)
     }
 
-    /// The outline of a program of a build, whose programs these are.
+    /// The outline of one of a build's programs.
     pub(crate) fn of(&self, build: &Build, programs: &Arc<Programs>, id: ProgramId) -> Arc<ProgramOutline> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.of.as_ref().is_none_or(|of| !Arc::ptr_eq(of, programs)) {

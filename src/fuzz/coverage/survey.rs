@@ -1,7 +1,6 @@
-//! A [`Survey`] is what the sessions of a campaign did and did not come to, by contract, function and block, at one moment. It holds
-//! values, and says nothing that is not known: a function whose calls were few is not said to revert, and a block is unreachable only
-//! where that is proved. What stands in the way to a line is asked of the sessions when somebody wants to know (`unreached.rs`), as long
-//! as there are any: a survey keeps none of them alive.
+//! A [`Survey`] is a snapshot of a campaign's coverage, by contract, function and block. It is conservative: a function
+//! counts as always reverting only after many calls, and a block as unreachable only with a proof. Blocking branches
+//! are looked up on demand (`unreached.rs`) while the sessions exist: a survey holds them weakly.
 
 use super::{never_succeeded::NeverSucceeded, outlines::Outlines};
 use crate::{
@@ -37,7 +36,7 @@ pub enum BlockState {
     Unreachable,
 }
 
-/// What was and was not reached.
+/// The coverage summary of a campaign.
 #[derive(Debug, Clone, Default)]
 pub struct Survey {
     /// Each contract that has a session on the newest build.
@@ -46,7 +45,7 @@ pub struct Survey {
     pub programs: BTreeMap<ProgramId, ProgramSurvey>,
 }
 
-/// What was and was not reached of a contract.
+/// The coverage summary of a contract.
 #[derive(Debug, Clone)]
 pub struct ContractSurvey {
     /// Its harness, as [`Progress`](crate::fuzz::Progress) has it.
@@ -79,11 +78,11 @@ pub struct ContractSurvey {
     pub(crate) fork_gaps: BTreeMap<SourceRange, String>,
     /// The checks of annotations in all sessions.
     pub(crate) tallies: Arc<Tallies>,
-    /// What else can be asked about it, as long as it is fuzzed, in the world in which most of it was reached.
+    /// The session with the highest coverage, for further queries while it exists.
     pub(crate) session: Weak<Session>,
 }
 
-/// What was and was not reached of a function, in one contract.
+/// The coverage summary of a function in one contract.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FunctionSurvey {
     /// Its definition.
@@ -101,13 +100,13 @@ pub struct FunctionSurvey {
 pub struct AlwaysReverted {
     /// How the first one ended: `revert "early"`.
     pub first: String,
-    /// The last branch of the source that it decided, if it decided any.
+    /// The last source branch that the first call executed, if any.
     pub at: Option<SourceRange>,
-    /// Whether all of them decided that one last.
+    /// Whether that was the last branch of every call.
     pub all_there: bool,
 }
 
-/// What was and was not reached of a program, in any session.
+/// The coverage of a program, over all sessions.
 #[derive(Debug, Clone)]
 pub struct ProgramSurvey {
     /// The build that it belongs to.
@@ -118,7 +117,7 @@ pub struct ProgramSurvey {
     pub blocks: Vec<BlockState>,
 }
 
-/// What was and was not reached of a file.
+/// The line coverage of a file.
 #[derive(Debug, Clone)]
 pub struct FileSurvey<'a> {
     /// The file, as it was compiled.
@@ -149,7 +148,7 @@ impl Survey {
         files.into_values().collect()
     }
 
-    /// Of these contracts. Where some are of an older build, since the campaign turns to a new one, those of the newest count.
+    /// The survey of these contracts. During a rebase, only sessions on the newest build count.
     pub(crate) fn of(contracts: &[Worlds<'_>], outlines: &Outlines) -> Self {
         let all = || contracts.iter().flat_map(Worlds::sessions);
         let Some(newest) = all().max_by_key(|session| (session.generation, !session.is_outdated)) else {
@@ -182,7 +181,7 @@ impl Survey {
             blocks: vec![BlockState::Open; harness.programs.get(id).blocks.len()],
         });
         for (state, block) in program.blocks.iter_mut().zip((0..).map(BlockId)) {
-            // What is proved of a program holds in all sessions.
+            // A proof of unreachability holds in all sessions.
             *state = match session.state_of((id, block)) {
                 BlockState::Open => *state,
                 _ if *state == BlockState::Reached => *state,
@@ -193,7 +192,7 @@ impl Survey {
 }
 
 impl Session {
-    /// What is known of a block.
+    /// The coverage state of a block.
     pub(super) fn state_of(&self, (program, block): At) -> BlockState {
         if self.coverage.alone().has_block(self.harness.contract, program, block) {
             BlockState::Reached
@@ -204,20 +203,20 @@ impl Session {
         }
     }
 
-    /// Proves which blocks of its own contract that no run entered cannot be entered.
+    /// Tries to prove the contract's uncovered blocks unreachable.
     pub(crate) fn prove_unreachable(&self) {
         let programs: &Programs = &self.harness.programs;
         let blocks = own_programs(&self.harness).into_iter();
         let blocks = blocks.flat_map(|id| programs.get(id).code_blocks().map(move |block| (id, block)));
         let open: Vec<At> = blocks.filter(|at| self.state_of(*at) == BlockState::Open).collect();
-        // Asked once for all of them: what is known of a program's jumps may be forgotten after each question.
+        // One query for all blocks, because the jump analysis may be dropped after each query.
         let unreachable = self.look_ahead(|lookahead| {
             open.into_iter().filter(|(program, block)| !lookahead.is_reachable(*program, *block)).collect()
         });
         self.shared.set_unreachable(unreachable);
     }
 
-    /// The functions of which there were many calls, and all of them reverted, with how the first one ended.
+    /// The functions that were called many times and always reverted, each with its first revert.
     fn reverting(&self) -> BTreeMap<SourceRange, AlwaysReverted> {
         let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
         let told = |record: &CallRecord| self.always_reverted(record);
@@ -257,13 +256,13 @@ impl Session {
     }
 }
 
-/// The programs of a contract: the constructor's, and the one that is deployed.
+/// The creation and runtime programs of a contract.
 pub(super) fn own_programs(harness: &Harness) -> [ProgramId; 2] {
     [Stage::Creation, Stage::Runtime].map(|stage| harness.programs.id(harness.contract, stage))
 }
 
 impl Worlds<'_> {
-    /// What is known of a block.
+    /// The coverage state of a block.
     fn state_of(&self, reached: &ReachedBy<'_>, (program, block): At) -> BlockState {
         if reached.has_block(self.first().harness.contract, program, block) {
             BlockState::Reached
@@ -274,7 +273,7 @@ impl Worlds<'_> {
         }
     }
 
-    /// Whether it is proved of all assertions of the contract that they cannot fail.
+    /// Whether the contract has assertions, and all are proved to hold.
     fn assertions_hold(&self) -> bool {
         if self.first().shared.unreachable().is_none() {
             return false;
@@ -282,7 +281,7 @@ impl Worlds<'_> {
         let harness = &self.first().harness;
         let failing = |id: ProgramId| {
             let program = harness.programs.get(id);
-            // What a constructor deploys is data to it.
+            // The runtime code inside creation code is data.
             let code = program.code_blocks().len();
             let failing = asserting(program).into_iter().filter(move |block| (block.0 as usize) < code);
             failing.map(move |block| (id, block))
@@ -303,7 +302,7 @@ impl Worlds<'_> {
         let harness = &self.first().harness;
         let ran = self.sessions().iter().filter(|session| session.executions() > 0);
         let reverting: Vec<_> = ran.map(|session| session.reverting()).collect();
-        // What succeeds in one world does not always revert.
+        // A function that succeeds in one world does not always revert.
         let always_reverted = |definition: &SourceRange| {
             let all: Option<Vec<&AlwaysReverted>> = reverting.iter().map(|of_world| of_world.get(definition)).collect();
             all?.into_iter().next().cloned()
@@ -316,7 +315,7 @@ impl Worlds<'_> {
             Share { covered: sides.filter(is_taken).count() as u32, known: 2 * branches.len() as u32 }
         };
         let (mut functions, mut passed, mut set_up) = (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
-        // What is in both is told as deployed.
+        // For a function in both programs, the runtime code wins.
         for id in own_programs(harness) {
             let ProgramSurvey { outline, blocks, .. } = &programs[&id];
             let state = |block: &BlockId| blocks[block.0 as usize];

@@ -1,5 +1,5 @@
-//! Why a line was not reached, in words: what is proved of it, the branch in front of it that always went the other way, the calls of
-//! its function that all reverted, and how many transactions were run.
+//! Explains why a line is uncovered: a proof of unreachability, its blocking branch, a function that always reverts,
+//! and the number of transactions run.
 
 use super::{
     obstacles::{ClosestCall, Never, Obstacle},
@@ -16,12 +16,12 @@ use crate::{
 };
 use std::{collections::BTreeMap, path::Path};
 
-/// Characters of a text of the source that are told at most; chosen by hand.
+/// The longest quoted source text, in characters. Heuristic.
 const MAX_TEXT: usize = 80;
 
 impl Survey {
-    /// Why a line, from 1, of a file was not reached, in sentences with Markdown's backquotes. None where it has no code, was reached, or
-    /// where nothing was run yet.
+    /// Explains in Markdown why a line (from 1) was not reached. `None` if it has no code, was reached, or nothing has
+    /// run yet.
     pub fn why_not_reached(&self, path: &Path, line: u32) -> Option<String> {
         let on_line = |(id, program): (&ProgramId, _)| Some((*id, on_line(program, path, line)?));
         let on_line: OnLine = self.programs.iter().filter_map(on_line).collect();
@@ -61,15 +61,15 @@ fn on_line(program: &ProgramSurvey, path: &Path, line: u32) -> Option<(BlockStat
 }
 
 impl ContractSurvey {
-    /// What stands in the way to a line in its own code.
+    /// The branch that blocks a line of the contract's own code.
     fn obstacle(&self, on_line: &OnLine, state: BlockState) -> Option<Obstacle> {
         let session = self.session.upgrade()?;
-        // What is in both programs is told as deployed.
+        // For a line in both programs, the runtime code wins.
         let mut own = own_programs(&session.harness).into_iter().rev();
         own.find_map(|id| session.obstacle(id, &on_line.get(&id)?.1, state))
     }
 
-    /// How all calls reverted of the function that a line is in, if they did.
+    /// Describes the reverts of the function around a line, if all its calls reverted.
     fn told_reverting(&self, path: &Path, line: u32) -> Option<String> {
         let build = &self.harness.build;
         let of = build.source_at(path)?;
@@ -89,7 +89,7 @@ impl ContractSurvey {
     }
 }
 
-/// Where a call reverts that decided this branch last: a check reverts by itself.
+/// Whether a call reverts "at" or "after" its last branch. Only a check reverts by itself.
 fn side_of(build: &Build, (source, span): SourceRange) -> &'static str {
     match build.source(source).ast.decision_at(span).map(|decision| decision.decider) {
         Some(Decider::Condition | Decider::FirstOfTwo | Decider::Call) => "after",
@@ -97,7 +97,7 @@ fn side_of(build: &Build, (source, span): SourceRange) -> &'static str {
     }
 }
 
-/// A branch that always went the other way, as it is told at a line.
+/// Describes a blocking branch, for display at `line`.
 fn told_obstacle(build: &Build, path: &Path, line: u32, obstacle: &Obstacle) -> String {
     let Obstacle { branch, never, proved, closest } = obstacle;
     let (source, whole) = *branch;
@@ -120,7 +120,7 @@ fn told_obstacle(build: &Build, path: &Path, line: u32, obstacle: &Obstacle) -> 
     }
 }
 
-/// The call that came closest of those that are known, with what it compared.
+/// Describes the closest known call and its operands.
 fn told_closest(ClosestCall { call, compared }: &ClosestCall) -> Option<String> {
     let compared = match compared.as_ref()? {
         Compared::Sides(sides, _) => {
@@ -137,7 +137,7 @@ fn told_closest(ClosestCall { call, compared }: &ClosestCall) -> Option<String> 
     Some(format!("The closest call known is `{call}`, {compared}."))
 }
 
-/// A line of the source, as it is told at another one: `this line`, `line 7`, `line 7 of Base.sol`.
+/// A location relative to `line`: `this line`, `line 7`, `line 7 of Base.sol`.
 fn place(build: &Build, path: &Path, line: u32, (source, span): SourceRange) -> String {
     let source = build.source(source);
     let there = source.lines.line(span.start);
@@ -151,7 +151,7 @@ fn place(build: &Build, path: &Path, line: u32, (source, span): SourceRange) -> 
     }
 }
 
-/// A text of the source, in one line.
+/// Source text on one line, in backticks.
 fn quoted(build: &Build, source: SourceId, span: Span) -> String {
     let text = on_one_line(span.text(&build.source(source).text));
     match text.char_indices().nth(MAX_TEXT) {

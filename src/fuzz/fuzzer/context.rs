@@ -35,7 +35,7 @@ pub(super) enum InFlight {
     Call(Arc<State>, Transaction),
 }
 
-/// What the stages of one fuzzer share.
+/// The state that the stages of one fuzzer share.
 pub(super) struct Context {
     pub(super) session: Arc<Session>,
     pub(super) index: usize,
@@ -84,15 +84,15 @@ pub(super) struct Context {
     /// The stages and techniques that a benchmark switched off.
     pub(super) without: Vec<String>,
     pub(super) invariants: Invariants,
-    /// How calls ended since the last slice, where there are properties.
+    /// The call outcomes since the last slice.
     pub(super) records: CallRecords,
-    /// Calls in which somebody without code is called, run again with a contract there.
+    /// Transactions that call an EOA, to be rerun with a contract at its address.
     pub(super) unanswered: Rerun<Unanswered>,
-    /// Calls in which a contract has too little ether, run again after a payment.
+    /// Transactions in which a contract lacks ether, to be rerun after a deposit.
     pub(super) unpaid: Rerun<UnpaidCall>,
-    /// How ether was paid in and out.
+    /// The ether deposits and withdrawals seen so far.
     pub(super) withdrawals: Withdrawals,
-    /// Whether the contract falls to other machines, with which this one shares.
+    /// Whether the contract is assigned to other machines of the fleet.
     pub(super) falls_elsewhere: bool,
     /// The setup or call that is being run, reported if it panics.
     pub(super) in_flight: InFlight,
@@ -216,7 +216,7 @@ impl Context {
     }
 }
 
-/// The accounts without code that arguments name.
+/// The EOAs that address arguments are drawn from.
 fn accounts(harness: &Harness) -> Vec<Address> {
     match harness.crytic().filter(|_| harness.has_fixed_setup()) {
         Some(config) => [config.senders(), &[config.deployer()], &harness.world.people].concat(),
@@ -248,7 +248,7 @@ fn packed(harness: &Harness) -> PackedSlots {
     packed
 }
 
-/// The words that the code of the subjects mentions, the strings of their sources, and the account of somebody's contract.
+/// The constants and string literals of the contracts under test, and the address of an unprivileged contract.
 pub(crate) fn dictionary(session: &Session) -> Dictionary {
     let harness = &session.harness;
     let (build, programs) = (&harness.build, &harness.programs);
@@ -269,14 +269,14 @@ pub(crate) fn dictionary(session: &Session) -> Dictionary {
     dictionary
 }
 
-/// The contracts that a session is about: its contract, and where that is a test contract, those that its tests call.
+/// The contracts under test: the session's own, and for a test contract also its targets.
 fn subjects(harness: &Harness) -> BTreeSet<ContractId> {
     let called = harness.calls.calls().iter().filter_map(|call| harness.contract_of(call.target));
     let called = called.filter(|_| harness.kind() != HarnessKind::Contract);
     called.chain([harness.contract]).collect()
 }
 
-/// A number for each fuzzer of each contract, spread over all bits.
+/// A salt for the seed, distinct for each fuzzer of each contract.
 fn number(index: usize, harness: &Harness) -> u64 {
     let world = u64::from(harness.suite().is_some()) << 63;
     spread((index as u64 ^ (u64::from(harness.contract.0) << 32) ^ world).wrapping_add(0x9e37_79b9_7f4a_7c15))

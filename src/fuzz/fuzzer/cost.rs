@@ -50,7 +50,8 @@ impl Cost {
             .then(|| self.heavy_above())
     }
 
-    /// The gas for a call on a made-up state. There an array may have any length, and a test's limit lets a loop run for seconds.
+    /// The gas limit for a call on a synthetic state. There an array may have any length, and a test's limit lets a
+    /// loop run for seconds.
     pub(super) fn probe_cap(&self, call: CallId) -> u64 {
         2 * self.largest.get(&call).copied().unwrap_or_default() + PROBE_SLACK
     }
@@ -69,7 +70,7 @@ impl Cost {
     }
 }
 
-/// The gas of a run that took time.
+/// The gas of a run as a measure of time, which leaves out most of the gas that `INVALID` burns.
 pub(super) fn gas_of(outcome: &Outcome, observation: &Observation) -> u64 {
     outcome.gas.min(BRANCH_GAS * (observation.length + 1))
 }
@@ -81,7 +82,7 @@ mod tests {
     use revm::context::result::HaltReason;
 
     #[test]
-    fn a_probe_gets_gas_by_what_its_function_needed_and_not_by_what_it_burnt() {
+    fn probe_cap_ignores_burnt_gas() {
         let (mut cost, call) = (Cost::default(), CallTable::sample(&["function f()"]).calls()[0]);
         let burnt = Status::Halt(HaltReason::InvalidFEOpcode);
         for (status, gas) in [(Status::Success, 3_000_000), (Status::Revert, 40_000), (burnt, 1 << 30)] {

@@ -9,7 +9,7 @@ use crate::{
 use alloy_primitives::Address;
 use rand::{RngExt, seq::IndexedRandom};
 
-/// The accounts beyond which unrecognised contracts are no longer added. A heuristic.
+/// The accounts beyond which unrecognised contracts are no longer added. Heuristic.
 const MAX_ACCOUNTS: usize = 64;
 
 impl Context {

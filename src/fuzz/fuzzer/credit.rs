@@ -22,7 +22,7 @@ pub(super) struct Credit {
 }
 
 impl Credit {
-    /// Notes a call of a test.
+    /// Excludes a call that was copied from a test.
     pub(super) fn exclude(&mut self, transaction: &Transaction) {
         insert(&mut self.copied, hash(transaction));
         self.last_copy = None;

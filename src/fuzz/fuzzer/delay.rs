@@ -9,8 +9,8 @@ use crate::{
 use std::sync::Arc;
 
 impl Context {
-    /// The state after a transaction that `executor` just ran and that changed only the time. `None` if no code can tell, or if
-    /// the contract is no harness: there, one delay can be of any length.
+    /// The state after the executor's last transaction, which changed only the time. `None` if no code reads the time,
+    /// or outside a harness, where a single delay can have any length.
     pub(super) fn after_delay(
         &mut self,
         executor: &mut Executor,

@@ -1,4 +1,4 @@
-//! Deployments: constructor arguments are tried until the contract is deployed, and from time to time others.
+//! Tries constructor arguments until the contract deploys, and later redeploys it with others.
 
 use crate::{
     corpus::State,
@@ -17,26 +17,25 @@ use alloy_primitives::{Address, Bytes, U256};
 use rand::RngExt;
 use std::{mem, sync::Arc};
 
-/// Deployments that are tried, each with other arguments, before the contract is given up. Chosen by hand.
+/// Deployments that are tried, each with other arguments, before the contract is given up. Heuristic.
 const MAX_DEPLOYMENTS: u32 = 4_000;
-/// Gas that one fuzzer spends on deployments: a constructor that loops until it is out of gas takes a second each time. Chosen
-/// by hand.
+/// Gas that one fuzzer spends on deployments: a constructor that loops until it is out of gas takes a second each time. Heuristic.
 const MAX_DEPLOYMENT_GAS: u64 = 4_000_000_000;
-/// This many deployments of all instances are tried before the main one is tried alone every second time. Chosen by hand.
+/// After this many failed setups, every second attempt deploys the main instance alone. Heuristic.
 const PATIENT_DEPLOYMENTS: u32 = 16;
-/// This many deployments are tried before the loop starts with those that succeeded. Chosen by hand.
+/// This many deployments are tried before the loop starts with those that succeeded. Heuristic.
 const EAGER_DEPLOYMENTS: u32 = 64;
 /// Steps of setups, after which the loop starts with those that succeeded: in a world of many contracts, a setup takes as long as
-/// hundreds of transactions. Chosen by hand.
+/// hundreds of transactions. Heuristic.
 const EAGER_STEPS: usize = 128;
 /// The hashes of one step that are looked at for mapping keys. Heuristic.
 const MAX_KEYS: usize = 256;
-/// About so many deployments, and so many calls, have other words in a setup that is drawn. Chosen by hand.
+/// The approximate number of deployments, and of calls, whose arguments are mutated in a random setup. Heuristic.
 const VARIED: usize = 2;
 /// The accounts beyond which mapping keys of a setup are not added. Heuristic.
 const MAX_ACCOUNTS: usize = 24;
 
-/// Lets arguments name the mapping keys under which a step of the setup stored something.
+/// Adds the mapping keys that a setup step wrote under to the dictionary or to the known accounts.
 fn learn_keys(generator: &mut Generator, step: &Step<'_>) {
     let observation = step.executor.observation();
     let hashes = observation.preimages.iter().filter(|preimage| preimage.bytes.len() == 64);
@@ -111,8 +110,8 @@ impl Context {
         calls || harness.calls.signs || harness.calls.instances().iter().any(has_choice)
     }
 
-    /// Tries one setup with new arguments, of the main instance `alone` or of all. If it fails at the main instance, the error
-    /// holds its refusal.
+    /// Tries one setup with new arguments, of the main instance `alone` or of all instances. If the main instance's
+    /// constructor fails, the error describes that deployment.
     pub(super) fn deploy(&mut self, executor: &mut Executor, alone: bool) -> Result<(), Option<Box<Refusal>>> {
         let mut setup = self.draw_setup(alone);
         let harness = &self.session.harness;
@@ -138,7 +137,7 @@ impl Context {
         Ok(())
     }
 
-    /// Keeps the state after a setup as a starting point; one of the others makes room for it.
+    /// Keeps the state after a setup as a root. If the roots are full, it replaces a random one.
     pub(super) fn keep_root(&mut self, root: Arc<State>) {
         self.know_created(&root.snapshot);
         self.know_instances();
@@ -153,8 +152,8 @@ impl Context {
         }
     }
 
-    /// A variation of the planned setup: the main instance with other words, half of the time, and other words in some of the
-    /// other steps. Or the main instance `alone`.
+    /// A mutation of the planned setup: new arguments for the main instance half of the time, and for some other steps.
+    /// With `alone`, only the main instance is deployed.
     fn draw_setup(&mut self, alone: bool) -> Setup {
         let harness = self.session.harness.clone();
         let planned = &harness.setup;
@@ -169,7 +168,7 @@ impl Context {
         if self.roots.is_empty() && self.deployment_gas == 0 {
             return planned.clone();
         }
-        // What the setup prepares may hide what happens before.
+        // The setup's calls may hide bugs of the unconfigured state.
         let is_bare = planned.main().is_some() && self.rng.random_range(0..8_u32) == 0;
         let (found, configured) = planned.steps().split_at(planned.steps().len() - harness.configured_calls);
         let kept = found.iter().filter(|step| !is_bare || matches!(step, SetupStep::Deploy(_)));
@@ -180,7 +179,8 @@ impl Context {
         Setup::new(steps).expect("the main instance is deployed once")
     }
 
-    /// A step of a setup, with other words now and then: in one of so many deployments, or calls, at most.
+    /// Mutates a setup step with a probability of at most one in `deployments` or `calls`, or one in two for the main
+    /// instance.
     fn vary(&mut self, step: &SetupStep, [deployments, calls]: [u32; 2]) -> SetupStep {
         match step {
             SetupStep::Deploy(deployment) => {
@@ -211,8 +211,8 @@ impl Context {
         ended
     }
 
-    /// Runs a setup, adding its coverage and confirming the violations that it shows. What it has in common with the first one
-    /// is not run again.
+    /// Runs a setup, adds its coverage and confirms its violations. The prefix that it shares with the first setup is
+    /// not rerun.
     pub(super) fn set_up(&mut self, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
         self.in_flight = InFlight::Setup(setup.clone());
         let session = self.session.clone();

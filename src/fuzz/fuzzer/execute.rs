@@ -1,4 +1,4 @@
-//! Executing: one transaction is run on a state, judged by the oracles, and kept if it shows something new.
+//! Runs one transaction on a state, passes it to the oracles, and adds it to the corpus if it is interesting.
 
 use super::{
     budget::TransactionBudget,
@@ -31,7 +31,7 @@ use std::{
 /// The most gas that a run of an experiment is taken to cost. Heuristic.
 const TRIAL_GAS: u64 = 200_000;
 
-/// What came of a transaction.
+/// The result of a transaction.
 #[derive(Default)]
 pub(super) struct Executed {
     pub(crate) succeeded: bool,
@@ -132,7 +132,8 @@ impl Context {
         (!cap.is_some_and(is_cut_short)).then_some(outcome)
     }
 
-    /// Runs a transaction on a state, and judges it. One that hits a gas cap is refused, but has used gas.
+    /// Runs a transaction on a state, and judges it. One that hits a gas cap ends as `Status::Refused` with nonzero
+    /// gas.
     pub(super) fn run_and_judge(
         &mut self,
         executor: &mut Executor,
@@ -234,7 +235,7 @@ impl Context {
             self.guidance.schedule.count(observation);
         }
         self.stale = if covers_more { 0 } else { self.stale + 1 };
-        // What goes around and is stored is another path: what follows from it is worth a state of its own.
+        // A stored overflow counts as a new path, so that the resulting state is kept.
         let stores = outcome.status == Status::Success && !observation.writes.is_empty();
         let wraps = if stores { wraps(observation) } else { 0 };
         let (path, edges, length) = (observation.path ^ wraps, observation.edges ^ wraps, observation.length);
@@ -334,7 +335,7 @@ impl Context {
             keys = keys.with_returned(keys::returned(&transaction, &harness.calls, &outcome));
         }
         let next = Arc::new(State::after(state, transaction, keys, snapshot, &session.meter));
-        // Nobody in a test is somebody else than its author says.
+        // A test's author chooses its senders, so no attacker acts there.
         if is_new && new_path && !harness.calls.has_handlers() {
             self.withdrawals.follow(&next);
         }
@@ -343,7 +344,7 @@ impl Context {
             self.search.queue.reactivate(&next, &new_words);
         }
         if let Some(changes) = unchecked {
-            // Called after this step: the search still looks at what was observed.
+            // The invariants run after this step, because the search still needs the observation.
             self.invariants.unchecked.push(Unchecked { state: next.clone(), changes, is_new });
         }
         Executed { succeeded, is_capped: false, next: is_asked.then_some(next) }
@@ -375,7 +376,7 @@ impl Context {
         Executed { succeeded, is_capped: false, next: succeeded.then(after) }
     }
 
-    /// Keeps the state from which a run came nearer to an objective: what led there may lead further.
+    /// Keeps the state from which a run came closer to an objective, since further calls may come closer still.
     fn keep_start(&mut self, state: &Arc<State>) {
         if state.depth > 0 && !self.corpus.states.iter().any(|kept| Arc::ptr_eq(kept, state)) {
             self.keep_state(state);
@@ -391,7 +392,7 @@ impl Context {
     }
 }
 
-/// Whether a call says something about the fuzzed contract. A dependency's own functions take long to cover and do not.
+/// Whether a call involves the fuzzed contract. A dependency's own functions do not, and take long to cover.
 fn concerns_contract(harness: &Harness, transaction: &Transaction, observation: &Observation) -> bool {
     let target = transaction.call.target;
     harness.kind() != HarnessKind::Contract
@@ -400,15 +401,15 @@ fn concerns_contract(harness: &Harness, transaction: &Transaction, observation: 
         || observation.blocks.iter().any(|it| harness.programs.get(it.program).contract == harness.contract)
 }
 
-/// A hash over the set of instructions whose results went around; 0 if none did, or nothing looks at results.
+/// A hash of the set of instructions that overflowed. 0 if none did, or arithmetic is not instrumented.
 fn wraps(observation: &Observation) -> u64 {
     let wraps = observation.failures.iter().filter(|failure| matches!(failure.kind, FailureKind::Wrap(_)));
     let sites: BTreeSet<u64> = wraps.map(|wrap| u64::from(wrap.program.0) << 32 | u64::from(wrap.pc)).collect();
-    // Apart from the numbers of edges, which go into the same hash.
+    // Inverted to differ from the edge numbers, which go into the same hash.
     sites.into_iter().fold(0, |hash, site| hash ^ spread(!site))
 }
 
-/// Who makes an earlier call, as it counts for how a later one comes about: any user is as good as another.
+/// The sender of an earlier call, relative to the last sender. All other users are interchangeable.
 #[derive(Hash, PartialEq, Eq, PartialOrd, Ord)]
 enum Caller {
     Same,
@@ -416,8 +417,8 @@ enum Caller {
     Another,
 }
 
-/// The way in which a call that took this path came about: which functions were called before it, by whom, and whether somebody else
-/// named who makes it, who may have been given something.
+/// A fingerprint of how a call was reached: its path, the functions called before it, their senders, and whether
+/// another sender passed its sender's address, which may be a gift or a grant.
 fn way(before: &State, last: &Transaction, path: u64, calls: &CallTable) -> u64 {
     let caller = |sender: Address| match sender {
         same if same == last.sender => Caller::Same,

@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 /// Beyond this percentage of all gas, invariants are called only in new states and after several calls. Heuristic.
 const MAX_SHARE: u64 = 33;
-/// That many calls. Heuristic.
+/// The number of calls between checks beyond that share. Heuristic.
 const SEVERAL: usize = 8;
 /// A reported invariant is called in one of this many checks, since it may have other assertions. Heuristic.
 const REPORTED_INTERVAL: u32 = 16;
@@ -52,7 +52,7 @@ pub(super) struct Invariants {
 }
 
 impl Invariants {
-    /// Adds what the last call, which was of this invariant, has read.
+    /// Adds the reads of the executor's last call, which ran this invariant.
     pub(super) fn learn(&mut self, call: CallId, executor: &Executor, programs: &Programs) {
         let (Invariant { reads, scanned, .. }, observation) =
             (self.known.entry(call).or_default(), executor.observation());
@@ -71,7 +71,7 @@ impl Invariants {
         }
     }
 
-    /// Notes a violation in a call, if that is of an invariant.
+    /// Records a violation if the call is an invariant.
     pub(super) fn note_violation(&mut self, call: CallId, violation: Violation) {
         self.known.entry(call).and_modify(|invariant| invariant.violation = Some(violation));
     }

@@ -1,5 +1,5 @@
-//! Mapping keys and ids that calls compute, for later calls to name. A bid is revealed by looking it up under the hash of all that it is
-//! made of, so whoever enters that hash first can reveal it.
+//! Mapping keys and ids that calls compute, for use as arguments of other calls. In a commit-reveal scheme, the reveal
+//! looks up a hash of its arguments, so it succeeds after a commit that passes this hash.
 
 use crate::{
     corpus::Keys,
@@ -9,15 +9,15 @@ use crate::{
 use alloy_primitives::{U256, map::HashMap};
 use std::collections::VecDeque;
 
-/// The calls that are kept; chosen by hand.
+/// The most lookups that are kept. Heuristic.
 const MAX_CALLS: usize = 64;
 /// Calls of a function whose hashes are kept after it reached new code, until one of them has keys. Heuristic.
 const TRIAL_CALLS: u32 = 256;
 
-/// What is known of the keys of a world.
+/// The mapping keys seen in a world.
 #[derive(Debug, Default)]
 pub(super) struct KnownKeys {
-    /// Calls that looked for something under a hash, the latest last.
+    /// Calls that looked up a hash, the latest last.
     calls: VecDeque<(U256, Transaction)>,
     /// For each function, its calls since it last reached new code; `None` once one had keys.
     trials: HashMap<CallId, Option<u32>>,
@@ -35,7 +35,7 @@ pub(super) fn hashed(transaction: &Transaction, calls: &CallTable, observation: 
 /// The words that a transaction returned which may be ids.
 pub(super) fn returned(transaction: &Transaction, calls: &CallTable, outcome: &Outcome) -> Vec<U256> {
     let words = outcome.output.chunks_exact(32).map(U256::from_be_slice);
-    // An id is counted, or a hash; what lies between is an amount.
+    // An id is a counter or a hash. Values between those sizes are amounts.
     let is_id = |(output, word): &(&Parameter, U256)| {
         matches!(output.ty, Type::Uint(256) | Type::FixedBytes(32)) && !(32..=200).contains(&word.bit_len())
     };
@@ -43,7 +43,7 @@ pub(super) fn returned(transaction: &Transaction, calls: &CallTable, outcome: &O
 }
 
 impl KnownKeys {
-    /// Whether the next call of a function is to keep its hashes.
+    /// Whether the next call of a function should record hash preimages.
     pub(super) fn wants_hashes(&self, call: CallId) -> bool {
         self.trials.get(&call).copied().flatten().is_none_or(|calls| calls < TRIAL_CALLS)
     }
@@ -56,7 +56,7 @@ impl KnownKeys {
             .map(|calls| if covers_more { 0 } else { calls.saturating_add(1) });
     }
 
-    /// Notes the hashes under which a call looked for something. Of several calls that looked for the same, the first is kept.
+    /// Records the hashes that a call looked up. The first call is kept for each hash.
     pub(super) fn note_wanted(&mut self, keys: &[U256], transaction: &Transaction) {
         for key in keys {
             if self.calls.iter().any(|(known, _)| known == key) {
@@ -69,12 +69,12 @@ impl KnownKeys {
         }
     }
 
-    /// The hashes, each with the call that looked for it.
+    /// The hashes, each with the call that looked it up.
     pub(super) fn wanted(&self) -> impl Iterator<Item = &(U256, Transaction)> {
         self.calls.iter()
     }
 
-    /// The call that looks for what this one entered.
+    /// A call that looks up one of the arguments of `entered`.
     pub(super) fn looked_for(&self, entered: &Transaction, calls: &CallTable) -> Option<&Transaction> {
         if self.calls.is_empty() {
             return None;

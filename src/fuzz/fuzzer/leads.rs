@@ -1,4 +1,4 @@
-//! Notes the calls that the `answer` and `pay-in` stages run again.
+//! Records the transactions that the `answer` and `pay-in` stages rerun.
 
 use super::{context::Context, unanswered::Unanswered, unpaid::UnpaidCall};
 use crate::{
@@ -11,7 +11,7 @@ use alloy_primitives::Address;
 use std::sync::Arc;
 
 impl Context {
-    /// Notes a call in which a person has no code.
+    /// Records a transaction that calls an EOA or checks its code.
     pub(super) fn note_codeless(
         &mut self,
         observation: &Observation,
@@ -26,7 +26,7 @@ impl Context {
             _ => None,
         };
         let Some(person) = asked.or_else(|| observation.failures.iter().find_map(called)) else { return };
-        // Nobody in a test is somebody else than its author says.
+        // A test's author chooses its senders, so no attacker acts there.
         let is_free = !self.session.harness.calls.has_handlers() && transaction.reaction.is_none();
         self.unanswered.note(transaction.call, new_path, |times| {
             is_free.then(|| {
@@ -36,7 +36,7 @@ impl Context {
         });
     }
 
-    /// Notes a call in which a contract had too little ether.
+    /// Records a transaction in which a contract lacked ether.
     pub(super) fn note_unpaid(
         &mut self,
         unpaid: Option<Unpaid>,
@@ -45,7 +45,7 @@ impl Context {
         new_path: bool,
     ) {
         let Some(unpaid) = unpaid else { return };
-        // Nobody in a test is somebody else than its author says.
+        // A test's author chooses its senders, so no depositor is added there.
         let is_free = self.session.harness.calls.rules().bare.is_none() && state.depth + 1 < self.max_depth;
         self.unpaid.note(transaction.call, new_path, |_| {
             is_free.then(|| UnpaidCall { state: state.clone(), transaction: transaction.clone(), unpaid })

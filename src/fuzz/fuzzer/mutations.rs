@@ -1,5 +1,5 @@
-//! [`Mutations`] learns which words of a successful call make it revert when they change, such as the id of a market, and mostly leaves
-//! those alone.
+//! [`Mutations`] learns which arguments of a successful call make it revert when mutated, such as a market id, and
+//! mutates those less often.
 
 use crate::input::{CallId, Field, Generator, Transaction};
 use rand::{Rng, RngExt};
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// Mutations that are drawn for one call at most. Heuristic.
 const DRAWS: usize = 6;
-/// The most fields that are told apart. Heuristic.
+/// The most fields that are tracked. Heuristic.
 const MAX_FIELDS: usize = 4096;
 
 /// For each field of each function, how many mutations were run and how many of them succeeded.

@@ -9,7 +9,7 @@ const FIRST_INPUTS: u32 = 4;
 /// The further ones that wait for state which an earlier input needed too. Heuristic.
 const MAX_WAITS: u32 = 16;
 
-/// How much of it each function has used.
+/// The number of waits that each function has used.
 #[derive(Default)]
 pub(super) struct Patience(HashMap<CallId, u32>);
 

@@ -1,4 +1,4 @@
-//! Picking: the entry to mutate, the state to start from, and calls that are worth a try.
+//! Picks the corpus entry to mutate, the state to start from, and the calls to try.
 
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
@@ -9,20 +9,20 @@ use crate::{
 use rand::{RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 
-/// Of so many calls made again in which somebody burns gas or returns a bomb, one has them do it. Chosen by hand: it takes as long as a
-/// hundred other calls, and mostly ends as if they had refused.
+/// One in this many reused calls keeps a callee that burns all gas or returns a return bomb. Heuristic: such a call
+/// takes as long as a hundred others, and mostly ends like a plain revert.
 const ALL_GAS_INTERVAL: u32 = 64;
 
-/// Of so many calls made again in which somebody calls back, one has them do it. Chosen by hand: both calls and what belongs to them take
-/// three times as long as one.
+/// One in this many reused calls keeps its reentrant callback. Heuristic: such a call takes three times as long as a
+/// plain one.
 const CALL_BACK_INTERVAL: u32 = 4;
 
 /// An entry that succeeds is picked this many times as often as one that reverts. Heuristic.
 const REVERT_PICKS: u32 = 4;
 
 impl Context {
-    /// A call to be made again, mutated or elsewhere: who uses up all gas refuses instead, and who calls back has no code, now and then
-    /// excepted.
+    /// Prepares a call for reuse. Most of the time, its callback is dropped, and a callee that uses up all gas just
+    /// reverts.
     pub(super) fn again(&mut self, mut transaction: Transaction) -> Transaction {
         if transaction.calls_back() && self.rng.random_range(0..CALL_BACK_INTERVAL) > 0 {
             transaction.reaction = None;

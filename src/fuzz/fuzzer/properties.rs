@@ -1,4 +1,4 @@
-//! Properties: functions that state something about the world are called where that may have changed, and unit tests once.
+//! Calls properties: invariants after state changes that may affect them, and unit tests once.
 
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
@@ -33,7 +33,7 @@ impl Context {
         }
     }
 
-    /// Notes how a call ended. A state in which a number is larger than before is worth starting from.
+    /// Records a call's outcome. A state in which an optimization property reaches a new maximum is kept.
     pub(super) fn record(
         &mut self,
         executor: &Executor,

@@ -1,5 +1,5 @@
-//! Receiving: records of other machines become sequences to be replayed. They are only sequences: one that no fuzzer of this session
-//! could have made is refused, and all are judged like those of an earlier day. Nothing else that a record says counts.
+//! Turns records from other machines into sequences to replay. Records are untrusted: a sequence that this session
+//! could not have generated is rejected, and the rest are judged like a stored corpus.
 
 use super::{context::Context, literal_senders::is_literal};
 use crate::{
@@ -11,12 +11,12 @@ use crate::{
     oracle::SAMPLED,
 };
 
-/// A setup that is received may have this many times the steps of the planned one, and so many more; chosen by hand.
+/// A received setup may have `SETUP_TIMES` times the steps of the planned one, plus `SETUP_MORE`. Heuristic.
 const SETUP_TIMES: usize = 2;
 const SETUP_MORE: usize = 8;
 
 impl Context {
-    /// Queues what other machines shared since the last time. Sequences that show a finding which is not known here come first.
+    /// Queues the sequences received since the last poll. Those of findings that are unknown here come first.
     pub(super) fn receive(&mut self) {
         let session = self.session.clone();
         let Some(handle) = &session.exchange else { return };
@@ -62,7 +62,7 @@ impl Context {
 }
 
 impl Session {
-    /// Whether there is something of other machines to be run, even if the contract rests.
+    /// Whether received sequences are waiting, which wakes an idle session.
     pub(crate) fn has_received(&self) -> bool {
         let Some(handle) = &self.exchange else { return false };
         self.shared.replays.len() > 0 || handle.has_record()
@@ -74,7 +74,7 @@ fn knows(session: &Session, id: &str) -> bool {
     session.findings().iter().any(|finding| finding.id == id)
 }
 
-/// The sequence, if the fuzzers of a session could have made it, which make one call more than lead to a state.
+/// Accepts a sequence only if this session could have generated it. It may have `max_depth` calls and one more.
 fn possible(
     harness: &Harness,
     generator: &Generator,
@@ -85,7 +85,7 @@ fn possible(
         return Err("makes more calls than a sequence has");
     }
     if harness.has_fixed_setup() {
-        // There is one setup, and a person wrote it.
+        // The project defines the only valid setup.
         sequence.setup = harness.setup.clone();
     }
     let (steps, planned) = (sequence.setup.steps(), harness.setup.steps());
@@ -109,7 +109,7 @@ fn sender(step: &SetupStep) -> alloy_primitives::Address {
 
 /// Why no fuzzer would make this call, if so.
 fn rejected(harness: &Harness, generator: &Generator, transaction: &Transaction) -> Option<&'static str> {
-    // Who calls a property, and when, is decided when it is called.
+    // A property's sender and block are set when it is called.
     if harness.calls.property(transaction.call).is_some() {
         return None;
     }

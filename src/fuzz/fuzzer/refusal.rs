@@ -1,7 +1,6 @@
-//! A [`Refusal`] is a deployment that failed. Of all that were tried, [`Refusals`] keeps one that ended at a check which no
-//! other has passed, and explains it to the user: how it ends, and which parameters have to be contracts. That a parameter has
-//! to be one is never guessed from its type: the deployment is replayed with code at the address that the parameter holds, and
-//! that code alone has to make it pass the check.
+//! Explains why a contract cannot be deployed. [`Refusals`] keeps the [`Refusal`] that got furthest, and reports its
+//! revert and the parameters that must be contracts. That is never guessed from a parameter's type: the deployment is
+//! replayed with code at the argument's address, and that code alone must get it past the failing check.
 
 use crate::{
     code::ProgramId,
@@ -13,11 +12,11 @@ use crate::{
 use alloy_primitives::{Address, Bytes, U256, hex, keccak256};
 use std::collections::BTreeSet;
 
-/// The maximum number of addresses in constructor arguments that are examined: each costs a handful of runs. Chosen by hand.
+/// The maximum number of addresses in constructor arguments that are examined: each costs a handful of runs. Heuristic.
 const MAX_PLACES: usize = 16;
 /// The highest address that counts as a precompile of Ethereum. Those of rollups begin above it (RIP-7212).
 const LAST_PRECOMPILE: Address = Address::with_last_byte(0xff);
-/// The maximum number of functions of one contract that are named. Chosen by hand.
+/// The maximum number of functions of one contract that are named. Heuristic.
 const MAX_NAMED: usize = 3;
 
 /// Code that is put at an address for an experiment: it does nothing, returns the word 1, or returns the words 32 and 0, which
@@ -37,7 +36,7 @@ pub(super) struct Refusal {
 }
 
 impl Refusal {
-    /// The refusal of the deployment that the executor has just run.
+    /// The failed deployment that the executor has just run.
     pub(super) fn new(harness: &Harness, deployment: Deployment, outcome: &Outcome, executor: &Executor) -> Self {
         let names_precompile = places(harness, &deployment).iter().any(|place| place.address <= LAST_PRECOMPILE);
         Self { reason: reason(harness, outcome), deployment, names_precompile, run: Run::new(outcome, executor) }
@@ -61,7 +60,7 @@ pub(super) struct Refusals {
 }
 
 impl Refusals {
-    /// Adds a refusal. Of several that came equally far the first is kept.
+    /// Adds a failed deployment. Of several that got equally far, the first is kept.
     pub(super) fn add(&mut self, refusal: Box<Refusal>) {
         self.count += 1;
         if self.furthest.as_ref().is_none_or(|furthest| refusal.surpasses(furthest)) {
@@ -253,7 +252,7 @@ fn site(branch: Branch) -> (ProgramId, u32, bool) {
 }
 
 impl Experiment<'_> {
-    /// Puts a distinct address into each place. They keep the order of the original addresses, which a constructor may check.
+    /// Gives each address argument a distinct value. Their order is preserved, since a constructor may check it.
     fn stand_apart(&mut self) {
         let mut addresses: Vec<Address> = (0..self.places.len()).map(unheard_of).collect();
         addresses.sort_unstable();
@@ -269,8 +268,8 @@ impl Experiment<'_> {
         }
     }
 
-    /// The places that have to be contracts, including the known ones, for a run to pass the check at which one failed; and the
-    /// code with which it does. `None` if no code helps.
+    /// The addresses that need code to pass the check at which a run `failed`, the `known` ones included, and the stub
+    /// that works. `None` if no stub helps.
     fn needed(&mut self, known: &BTreeSet<usize>, failed: &Run) -> Option<(BTreeSet<usize>, &'static [u8])> {
         let all: BTreeSet<usize> = (0..self.places.len()).collect();
         let stand_in = STAND_INS.into_iter().find(|code| self.run(&all, code).passes(failed))?;
@@ -286,7 +285,7 @@ impl Experiment<'_> {
         (needed.len() > known.len()).then_some((needed, stand_in))
     }
 
-    /// Deploys with this code at these places.
+    /// Deploys with `code` at the addresses with these indices.
     fn run(&mut self, with_code: &BTreeSet<usize>, code: &'static [u8]) -> Run {
         let mut state = self.harness.world.genesis.clone();
         for at in with_code {
@@ -296,7 +295,7 @@ impl Experiment<'_> {
         Run::new(&outcome, &self.executor)
     }
 
-    /// The parameter at a place, with the functions that a run called there.
+    /// The parameter with this index, and the functions that a run called on it.
     fn told(&self, place: usize, run: &Run) -> Needed {
         let Place { name, address, .. } = &self.places[place];
         let contracts = &self.harness.build.contracts;

@@ -1,10 +1,9 @@
-//! A [`Rerun`] is the call that is run again in the next step, in other circumstances, of all calls that one fuzzer has seen to depend on
-//! them.
+//! A [`Rerun`] holds one call for the next step to rerun under other conditions, such as with a callback or more ether.
 
 use crate::{fuzz::session::findings::is_due, input::CallId};
 use std::collections::HashMap;
 
-/// Calls that are run again: on a new path, and else for the less of the calls of a function the more there were.
+/// Selects calls to rerun: those on a new path, and otherwise ever fewer of each function's calls.
 #[derive(Debug)]
 pub(super) struct Rerun<T> {
     next: Option<T>,
@@ -18,8 +17,8 @@ impl<T> Default for Rerun<T> {
 }
 
 impl<T> Rerun<T> {
-    /// Notes a call of a function, which is made with the number of such calls so far, this one included; none if this one cannot be run
-    /// in other circumstances.
+    /// Offers a call of a function. `call` gets the number of such calls so far, this one included, and returns `None`
+    /// if it cannot be rerun.
     pub(super) fn note(&mut self, function: CallId, new_path: bool, call: impl FnOnce(u64) -> Option<T>) {
         let times = self.times.entry(function).or_default();
         *times += 1;
@@ -32,7 +31,7 @@ impl<T> Rerun<T> {
         self.next.is_some()
     }
 
-    /// The call to run again, which is then forgotten.
+    /// Takes the waiting call.
     pub(super) fn take(&mut self) -> Option<T> {
         self.next.take()
     }
@@ -58,17 +57,17 @@ mod tests {
     }
 
     #[test]
-    fn the_more_calls_there_were_the_less_are_run_again() {
+    fn reruns_back_off() {
         assert_eq!(rerun(100, |_| false), [1, 2, 4, 8, 16, 27, 32, 64]);
     }
 
     #[test]
-    fn a_call_on_a_new_path_is_run_again_always() {
+    fn a_new_path_is_always_rerun() {
         assert_eq!(rerun(8, |call| call > 5), [1, 2, 4, 6, 7, 8]);
     }
 
     #[test]
-    fn each_function_counts_for_itself_and_one_call_waits_at_most() {
+    fn counts_are_per_function_and_at_most_one_call_waits() {
         let mut rerun = Rerun::default();
         rerun.note(function(0), false, |times| Some(("first", times)));
         rerun.note(function(1), true, |times| Some(("second", times)));

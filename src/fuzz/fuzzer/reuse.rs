@@ -1,4 +1,4 @@
-//! Reusing: a call is related to those before it by its sender, by its arguments, and by what those are known by.
+//! Makes a call reuse the senders, arguments, mapping keys and ids of the calls before it.
 
 use super::context::Context;
 use crate::{
@@ -8,16 +8,17 @@ use crate::{
 use alloy_primitives::{Address, B256, U256};
 use rand::{RngExt, seq::IndexedRandom};
 
-/// Of so many `bytes32` that are reused, and of so many numbers, one is a hash under which a call looked for something. Chosen by hand.
+/// One in `HASHES` reused `bytes32` arguments, and one in `NUMBERS` reused integers, is a hash that some call looked
+/// up. Heuristic.
 const HASHES: u32 = 2;
 const NUMBERS: u32 = 32;
-/// How many words of a struct make a key by themselves.
+/// The fewest shared arguments that count as a composite key. A struct counts on its own.
 const SEVERAL: usize = 2;
 
 impl Context {
-    /// Relates a call to those before it: gives it the last sender or one that the last call named, the arguments of an earlier call that hashed them together, or
-    /// for one argument the value of an argument of the same type, a sender, an amount of ether or a key of this or an earlier
-    /// call.
+    /// Relates a call to those before it. It may get the last call's sender, or a sender that call passed. It may also
+    /// get the arguments that an earlier call hashed together, or one argument from this or an earlier call: a value of
+    /// the same type, a sender, a `msg.value` or a key.
     pub(super) fn reuse_arguments(&mut self, state: &State, transaction: &mut Transaction) {
         if let Some((_, last)) = &state.from {
             match self.rng.random_range(0..6_u32) {
@@ -51,14 +52,14 @@ impl Context {
         }
     }
 
-    /// A sender that a call named: who was given something, or may do something from then on.
+    /// A sender among a call's arguments, which may have received assets or a role.
     fn named_by(&mut self, call: &Transaction) -> Option<Address> {
         let named = call.arguments.iter().filter_map(Value::as_address);
         let senders: Vec<Address> = named.filter(|address| self.generator.senders.contains(address)).collect();
         senders.choose(&mut self.rng).copied()
     }
 
-    /// The arguments, by their index, that the latest call which hashed several of them together has in common with this one.
+    /// The arguments, by index, that this call shares with the latest call that hashed several of its own together.
     fn hashed_before(&self, state: &State, transaction: &Transaction) -> Option<Vec<(usize, Value)>> {
         let calls = &self.session.harness.calls;
         let wanted = &calls.function(transaction.call).inputs;
@@ -148,7 +149,7 @@ mod tests {
     use crate::input::CallTable;
 
     #[test]
-    fn what_two_functions_have_in_common() {
+    fn parameters_match_by_name_or_unique_type() {
         let calls = CallTable::sample(&[
             "function schedule(address target, uint256 value, bytes data, bytes32 salt, uint256 delay)",
             "function execute(address target, uint256 value, bytes payload, bytes32 salt)",

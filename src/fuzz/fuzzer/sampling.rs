@@ -17,7 +17,8 @@ const SHARE: u64 = 64;
 const EARLY: u64 = 20_000;
 /// Transactions for each run while calls overdraw the share. Heuristic.
 const OVERDRAFT: u64 = 4;
-/// A kind of call may overdraw again once the session is this many times as old, and so many transactions older. Heuristic.
+/// A kind of call that was sampled after `n` transactions may overdraw again after `n * AGEING.0 + AGEING.1`.
+/// Heuristic.
 const AGEING: (u64, u64) = (8, 500);
 /// The cost of starting an experiment, in runs. Heuristic.
 const OVERHEAD: u64 = 4;

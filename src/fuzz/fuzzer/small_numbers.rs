@@ -1,5 +1,5 @@
-//! The world in which the main instance is deployed with small numbers: with few seats, short terms and low bounds, what is counted up to
-//! them comes to its end.
+//! Deploys the main instance with small constructor arguments, so that short sequences reach its caps, deadlines and
+//! limits.
 
 use crate::{
     corpus::State,
@@ -10,14 +10,14 @@ use crate::{
 use alloy_primitives::U256;
 use std::sync::Arc;
 
-/// The largest number that is tried as the smallest that a constructor accepts; chosen by hand.
+/// The largest value that is tried for an argument. Heuristic.
 const MAX_SMALL: u64 = 3;
-/// Steps of setups that are run for it; chosen by hand.
+/// The budget, in setup steps. Heuristic.
 const MAX_STEPS: usize = 128;
 
 impl Context {
-    /// Adds the world in which each number that the main instance is deployed with is the smallest that its constructor accepts. Zero is
-    /// tried, but not kept: it often means that there is none of something.
+    /// Adds a root in which each integer argument of the main constructor has the smallest accepted value. Zero is
+    /// tried but not kept, since it often disables a feature.
     pub(super) fn deploy_with_small_numbers(&mut self, executor: &mut Executor, budget: &TransactionBudget<'_>) {
         let harness = self.session.harness.clone();
         let Some(first) = self.roots.first().filter(|_| !harness.has_fixed_setup()).cloned() else { return };

@@ -43,7 +43,7 @@ impl Successes {
         examples.push(Arc::downgrade(entry));
     }
 
-    /// Adds an entry that reverted after entering so many blocks.
+    /// Adds an entry that reverted after entering `blocks` basic blocks.
     pub(super) fn add_revert(&mut self, entry: &Arc<Entry>, blocks: usize) {
         let call = entry.transaction.call;
         if !self.has(call) && self.furthest.get(&call).is_none_or(|(most, it)| blocks > *most || it.strong_count() == 0)

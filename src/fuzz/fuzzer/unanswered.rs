@@ -1,20 +1,20 @@
-//! An [`Unanswered`] call is one that might go on otherwise if somebody in it were a contract.
+//! A [`Unanswered`] is a transaction that may take another path if one of the EOAs it involves had code.
 
 use crate::{corpus::State, input::Transaction};
 use alloy_primitives::Address;
 use std::sync::Arc;
 
-/// A call in which a person without code is paid, called by a function, or asked for code.
+/// A transaction that pays an EOA, calls it or checks its code.
 #[derive(Debug)]
 pub(super) struct Unanswered {
     /// The state before it.
     pub(super) state: Arc<State>,
     /// The call.
     pub(super) transaction: Transaction,
-    /// The person.
+    /// The EOA.
     pub(super) person: Address,
-    /// Whether it ends otherwise if the person has code.
+    /// Whether the transaction depends on the account having code.
     pub(super) wants_code: bool,
-    /// How many of the same calls there were so far, with this one.
+    /// The number of such calls of the function so far, this one included.
     pub(super) times: u64,
 }

@@ -1,4 +1,4 @@
-//! An [`UnpaidCall`] is one that might go on otherwise if somebody paid something in before it.
+//! An [`UnpaidCall`] is a transaction that may take another path after a deposit.
 
 use crate::{corpus::State, evm::Unpaid, input::Transaction};
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! [`Withdrawals`] are the calls by which users were paid ether, one of each function, and those by which somebody paid some in: what led
-//! to a new state may let whoever made it withdraw more than before.
+//! [`Withdrawals`] keeps one ether withdrawal and one deposit for each function. They are retried from new states, in
+//! which the last sender may be able to withdraw more.
 
 use crate::{
     corpus::State,
@@ -10,17 +10,17 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::{collections::BTreeMap, sync::Arc};
 
-/// A call by which a user was paid.
+/// A call that paid ether to its sender.
 #[derive(Debug, Clone)]
 pub(super) struct Withdrawal {
     /// The call.
     pub(super) transaction: Transaction,
-    /// What they got, in wei.
+    /// The payout, in wei.
     pub(super) paid: U256,
 }
 
 impl Withdrawal {
-    /// The same by somebody else: of these amounts in turn, if the call says how much.
+    /// The withdrawal as another account makes it: once for each of `amounts` if it takes an amount, or else once.
     pub(super) fn by(&self, person: Address, amounts: &[U256], calls: &CallTable) -> Vec<Transaction> {
         let mut own = self.transaction.clone();
         own.put_in_place(own.sender, person, calls);
@@ -32,8 +32,8 @@ impl Withdrawal {
         if said.is_empty() { vec![own] } else { said }
     }
 
-    /// The same by somebody else several times in a row: with each of several words in turn as the first word of the arguments that names no
-    /// account, or so many times in the same way. None if the call says how much.
+    /// Consecutive withdrawals by another account. If several values were `passed`, each replaces the first non-account
+    /// argument once. Otherwise the call is repeated `times` times. Empty if it takes an amount.
     pub(super) fn in_turn(
         &self,
         person: Address,
@@ -57,7 +57,7 @@ impl Withdrawal {
     }
 }
 
-/// The words of a call's arguments that are no addresses of people and no lengths.
+/// A call's argument values, without actor addresses and lengths.
 pub(super) fn passed_words(transaction: &Transaction, calls: &CallTable) -> Vec<(Field, U256)> {
     let is_passed = |(field, word): &(Field, U256)| {
         let is_word = matches!(field, Field::Argument { position, .. } if position.part == ValuePart::Word);
@@ -66,19 +66,19 @@ pub(super) fn passed_words(transaction: &Transaction, calls: &CallTable) -> Vec<
     transaction.words(calls).into_iter().filter(is_passed).collect()
 }
 
-/// How ether was paid in and out so far.
+/// The ether deposits and withdrawals seen so far.
 #[derive(Debug, Default)]
 pub(super) struct Withdrawals {
     known: BTreeMap<CallId, Withdrawal>,
     payments: BTreeMap<CallId, Transaction>,
-    /// The least ether, in wei and other than none, that a call of each function was paid with.
+    /// The smallest nonzero `msg.value` that each function has accepted, in wei.
     least: BTreeMap<CallId, U256>,
     next: Option<Arc<State>>,
 }
 
 impl Withdrawals {
-    /// Notes a call that succeeded, with what its sender had before and has afterwards. Of those of a function, the one that passes the
-    /// least stands for it: what else it does may not be possible elsewhere.
+    /// Records a successful call. `balances` returns the sender's balance before and after it. Each function keeps the
+    /// withdrawal with the fewest argument words, which is the most likely to work in other states.
     pub(super) fn note(
         &mut self,
         transaction: &Transaction,
@@ -107,7 +107,7 @@ impl Withdrawals {
         }
     }
 
-    /// Notes a state on a new path.
+    /// Queues a state on a new path for withdrawals.
     pub(super) fn follow(&mut self, state: &Arc<State>) {
         if !self.known.is_empty() {
             self.next = Some(state.clone());
@@ -118,27 +118,27 @@ impl Withdrawals {
         self.next.is_some()
     }
 
-    /// The state from which something is withdrawn next, which is then forgotten.
+    /// Takes the queued state.
     pub(super) fn take(&mut self) -> Option<Arc<State>> {
         self.next.take()
     }
 
-    /// Whether nobody was paid yet.
+    /// Whether no withdrawal is known yet.
     pub(super) fn is_empty(&self) -> bool {
         self.known.is_empty()
     }
 
-    /// The calls by which users were paid.
+    /// The known withdrawals.
     pub(super) fn known(&self) -> impl Iterator<Item = &Withdrawal> {
         self.known.values()
     }
 
-    /// The least ether, in wei, that a call of this function was paid with, if it was ever paid.
+    /// The smallest nonzero `msg.value` that a function has accepted, in wei.
     pub(super) fn least(&self, call: CallId) -> Option<U256> {
         self.least.get(&call).copied()
     }
 
-    /// The calls by which somebody paid ether in.
+    /// The known deposits.
     pub(super) fn payments(&self) -> impl Iterator<Item = &Transaction> {
         self.payments.values()
     }
@@ -161,7 +161,7 @@ mod tests {
         (calls, Withdrawal { transaction, paid: U256::from(7) }, other)
     }
 
-    /// What another user calls where one was paid 7 wei by a call with these arguments, and these words are stored.
+    /// The arguments of another user's withdrawals of `amounts`, given a call that paid 7 wei.
     fn withdrawn(signature: &str, arguments: fn(Address) -> Vec<Value>, amounts: &[u64]) -> Vec<Vec<Value>> {
         let (calls, withdrawal, other) = withdrawal(signature, arguments);
         let amounts: Vec<U256> = amounts.iter().map(|amount| U256::from(*amount)).collect();
@@ -175,19 +175,19 @@ mod tests {
     }
 
     #[test]
-    fn who_says_how_much_says_each_amount_in_turn() {
+    fn the_amount_argument_takes_each_stored_value() {
         let withdrawn =
             withdrawn("function take(uint256 kind, uint256 amount)", |_| vec![number(3), number(7)], &[5, 9]);
         assert_eq!(withdrawn, [[number(3), number(5)], [number(3), number(9)]]);
     }
 
     #[test]
-    fn who_does_not_say_how_much_makes_the_call_once() {
+    fn without_an_amount_the_call_is_made_once() {
         assert_eq!(withdrawn("function take(uint256 kind)", |_| vec![number(3)], &[5, 9]), [[number(3)]]);
         assert_eq!(withdrawn("function take(uint256 amount)", |_| vec![number(7)], &[]), [[number(7)]]);
     }
 
-    /// What another user calls in a row who passed these words, where one was paid 7 wei by a call with these arguments.
+    /// The arguments of another user's consecutive withdrawals, given a call that paid 7 wei.
     fn in_turn(signature: &str, arguments: fn(Address) -> Vec<Value>, passed: &[u64]) -> Vec<Vec<Value>> {
         let (calls, withdrawal, other) = withdrawal(signature, arguments);
         let passed: Vec<U256> = passed.iter().map(|word| U256::from(*word)).collect();
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_passed_several_words_withdraws_by_each_of_them() {
+    fn each_passed_id_is_withdrawn() {
         let other = users().next_back().expect("there are users");
         assert_eq!(in_turn("function refund(uint256 id)", |_| vec![number(3)], &[5, 9]), [[number(5)], [number(9)]]);
         assert_eq!(
@@ -205,18 +205,18 @@ mod tests {
     }
 
     #[test]
-    fn whoever_passed_one_word_or_none_withdraws_twice_in_the_same_way() {
+    fn without_several_ids_the_call_is_repeated() {
         assert_eq!(in_turn("function refund(uint256 id)", |_| vec![number(3)], &[5]), [[number(3)], [number(3)]]);
         assert_eq!(in_turn("function refund()", |_| vec![], &[5, 9]), [[], []] as [[Value; 0]; 2]);
     }
 
     #[test]
-    fn whoever_says_how_much_does_not_withdraw_twice() {
+    fn a_withdrawal_with_an_amount_is_not_repeated() {
         assert_eq!(in_turn("function take(uint256 amount)", |_| vec![number(7)], &[5, 9]), [] as [[Value; 1]; 0]);
     }
 
     #[test]
-    fn whoever_withdraws_passes_their_own_address() {
+    fn the_new_sender_becomes_the_recipient() {
         let other = users().next_back().expect("there are users");
         let withdrawn = withdrawn("function take(address to)", |one| vec![Value::Address(one)], &[5]);
         assert_eq!(withdrawn, [[Value::Address(other)]]);

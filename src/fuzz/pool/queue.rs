@@ -1,6 +1,5 @@
-//! A [`Queue`] is the place of one campaign in a [`Pool`](crate::fuzz::Pool), with the tasks that the threads run. While the campaign
-//! is rebased to a new build, none of them runs: tasks that come back are parked until it is known in which session they
-//! continue, if in any.
+//! A [`Queue`] holds the tasks of one campaign in a [`Pool`](crate::fuzz::Pool). None of them runs during a rebase:
+//! tasks that come back are parked until it is known in which session they continue, if any.
 
 use super::{
     dispatcher::Dispatcher,
@@ -16,7 +15,7 @@ use std::{
     time::Duration,
 };
 
-/// The place of a campaign in a pool.
+/// A campaign's handle to its pool.
 pub(crate) struct Queue {
     membership: Arc<Membership>,
     dispatcher: Arc<Dispatcher>,
@@ -89,7 +88,7 @@ impl Queue {
         }
     }
 
-    /// Adds tasks of the current generation. Does nothing while the campaign turns to another build.
+    /// Adds tasks of the current generation. Does nothing during a rebase.
     pub(crate) fn add(&self, generation: u64, tasks: Vec<Task>) {
         let mut state = self.dispatcher.lock();
         let Some(waiting) = state.waiting(self.membership.id).filter(|waiting| !waiting.turning) else { return };
@@ -102,7 +101,7 @@ impl Queue {
         self.dispatcher.notify();
     }
 
-    /// Whether more tasks come for this generation, so that the campaign does not rest yet.
+    /// Sets whether more tasks will come for this generation, so that the campaign does not go idle yet.
     pub(crate) fn expect_more(&self, expects: bool) {
         self.change(|waiting| waiting.expects_more = expects);
     }
@@ -121,7 +120,7 @@ impl Queue {
         });
     }
 
-    /// Recomputes the ranks of waiting tasks after other contracts became products.
+    /// Recomputes the ranks of waiting tasks after the set of production contracts changed.
     pub(crate) fn rank_again(&self) {
         self.change(|waiting| {
             let mut ranks = std::mem::take(&mut waiting.focus);

@@ -13,7 +13,7 @@ use crate::{
 use std::{cell::Cell, sync::Arc};
 
 /// Transactions in one slice. They are counted, not timed, so that one worker is deterministic; and few, so that a contract
-/// whose calls take milliseconds does not keep the others waiting. Chosen by hand.
+/// whose calls take milliseconds does not keep the others waiting. Heuristic.
 pub(super) const SLICE: u64 = 64;
 /// Gas in one slice, so that expensive contracts and tests get no more time than others. Heuristic.
 const SLICE_GAS: u64 = 8_000_000;
@@ -21,7 +21,7 @@ const SLICE_GAS: u64 = 8_000_000;
 const SLICE_BLOCKS: u64 = 1 << 19;
 /// The most turns that a task waits for an expensive slice. Heuristic.
 const MAX_OVERDRAFT: u64 = 128;
-/// Transactions by which a slice may run over to finish the step that has begun. Chosen by hand.
+/// Transactions by which a slice may run over to finish the step that has begun. Heuristic.
 pub(super) const OVERTIME: u64 = 512;
 
 /// The kinds of work.
@@ -90,7 +90,7 @@ impl Task {
         }
     }
 
-    /// The rounds until its next turn: the longer a contract has shown nothing new, the more.
+    /// The rounds until its next turn. They grow with the time since the last new coverage.
     pub(super) fn rounds(&self) -> u64 {
         match &self.work {
             Work::Fuzz(fuzzer) => fuzzer.rounds() * self.overdraft.clamp(1, MAX_OVERDRAFT),

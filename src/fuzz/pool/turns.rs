@@ -1,10 +1,11 @@
-//! A [`Round`] and [`Turns`] decide which waiting task runs next. Each task has a [`Rank`]. Of every eight slices five go to
-//! the first rank, two to the second and one to the rest; every other one of the rest goes to tests and mocks. If no task of a
-//! rank waits, the first rank with one takes the slice, so that no thread is idle and no task starves. A pool has one round for
-//! all of its campaigns; each campaign has its own turns. Slices are counted, never timed.
+//! A weighted fair queue: [`Round`] and [`Turns`] decide which waiting task runs next. Each task has a [`Rank`]. Of
+//! every eight slices, five go to the first rank, two to the second and one to the rest, which alternates with tests
+//! and mocks. If a rank has no waiting task, the highest rank with one takes the slice, so no thread idles and no task
+//! starves. A pool has one round for all campaigns, and each campaign has its own queue. Slices are counted, never
+//! timed.
 //!
-//! Within a rank tasks take turns. The longer a contract has shown no new code, the more rounds it waits for its next turn, so that
-//! slices go where there is something to be found; and where products wait, tests and mocks get some of their slices.
+//! Within a rank, tasks run round-robin. A contract without new coverage backs off for more and more rounds, and
+//! production contracts that back off yield some of their slices to tests and mocks.
 
 use crate::{compile::Build, fuzz::session::Session, harness::Harness};
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
@@ -16,20 +17,20 @@ pub(crate) enum Rank {
     Looked,
     /// It is in the file that changed last, or imports it.
     Changed,
-    /// Everything else that is a product.
+    /// Any other production contract.
     Rest,
-    /// Support code of the products: tests, mocks, examples.
+    /// Tests, mocks and examples.
     Support,
 }
 
-/// One in this many slices of [`Rank::Rest`] goes to support code, which is one in sixteen of all. Chosen by hand.
+/// One in this many slices of [`Rank::Rest`] goes to support code, which is one in sixteen of all. Heuristic.
 const SUPPORT: usize = 2;
 
-/// Support code gets a slice of the products for each so many rounds that they waited, if it waited one round itself. Chosen by
-/// hand: where no product has shown anything new for long, support code that does gets every other slice.
+/// Support code gets an extra slice once production contracts have backed off for this many times its own wait.
+/// Heuristic: if only support code still finds new coverage, it gets every other slice.
 const IDLE: u64 = 15;
 
-/// The ranks of eight slices, repeated. Chosen by hand.
+/// The ranks of eight slices, repeated. Heuristic.
 const ROUND: [Rank; 8] =
     [Rank::Looked, Rank::Looked, Rank::Changed, Rank::Looked, Rank::Rest, Rank::Looked, Rank::Changed, Rank::Looked];
 
@@ -51,7 +52,7 @@ impl Rank {
 #[derive(Debug, Default)]
 pub(crate) struct Round {
     slices: usize,
-    /// The rounds that products waited, because they showed nothing new, since support code had a slice.
+    /// The rounds that production contracts have backed off since support code last got an extra slice.
     idle: u64,
 }
 
@@ -102,7 +103,7 @@ pub(crate) struct Ranks {
     by_build: Vec<(Arc<Build>, Vec<Rank>)>,
 }
 
-/// Builds whose ranks are kept at most: contracts of files that do not compile belong to older builds. Chosen by hand.
+/// Builds whose ranks are kept at most: contracts of files that do not compile belong to older builds. Heuristic.
 const MAX_BUILDS: usize = 4;
 
 impl Ranks {
@@ -115,7 +116,7 @@ impl Ranks {
         self.focus.looked.as_ref()
     }
 
-    /// The rank of a session. Support code in the open or changed file is ranked like a product.
+    /// The rank of a session. Support code in the open or changed file ranks like production code.
     pub(crate) fn of(&mut self, session: &Session) -> Rank {
         match self.of_subject(&session.harness) {
             _ if session.is_outdated && session.harness.has_fixed_setup() => Rank::Support,
@@ -135,7 +136,7 @@ impl Ranks {
     }
 }
 
-/// Waiting items by rank. An item that is pushed after so many rounds waits until each of the others had so many turns.
+/// Waiting items by rank. An item that is pushed with a delay of `n` rounds waits until the others have had `n` turns.
 #[derive(Debug)]
 pub(crate) struct Turns<T> {
     waiting: [BTreeMap<Turn, T>; Rank::ALL.len()],
@@ -144,12 +145,12 @@ pub(crate) struct Turns<T> {
     arrivals: u64,
 }
 
-/// When an item is next: in which round, and in order of arrival.
+/// An item's position in the queue: by round, then by arrival.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Turn {
     round: u64,
     arrival: u64,
-    /// The rounds after which it is.
+    /// The delay that it was pushed with, in rounds.
     pub(super) rounds: u64,
 }
 
@@ -160,7 +161,7 @@ impl<T> Default for Turns<T> {
 }
 
 impl<T> Turns<T> {
-    /// Adds an item to a rank, whose turn is after so many rounds.
+    /// Adds an item to a rank, with a delay of `rounds`.
     pub(crate) fn push(&mut self, rank: Rank, rounds: u64, waiting: T) {
         let turn = Turn { round: self.rounds[rank as usize] + rounds, arrival: self.arrivals, rounds };
         self.arrivals += 1;
@@ -202,7 +203,7 @@ mod tests {
         slices_after_rounds(&waiting, count)
     }
 
-    /// The same, if the turn of each is after so many rounds.
+    /// The same, with a delay in rounds for each item.
     fn slices_after_rounds(waiting: &[(Rank, char, u64)], count: usize) -> String {
         let (mut turns, mut round) = (Turns::default(), Round::default());
         waiting.iter().for_each(|one| turns.push(one.0, one.2, *one));
@@ -217,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn of_eight_slices_five_go_to_the_first_two_to_the_second_and_one_to_the_rest() {
+    fn ranks_share_slices_five_to_two_to_one() {
         use Rank::{Changed, Looked, Rest};
         for (waiting, order) in [
             (&[(Looked, 'a'), (Changed, 'b'), (Rest, 'c')][..], "aabacabaaabacaba"),
@@ -245,14 +246,14 @@ mod tests {
     }
 
     #[test]
-    fn equals_take_turns() {
+    fn equal_ranks_run_round_robin() {
         for rank in Rank::ALL {
             assert_eq!(slices(&[(rank, 'a'), (rank, 'b'), (rank, 'c')], 10), "abcabcabca", "{rank:?}");
         }
     }
 
     #[test]
-    fn who_shows_nothing_new_waits_more_rounds() {
+    fn a_longer_delay_gives_fewer_slices() {
         use Rank::Rest;
         for (waiting, order) in [
             (&[(Rest, 'a', 1), (Rest, 'b', 2)][..], "abaabaabaaba"),
@@ -264,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn where_products_show_nothing_new_support_gets_more() {
+    fn support_gets_more_slices_when_production_code_backs_off() {
         use Rank::{Rest, Support};
         let support = |rest: u64, support: u64| {
             let slices = slices_after_rounds(&[(Rest, 'c', rest), (Support, 's', support)], 160);
@@ -275,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_ranked_again_waits_no_round() {
+    fn reranking_resets_the_delay() {
         let (mut turns, mut round) = (Turns::default(), Round::default());
         turns.push(Rank::Rest, 64, 'a');
         turns.rank_again(|_| Rank::Rest);

@@ -6,7 +6,7 @@ use super::{
 };
 
 /// Gas that shrinking may take after the budget is spent or the campaign is ended: a few hundred thousand transactions.
-/// Findings that are not shrunk by then keep their sequence. Chosen by hand.
+/// Findings that are not shrunk by then keep their sequence. Heuristic.
 const LAST_GAS: u64 = 10_000_000_000;
 
 /// The waiting tasks of a campaign, under the lock of the dispatcher.
@@ -95,7 +95,7 @@ impl Waiting {
         }
     }
 
-    /// Whether no work is left and the campaign becomes quiet now: true once for each time.
+    /// Whether the campaign has just run out of work. True once each time that it goes idle.
     pub(super) fn rests(&mut self) -> bool {
         let done = self.running == 0 && !Rank::ALL.into_iter().any(|rank| self.left(rank, true).is_some());
         let rests = done && !self.quiet && !self.turning && !self.expects_more;

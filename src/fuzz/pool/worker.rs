@@ -27,7 +27,7 @@ use std::{
 };
 
 /// Executors that a thread keeps at most. Each project has its own, and contracts whose files do not compile now need another
-/// one. Chosen by hand.
+/// one. Heuristic.
 const MAX_EXECUTORS: usize = 16;
 
 /// Slices that may be on a thread's stack at once. The topmost no longer yields. Heuristic.

@@ -95,7 +95,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn what_is_rare_is_what_the_paper_says(steps in proptest::collection::vec((0_u32..12, 0_u8..8), 0..400)) {
+        fn rarity_matches_the_papers_definition(steps in proptest::collection::vec((0_u32..12, 0_u8..8), 0..400)) {
             let mut rarity = Rarity::default();
             let mut naive: Vec<(u64, bool)> = Vec::new();
             for (at, what) in steps {

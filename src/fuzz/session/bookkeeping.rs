@@ -1,4 +1,5 @@
-//! [`Bookkeeping`] samples what each function adds to a contract's sums and assets, to find a rule that every function but one keeps.
+//! [`Bookkeeping`] samples how each function changes a contract's sums and assets, to find an invariant that all
+//! functions but one preserve.
 
 use crate::{
     experiment::{Books, Movement, Rule},
@@ -10,12 +11,12 @@ use std::{
     sync::Arc,
 };
 
-/// The calls of one function that are read, and as many again that take a new path. Heuristic.
+/// The calls sampled for each function, and as many again on new paths. Heuristic.
 const MAX_SAMPLES: u32 = 32;
 
 #[derive(Debug, Default)]
 pub(crate) struct Bookkeeping {
-    /// Once they were looked for.
+    /// Computed on first use.
     books: Option<Option<Arc<Books>>>,
     /// By function, and by whether the path was new.
     samples: BTreeMap<(CallId, bool), u32>,
@@ -37,7 +38,7 @@ impl Example {
 }
 
 impl Bookkeeping {
-    /// The books, if this call is to be read.
+    /// The contract's quantities, if this call should be sampled.
     pub(super) fn sample(&mut self, harness: &Harness, key: (CallId, bool)) -> Option<Arc<Books>> {
         let find = || {
             (harness.kind() == HarnessKind::Contract && !harness.build.is_wrapper(harness.contract)).then_some(())?;
@@ -58,7 +59,7 @@ impl Bookkeeping {
         keepers
     }
 
-    /// Each example that does not keep a rule which all other functions keep, with the rule and those that were seen to.
+    /// Each example that breaks a rule which all other functions preserve, with the rule and those functions.
     pub(super) fn suspects(&self) -> Vec<(&(CallId, Movement), Rule, BTreeSet<CallId>)> {
         let of_rule = |(rule, mut keepers): (Rule, BTreeSet<CallId>)| {
             let mut against = Vec::from_iter(self.examples.keys().filter(|(_, shape)| !rule.holds(shape)));

@@ -1,4 +1,4 @@
-//! [`CallRecords`] say how calls ended: those that the fuzzers made themselves, not those that contracts made of each other.
+//! [`CallRecords`] count the outcomes of the fuzzer's top-level calls. Calls between contracts are not counted.
 
 use crate::{
     code::ProgramId,
@@ -10,9 +10,9 @@ use crate::{
 use alloy_primitives::I256;
 use std::collections::BTreeMap;
 
-/// The calls of a function that must revert before it is reported as always reverting. A heuristic.
+/// The calls of a function that must revert before it is reported as always reverting. Heuristic.
 pub(crate) const MANY_CALLS: u64 = 100;
-/// The passing runs of a test whose blocks are recorded, in each slice. A heuristic.
+/// The passing runs of a test whose blocks are recorded, in each slice. Heuristic.
 const RECORDED_RUNS: u64 = 4;
 
 /// How the calls of each function ended.
@@ -26,7 +26,7 @@ pub(crate) struct CallRecord {
     pub(crate) calls: u64,
     /// Those that succeeded.
     pub(crate) succeeded: u64,
-    /// Those that the function gave up.
+    /// Those that `vm.assume` or `vm.skip` ended.
     pub(crate) given_up: u64,
     /// Of those, the ones that `vm.assume` rejected.
     rejected: u64,
@@ -38,7 +38,7 @@ pub(crate) struct CallRecord {
     dropped: u64,
     /// Why an input or an attack could not get a fork's state.
     unavailable: Option<Missing>,
-    /// How the first one ended that reverted.
+    /// The outcome of the first call that reverted.
     pub(crate) reverted: Option<Outcome>,
     /// The error of the first call that needed an unsupported cheatcode.
     pub(crate) unsupported: Option<String>,
@@ -48,7 +48,7 @@ pub(crate) struct CallRecord {
     pub(crate) failing_blocks: BlockSet,
     /// If it is a test, the blocks that some of its passing runs entered.
     pub(crate) passing_blocks: BlockSet,
-    /// The last branch of the source that it decided: the program and the byte offset of the JUMPI.
+    /// The last source branch before that revert: the program and the byte offset of the JUMPI.
     pub(crate) reverted_at: Option<(ProgramId, u32)>,
     /// Whether another one reverted after another branch.
     pub(crate) reverted_elsewhere: bool,
@@ -59,7 +59,7 @@ pub(crate) struct CallRecord {
 }
 
 impl CallRecord {
-    /// Why too little of a fork's state was at hand to say that the function holds.
+    /// Why missing fork state makes the function's verdict inconclusive, if it does.
     pub(crate) fn fork_gap(&self) -> Option<String> {
         const SCATTERED: &str = "most inputs were dropped, since each needs other state of the fork; bound them to fewer accounts, or fuzz longer";
         self.unavailable
@@ -85,7 +85,7 @@ impl CallRecords {
         self.0.is_empty()
     }
 
-    /// Notes how a call ended. Returns whether it returned the largest number so far of those that are to be maximised.
+    /// Records a call's outcome. Returns whether it is an optimization property that reached a new maximum.
     pub(crate) fn note(
         &mut self,
         call: CallId,
@@ -196,7 +196,7 @@ impl CallRecords {
     }
 }
 
-/// What a call says that reverts, without quotes.
+/// The revert reason, without quotes.
 fn reason(outcome: &Outcome) -> String {
     let told = outcome.told(|_| None);
     let text = told.strip_prefix("revert \"").and_then(|text| text.strip_suffix('"'));

@@ -1,4 +1,4 @@
-//! [`Callers`] tells the coverage of the fuzzer's own calls from that of the project's tests.
+//! [`Callers`] separates the coverage of the fuzzer's own calls from that of the project's tests.
 
 use super::model::Session;
 use crate::{corpus::Coverage, evm::Executor, harness::HarnessKind};

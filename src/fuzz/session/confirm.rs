@@ -1,5 +1,5 @@
-//! Confirming: a violation becomes a finding only if a replay from a clean world shows it, and the findings of an earlier build
-//! are replayed on this one.
+//! Confirms violations. One becomes a finding only if a replay from a clean world reproduces it. The findings of an
+//! earlier build are replayed in the same way.
 
 use super::{findings::Entrance, model::Session, sessions::is_product};
 use crate::{
@@ -17,9 +17,9 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// For so many transactions, one run in a trial is spent on claims that were put off and come about in another way. Chosen by hand.
+/// Deferred violations earn one triage run for this many transactions. Heuristic.
 const EXECUTIONS_PER_TRIAL_RUN: u64 = 16;
-/// Runs in trials that are spent on them at the start. Chosen by hand.
+/// Their initial budget of triage runs. Heuristic.
 const FREE_TRIAL_RUNS: u64 = 1_000;
 
 impl Session {
@@ -31,7 +31,7 @@ impl Session {
     pub(crate) fn replay(&self, old: &[Arc<Finding>]) -> Vec<String> {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let mut gone = Vec::new();
-        // What is wrong with a layout is seen by comparing it, not by a replay.
+        // Layout findings come from comparing builds, not from a replay.
         for finding in old.iter().filter(|finding| !oracle::is_layout_change(&finding.violation)) {
             match within(QUICK_BLOCKS, || self.unless_state_is_missing(|| self.replay_one(&mut oracles, finding))) {
                 Ok(now) => gone.extend(self.carry_over(finding, now)),
@@ -119,8 +119,9 @@ impl Session {
         Ok(self.weigh_support(described?, &products).under(&config))
     }
 
-    /// The finding without its calls of mocks' helpers. If it needs one that seizes tokens, nothing is claimed, so that other sequences
-    /// are tried. If it needs another one, such as a price setter, only the author's own assertion stays an error.
+    /// The finding without its calls to mocks' helpers. If it needs a helper that seizes tokens, it stays unproven, so
+    /// that other sequences are tried. If it needs another helper, such as a price setter, only the author's own
+    /// assertion stays an error.
     fn without_mock_helpers(
         &self,
         oracles: &mut OracleSet,
@@ -153,10 +154,12 @@ impl Session {
         }
     }
 
-    /// A defect of a test, mock or example deceives nobody on a chain: it is for information where there are products beside it, and so is
-    /// what only such a contract does with a product's code that it takes in, since whatever has to be checked before is checked by those
-    /// who take it in. What people state themselves counts everywhere, but for functions that are there to fail, and for asserts in what a
-    /// mock does for the contract beside it: they check how that one calls, which nobody else does.
+    /// Lowers a finding in a test, mock or example to information, if the project has production contracts. The same
+    /// applies to production code that only such a contract exposes, since the inheriting contract is responsible for
+    /// its preconditions.
+    ///
+    /// User-written checks keep their level, except for functions that exist only to fail and a mock's assertions about
+    /// how it is called.
     fn weigh_support(&self, finding: Finding, products: &Products) -> Finding {
         let build = &self.harness.build;
         let place = finding.violation.place;
@@ -185,8 +188,8 @@ impl Session {
         }
     }
 
-    /// The name that makes a contract support, if a theft calls it last and no product has less ether afterwards. Then a product has
-    /// only passed on what a test's router held.
+    /// The name that marks a contract as support code, if a theft calls that contract last and no production contract
+    /// loses ether. Production code has then only forwarded the funds of a test's router.
     fn paid_by_support(&self, finding: &Finding, products: &Products) -> Option<String> {
         let (harness, sequence) = (&self.harness, &finding.sequence);
         let last = sequence.transactions.last().filter(|_| finding.violation.oracle == "ether-theft")?;
@@ -202,8 +205,10 @@ impl Session {
         is_theirs.then(|| support.to_owned())
     }
 
-    /// The name that makes a contract support, if each call of a finding is of such a contract, the place is in the code of no product in
-    /// this world, and what is taken in there is either a dependency's or called by a function that the contract declares itself.
+    /// The name that marks a contract as support code, if all of these hold:
+    /// - every call of the finding goes to such a contract;
+    /// - no production contract of this world contains the failing code;
+    /// - that code is a dependency's, or is called from a function that the support contract declares itself.
     fn shown_by(&self, finding: &Finding, products: &Products) -> Option<String> {
         let (build, place) = (&self.harness.build, finding.violation.place);
         let is_of_dependency = build.source(place.source).foreign;
@@ -226,8 +231,9 @@ impl Session {
         shown_by.filter(|_| !code.any(is_in_product))
     }
 
-    /// Claims a violation that came about in this `way`, and runs `confirm` if that succeeds: for the first fuzzer that sees it, and
-    /// never for an oracle that was switched off meanwhile. An interruption releases the claim. Returns what `confirm` does, or false.
+    /// Claims a violation, and runs `confirm` if that succeeds: for the first fuzzer that sees it, and never for an
+    /// oracle that was disabled meanwhile. `way` is a fingerprint of how it was reached. An interruption releases the
+    /// claim. Returns the result of `confirm`, or false.
     pub(crate) fn claim(
         &self,
         violation: Violation,
@@ -243,8 +249,8 @@ impl Session {
             })
     }
 
-    /// Confirms a claimed violation of a transaction on a state. Most claims are weighed many times before one of them is proved, so the
-    /// trial comes first, and the replay from a clean world only if the trial claims something.
+    /// Confirms a claimed violation of a transaction on a state. Most candidates are triaged many times before one is
+    /// proved, so triage comes first, and the replay from a clean world only if triage accepts it.
     pub(crate) fn confirm_call(
         &self,
         oracles: &mut OracleSet,
@@ -310,7 +316,7 @@ impl Session {
         true
     }
 
-    /// The finding with another sequence, if it is claimed of that one as well, at no lower level.
+    /// The finding with another sequence, if triage accepts that sequence at no lower level.
     pub(super) fn claimed(&self, oracles: &mut OracleSet, told: &Finding, sequence: &Sequence) -> Option<Finding> {
         if told.sequence == *sequence {
             return Some(Finding::clone(told));
@@ -331,7 +337,7 @@ impl Session {
     }
 }
 
-/// Whether any contract of the project is a product.
+/// Whether the project has a deployable production contract.
 fn has_products(build: &Build, products: &Products) -> bool {
     let is_own = |id| {
         let contract = build.contract(id);

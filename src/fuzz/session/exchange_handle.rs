@@ -1,4 +1,4 @@
-//! An [`ExchangeHandle`] is a session's access to the [`Exchange`] on which machines share what they found.
+//! An [`ExchangeHandle`] is a session's access to the [`Exchange`], which syncs corpus and findings between machines.
 
 use crate::{
     corpus::{
@@ -14,7 +14,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// Findings of which it is remembered that they were shared; chosen by hand, far more than a contract has.
+/// The most shared finding ids that are remembered. Heuristic: far more than a contract has.
 const MAX_FINDINGS: usize = 4096;
 
 /// A session's part of an exchange.
@@ -26,7 +26,7 @@ pub(crate) struct ExchangeHandle {
     known: Arc<Mutex<Known>>,
 }
 
-/// What was shared. All sessions on the same contract have it together.
+/// The sync state, shared by all sessions of one contract.
 #[derive(Debug, Default)]
 struct Known {
     /// The position up to which records were polled.
@@ -62,7 +62,7 @@ impl ExchangeHandle {
         !records.is_empty()
     }
 
-    /// Whether the contract falls to other machines.
+    /// Whether the contract is assigned to other machines.
     pub(crate) fn falls_elsewhere(&self) -> bool {
         !self.exchange.falls_here(&self.topic)
     }
@@ -90,7 +90,7 @@ impl ExchangeHandle {
         }
     }
 
-    /// Notes that a finding is shared; false if it was before, and is no shorter now.
+    /// Records that a finding is shared. False if it already was, and has not been shrunk since.
     pub(crate) fn note_finding(&self, id: &str, shrunk: bool) -> bool {
         let mut known = self.known();
         if known.findings.len() >= MAX_FINDINGS {

@@ -1,4 +1,5 @@
-//! [`Findings`] are the violations of one session that were claimed, with the findings of those that were confirmed.
+//! [`Findings`] holds a session's candidate violations, and the findings of the confirmed ones. A fuzzer claims a
+//! violation before triage, so that others do not repeat the work.
 
 use crate::{
     finding::Finding,
@@ -15,15 +16,15 @@ use std::{
 
 type Claims = BTreeMap<Violation, Claim>;
 
-/// Ways in which one violation came about that are remembered; chosen by hand.
+/// The most fingerprints remembered for one violation. Heuristic.
 const MAX_WAYS: usize = 256;
 
-/// What is known of a claimed violation.
+/// The triage state of a violation.
 #[derive(Debug)]
 enum Claim {
-    /// It is being confirmed, or was not shown again.
+    /// It is being confirmed, or did not reproduce.
     Open,
-    /// Its oracle claimed nothing of the sequences that were confirmed.
+    /// Triage has not proved it on any sequence so far.
     PutOff(PutOff),
     /// It was confirmed.
     Confirmed(Arc<Finding>),
@@ -42,22 +43,22 @@ impl Entrance {
     }
 }
 
-/// A violation that was put off.
+/// A violation that waits for another sequence to prove it.
 #[derive(Debug, Default)]
 struct PutOff {
     /// How many times it was seen.
     times: u64,
-    /// The ways in which it came about.
+    /// Fingerprints of how it was reached.
     ways: BTreeSet<u64>,
     entrances: BTreeSet<Entrance>,
-    /// Transactions that were run to try them.
+    /// The transactions spent on its triage.
     runs: u64,
     /// A finding whose level was lowered. It stays until another sequence proves more.
     provisional: Option<Arc<Finding>>,
 }
 
 impl PutOff {
-    /// Whether this is the first time that it comes about in this way, as far as ways are remembered.
+    /// Records a fingerprint. False if it is known, or the set is full.
     fn is_new(&mut self, way: u64) -> bool {
         self.ways.len() < MAX_WAYS && self.ways.insert(way)
     }
@@ -89,7 +90,7 @@ impl Claim {
     }
 }
 
-/// Whether something that was in vain is tried again when it is seen for the so-manieth time: at powers of two, and at cubes.
+/// Whether to retry at the `times`-th occurrence: at powers of two, and at cubes.
 pub(crate) fn is_due(times: u64) -> bool {
     let root = (times as f64).cbrt().round() as u64;
     times.is_power_of_two() || root.checked_pow(3) == Some(times)
@@ -100,10 +101,10 @@ pub(crate) fn is_due(times: u64) -> bool {
 pub(crate) struct Findings(Mutex<Claims>);
 
 impl Findings {
-    /// Claims a violation if it `counts`: true for the first fuzzer that sees it. One that was put off is claimed again:
+    /// Claims a violation if it `counts`: true for the first fuzzer that sees it. A deferred one is claimed again:
     /// - once for each entrance;
-    /// - in a new `way`, while its trials took less than its part of `runs`;
-    /// - when it was seen a power of two or a cube of times, while its trials took less than `runs`.
+    /// - for a new fingerprint (`way`), while its triage has used less than its share of `runs`;
+    /// - when its count is a power of two or a cube, while its triage has used less than `runs`.
     pub(crate) fn claim(
         &self,
         violation: Violation,
@@ -143,7 +144,7 @@ impl Findings {
         }
     }
 
-    /// Puts a claimed violation off, of which its oracle claims nothing yet after so many `runs`.
+    /// Defers a claimed violation that triage did not prove in `runs` transactions.
     pub(super) fn put_off(&self, violation: Violation, runs: u64) {
         match self.lock().get_mut(&violation) {
             Some(Claim::PutOff(put_off)) => put_off.runs += runs,
@@ -163,8 +164,8 @@ impl Findings {
         self.lock().get(violation)?.finding().cloned()
     }
 
-    /// Adds a confirmed finding. Of several that are told of one place by one oracle, and so have one id, the most serious stays; false if
-    /// that is another one.
+    /// Adds a confirmed finding. Findings of one oracle at one location share an id, and the most severe one stays.
+    /// False if that is another one.
     pub(crate) fn insert(&self, finding: Arc<Finding>) -> bool {
         let mut claims = self.lock();
         // A call sequence replaces a comparison of layouts.
@@ -216,7 +217,7 @@ impl Findings {
         taken.filter_map(|claim| mem::replace(claim, Claim::Open).into_finding()).collect()
     }
 
-    /// Gives every finding its level and its ignore by these settings.
+    /// Applies the levels and suppressions of these settings to every finding.
     pub(super) fn judge_by(&self, config: &Config) {
         for finding in self.lock().values_mut().filter_map(Claim::finding_mut) {
             *finding = Finding::shared_under(finding, config);
@@ -237,7 +238,7 @@ mod tests {
         oracle::layout_change,
     };
 
-    /// Which of these ways are tried, one after the other, if each trial takes ten transactions.
+    /// Which of these fingerprints are triaged, in order, if each triage takes ten transactions.
     fn tried(ways: &[u64], affordable: u64) -> Vec<bool> {
         let findings = Findings::default();
         let violation = layout_change((SourceId(0), Span::new(0, 1)));
@@ -252,13 +253,13 @@ mod tests {
     }
 
     #[test]
-    fn what_was_put_off_is_tried_again_in_another_way() {
-        // It is seen for the second, fourth and eighth time as well.
+    fn a_deferred_violation_is_retried_for_a_new_fingerprint() {
+        // The second, fourth and eighth occurrences are retried too.
         assert_eq!(tried(&[1, 1, 1, 1, 1, 1, 2, 2], 1_000), [true, true, false, true, false, false, true, true]);
     }
 
     #[test]
-    fn each_function_gets_one_trial_when_nothing_else_can_be_afforded() {
+    fn each_function_is_triaged_once_without_budget() {
         let (findings, violation) = (Findings::default(), layout_change((SourceId(0), Span::new(0, 1))));
         let claimed = [0, 0, 0, 1, 1, 0, 2].map(|function| {
             let entrance = Entrance { call: CallId::main(FunctionId(function)), is_by_deployer: false };
@@ -270,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn another_way_is_tried_as_long_as_it_can_be_afforded() {
+    fn retries_stop_when_the_budget_is_spent() {
         assert_eq!(tried(&[1, 2, 3, 4, 5, 6, 7], 40), [true, true, true, true, false, false, false]);
         assert_eq!(tried(&[1, 1, 1, 1, 1, 1, 1, 1], 30), [true, true, false, true, false, false, false, false]);
     }

@@ -1,4 +1,5 @@
-//! Reads a session's calls into its bookkeeping, and words the hint about a rule that every function but one keeps.
+//! Samples a session's calls for its bookkeeping, and writes the hint about an invariant that all functions but one
+//! preserve.
 
 use super::{bookkeeping::Example, model::Session, remarks::Remark};
 use crate::{
@@ -9,11 +10,11 @@ use crate::{
     input::{CallId, InstanceId, Sequence, Transaction},
 };
 
-/// The most calls that an example is tried without. Heuristic.
+/// The most calls that shrinking tries to drop from an example. Heuristic.
 const MAX_DROPS: usize = 12;
 
 impl Session {
-    /// Reads a call that has changed storage, unless its function was read often enough.
+    /// Samples a call that changed storage, unless its function has enough samples.
     pub(crate) fn keep_books(&self, state: &State, transaction: &Transaction, is_new_path: bool) -> Option<()> {
         let harness = &*self.harness;
         let is_plain = transaction.call.target == InstanceId::MAIN && transaction.reaction.is_none();

@@ -33,7 +33,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Where nothing is left to be reached, so many times fewer transactions without anything new are long; chosen by hand.
+/// At full branch coverage, and for mocks and stateless tests, the plateau threshold is divided by this. Heuristic.
 const QUIET_SHARE: u64 = 10;
 
 /// One contract being fuzzed.
@@ -53,7 +53,7 @@ pub struct Session {
     pub(crate) techniques: Techniques,
     pub(crate) tuning: Arc<Tuning>,
     quiet_after: u64,
-    /// Whether nothing but the corpus of an earlier day is run.
+    /// Whether it only replays the stored corpus.
     pub(crate) replays_only: bool,
     pub(crate) generation: u64,
     pub(crate) shared: Arc<SessionShared>,
@@ -331,28 +331,28 @@ impl Session {
         self.shared.executions()
     }
 
-    /// Transactions that were run to weigh violations, which do not count as executions.
+    /// The transactions spent on triage, which do not count as executions.
     pub fn trial_runs(&self) -> u64 {
         self.shared.trial_runs()
     }
 
-    /// Transactions of the loop that came to their end.
+    /// The fuzzing transactions that succeeded.
     pub(crate) fn succeeded(&self) -> u64 {
         self.shared.succeeded()
     }
 
-    /// Notes that something new was seen.
+    /// Restarts the plateau count, after new coverage or a new finding.
     pub(crate) fn refresh(&self) {
         self.shared.refresh();
     }
 
-    /// Transactions so far that ran again what was found in an earlier build or by another machine.
+    /// The transactions that replayed sequences of an earlier build or another machine.
     pub fn rerun(&self) -> u64 {
         self.shared.replays.transactions()
     }
 
-    /// Whether nothing new has been seen for long, or the contract cannot be deployed. Where nothing is left to be reached, a tenth of
-    /// the transactions is long.
+    /// Whether coverage has plateaued, or the contract cannot be deployed. At full branch coverage, a tenth of the
+    /// usual transactions is enough.
     pub fn is_quiet(&self) -> bool {
         let is_sooner = || {
             self.shared.is_quiet(self.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
@@ -366,8 +366,7 @@ impl Session {
             || (self.harness.kind() == HarnessKind::Test && self.harness.calls.state_changing().is_empty())
     }
 
-    /// Whether each branch in the source of the contract went both ways, and it is no test or property, which stays true however much
-    /// was reached.
+    /// Whether the contract has full branch coverage. Always false for tests and properties, which can still fail then.
     fn has_reached_everything(&self) -> bool {
         let branches = self.branches();
         self.harness.kind() == HarnessKind::Contract && branches.covered == branches.known
@@ -378,7 +377,8 @@ impl Session {
         self.coverage.alone().branches(self.harness.contract)
     }
 
-    /// For a test contract, how many of them there are for each product, so that all tests together get as many turns as the products.
+    /// For a test contract, the number of test contracts per production contract, so that both groups get as many
+    /// turns.
     pub(crate) fn tests_per_product(&self) -> u64 {
         self.tests_per_product.load(Ordering::Relaxed)
     }
@@ -431,7 +431,7 @@ impl Session {
             || has_check()
     }
 
-    /// Notes that all that can be run was run.
+    /// Records that nothing is left to run.
     pub(crate) fn finish(&self) {
         self.shared.finish();
     }
@@ -451,7 +451,7 @@ impl Session {
         self.tell_undeployable();
     }
 
-    /// Notes that the contract is fuzzed in the world of a test contract as well: that it cannot be deployed here is then no news.
+    /// Records that the contract is also fuzzed in a test's world, so that a failed deployment here is not reported.
     pub(crate) fn set_has_other_world(&self) {
         self.has_other_world.store(true, Ordering::Relaxed);
     }

@@ -1,5 +1,5 @@
-//! What a session has to say beside its findings: properties that are not called or say nothing, calls that always revert, and the largest
-//! values of functions that are to be maximised. Silence about a property then means that it was looked at, and held.
+//! Diagnostics that are not findings: properties that are never called or are vacuous, calls that always revert, and
+//! the maxima of optimization properties. A property without a remark or a finding was checked, and held.
 
 use super::{call_records::MANY_CALLS, model::Session};
 use crate::{
@@ -13,7 +13,7 @@ use std::{path::PathBuf, sync::PoisonError};
 /// Getters without which the rules of the token standards cannot be checked.
 const TOKEN_GETTERS: [&str; 4] = ["balanceOf(address)", "allowance(address,address)", "totalAssets()", "totalSupply()"];
 
-/// Something to say about a line.
+/// A diagnostic on a source line that is not a finding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remark {
     /// The file, absolute.
@@ -27,7 +27,7 @@ pub struct Remark {
 }
 
 impl Session {
-    /// What there is to say beside the findings.
+    /// The session's remarks, by file and line.
     pub(crate) fn remarks(&self) -> Vec<Remark> {
         let harness = &self.harness;
         let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -113,7 +113,7 @@ impl Session {
 }
 
 impl Session {
-    /// How a call ended, with the names of errors.
+    /// Describes an outcome, with the names of custom errors.
     pub(crate) fn told(&self, outcome: &Outcome) -> String {
         outcome.told_in_words(|selector| self.harness.build.error_name(selector).map(str::to_owned))
     }

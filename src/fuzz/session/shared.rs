@@ -22,9 +22,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A quiet session has executed at least this many times the transactions that it took to see the last new thing. Chosen by hand.
+/// A quiet session has run at least this many times the transactions that it took to reach its last new coverage or
+/// finding. Heuristic.
 const QUIET_FACTOR: u64 = 3;
-/// Panics of its fuzzers after which a session is left alone at the next one. Chosen by hand.
+/// The fuzzer panics that a session tolerates. The next one stops it. Heuristic.
 const MAX_PANICS: usize = 3;
 /// The memory charged for a path, in bytes.
 const PATH: u64 = 24;
@@ -42,11 +43,11 @@ pub(crate) struct SessionShared {
     /// Sequences from the corpus of other code that are still to be replayed.
     pub(crate) replays: ReplayQueue,
     executions: AtomicU64,
-    /// Those of the loop that came to their end.
+    /// The fuzzing transactions that succeeded.
     succeeded: AtomicU64,
-    /// Those that were run beside the loop to weigh violations.
+    /// The transactions spent on triage.
     trial_runs: AtomicU64,
-    /// The number of transactions at which something new was last seen.
+    /// The transaction count at the last new coverage or finding.
     novelty: AtomicU64,
     panics: AtomicUsize,
     /// The time spent on lookahead analysis, in nanoseconds.
@@ -59,11 +60,11 @@ pub(crate) struct SessionShared {
     successes: Mutex<Successes>,
     tallies: Mutex<Tallies>,
     bookkeeping: Mutex<Bookkeeping>,
-    /// Whether all that can be run was run: nothing of it can be chosen.
+    /// Whether everything has run, and there is no input to vary.
     finished: AtomicBool,
     /// Whether the proofs for `unreachable` were started.
     proving: AtomicBool,
-    /// The blocks of the contract that cannot be entered, once that was looked for.
+    /// The contract's unreachable blocks, once the proofs have run.
     unreachable: OnceLock<BTreeSet<(ProgramId, BlockId)>>,
     /// Why the contract cannot be deployed, once that is known. Read at every step, so without a lock.
     undeployable: OnceLock<String>,
@@ -141,7 +142,7 @@ impl SessionShared {
         self.succeeded.load(Ordering::Relaxed)
     }
 
-    /// Counts a transaction of the loop that came to its end.
+    /// Counts a successful fuzzing transaction.
     pub(crate) fn count_success(&self) {
         self.succeeded.fetch_add(1, Ordering::Relaxed);
     }
@@ -150,12 +151,12 @@ impl SessionShared {
         self.trial_runs.load(Ordering::Relaxed)
     }
 
-    /// Counts transactions that were run to weigh a violation.
+    /// Counts transactions spent on triage.
     pub(super) fn count_trial_runs(&self, count: u64) {
         self.trial_runs.fetch_add(count, Ordering::Relaxed);
     }
 
-    /// Notes that something new was seen.
+    /// Restarts the plateau count, after new coverage or a new finding.
     pub(crate) fn refresh(&self) {
         self.novelty.store(self.executions(), Ordering::Relaxed);
     }
@@ -205,29 +206,29 @@ impl SessionShared {
         self.undeployable.get_or_init(|| why);
     }
 
-    /// Adds what a fuzzer recorded.
+    /// Merges and clears a fuzzer's call records.
     pub(crate) fn take_in(&self, records: &mut CallRecords) {
         if !records.is_empty() {
             self.call_records.lock().unwrap_or_else(PoisonError::into_inner).take_in(records);
         }
     }
 
-    /// Notes that all that can be run was run.
+    /// Records that nothing is left to run.
     pub(crate) fn finish(&self) {
         self.finished.store(true, Ordering::Relaxed);
     }
 
-    /// Whether all that can be run was run.
+    /// Whether nothing is left to run.
     pub(crate) fn is_finished(&self) -> bool {
         self.finished.load(Ordering::Relaxed)
     }
 
-    /// True for the first caller, which then proves what cannot be entered.
+    /// True for the first caller, which then runs the unreachability proofs.
     pub(crate) fn begin_proving(&self) -> bool {
         !self.proving.load(Ordering::Relaxed) && !self.proving.swap(true, Ordering::Relaxed)
     }
 
-    /// The blocks that cannot be entered, once that was looked for.
+    /// The unreachable blocks, once the proofs have run.
     pub(crate) fn unreachable(&self) -> Option<&BTreeSet<(ProgramId, BlockId)>> {
         self.unreachable.get()
     }

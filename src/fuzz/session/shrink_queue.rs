@@ -33,13 +33,13 @@ pub(crate) struct Job {
     pub(crate) gas: u64,
 }
 
-/// What holds of a candidate that is kept.
+/// The condition under which the shrinker keeps a candidate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Condition {
-    /// It shows the violation.
+    /// It reproduces the violation.
     Shown,
-    /// The violation is claimed of it as well, at the same level. That takes many runs, and is asked where the shortest sequence that
-    /// shows a violation proves nothing.
+    /// Triage also accepts it, at the same level. That takes many runs, so it is used only if triage rejects the
+    /// shortest reproducing sequence.
     Claimed,
 }
 

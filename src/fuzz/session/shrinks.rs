@@ -17,13 +17,13 @@ use crate::{
 };
 use std::{ops::ControlFlow, sync::Arc};
 
-/// Transactions in one slice: about ten candidates of a sequence of two dozen calls, of which half have to be run. Chosen by hand.
+/// Transactions in one slice: about ten candidates of a sequence of two dozen calls, of which half have to be run. Heuristic.
 const SLICE: u64 = 128;
-/// Gas in one slice, which ends earlier for a contract whose calls take milliseconds. Chosen by hand.
+/// Gas in one slice, which ends earlier for a contract whose calls take milliseconds. Heuristic.
 const SLICE_GAS: u64 = 100_000_000;
-/// Candidates in one slice whose claim is tried at most; chosen by hand.
+/// The most candidates that are triaged in one slice. Heuristic.
 const CLAIMS: u64 = 4;
-/// Gas that shrinking one finding may take, as much as about 200,000 plain transfers. Chosen by hand, far above what the
+/// Gas that shrinking one finding may take, as much as about 200,000 plain transfers. Heuristic, far above what the
 /// fixtures need.
 const FINDING_GAS: u64 = 4_000_000_000;
 
@@ -104,7 +104,8 @@ impl Shrinks {
         }
     }
 
-    /// Reports the shorter sequence of a finding. Where nothing is claimed of it, the longer one is shrunk again, by what is claimed.
+    /// Reports a finding's shrunk sequence. If triage rejects it, returns a job that shrinks the original again and
+    /// triages each candidate.
     fn finish(&mut self, job: &Job) -> Option<Job> {
         let told = self.session.findings.get(&job.violation)?;
         let shorter = self.session.claimed(&mut self.oracles, &told, job.shrinker.best());
@@ -134,7 +135,7 @@ impl Shrinks {
             if !shows || *condition == Condition::Shown {
                 return Some(shows);
             }
-            // The runs of the trial are many.
+            // Triage takes many runs.
             slice.transactions += SLICE / CLAIMS;
             let told = session.findings.get(violation);
             Some(told.is_some_and(|told| session.claimed(oracles, &told, candidate).is_some()))

@@ -23,7 +23,7 @@ use std::{
 
 const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions` or `--seconds`";
 const INTERRUPTED: &str = "a call was still running when the run ended; bound its loops, or allow more `--seconds`";
-/// The finished runs with which a fuzz test passes although another was interrupted. A heuristic.
+/// The finished runs with which a fuzz test passes although another was interrupted. Heuristic.
 const ENOUGH_RUNS: u64 = 8;
 const UNDECIDED: &str =
     "it fails before forge 1.8 and passes since, and the project pins no version; set `isolate` in foundry.toml";
@@ -31,7 +31,7 @@ const UNDECIDED: &str =
 /// The result of one test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TestVerdict {
-    /// That of its function, after the instance's name if that is not the harness.
+    /// The function's signature, prefixed with the instance's name unless that is the harness.
     pub signature: String,
     /// How it ended.
     pub status: TestStatus,
@@ -63,7 +63,7 @@ pub enum TestStatus {
     },
     /// Its author switched it off.
     Skipped(String),
-    /// With the reason.
+    /// It could not run, for this reason.
     NotRun(String),
 }
 

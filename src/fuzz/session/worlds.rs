@@ -1,5 +1,5 @@
-//! [`Worlds`] are the sessions of one contract: in the world that was made for it, and in the one that the `setUp()` of a test contract
-//! makes. What is told of a contract is told of both together.
+//! [`Worlds`] are the sessions of one contract: in its inferred world, and in those of tests' `setUp()` functions.
+//! Reports on a contract combine them.
 
 use super::{model::Session, sessions::Sessions};
 use crate::{
@@ -39,7 +39,7 @@ impl<'a> Worlds<'a> {
         self.0.iter().rev().max_by_key(reached).copied().unwrap_or(self.0[0])
     }
 
-    /// What they have reached together.
+    /// Their combined coverage.
     pub(crate) fn reached(&self) -> ReachedBy<'a> {
         let (first, others) = (self.0[0], &self.0[1..]);
         first.coverage.alone().with(others.iter().map(|session| &session.coverage))
@@ -61,7 +61,7 @@ impl<'a> Worlds<'a> {
         whys?.into_iter().next()
     }
 
-    /// Whether it is proved in all of them that no call enters a block. None of them has reached it.
+    /// Whether a block is proved unreachable in every world.
     pub(crate) fn is_unreachable(&self, at: At) -> bool {
         self.0.iter().all(|session| session.shared.unreachable().is_some_and(|blocks| blocks.contains(&at)))
     }

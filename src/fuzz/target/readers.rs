@@ -1,6 +1,6 @@
-//! Readers: the blocks that read slots and immutables which a constructor sets. A changed constructor shows its effect there. A
-//! slot is known if the block itself pushes it, as compilers do for variables with a slot of their own; slots of mappings and
-//! arrays, and slots that code of the IR passes between functions, are not found.
+//! Finds the blocks that read the slots and immutables which a constructor sets. A changed constructor shows its effect
+//! there. A slot is known only if the block itself pushes it, as for plain state variables. Slots of mappings and
+//! arrays, and slots that via-IR code passes between functions, are missed.
 
 use crate::{
     code::{Block, BlockId, Program, ProgramId, Stage},

@@ -8,7 +8,7 @@ use crate::{
     spec::Kind,
 };
 
-/// What is known of an annotation. Those of one `#macro` count as one, with the worst verdict.
+/// The verdict on an annotation. Those of one `#macro` count as one, with the worst verdict.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AnnotationVerdict {
     /// The annotation's text.

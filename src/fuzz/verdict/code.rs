@@ -74,7 +74,7 @@ impl ContractSurvey {
         }
     }
 
-    /// What was not exercised of the contract.
+    /// An inconclusive verdict, if part of the contract was not exercised.
     fn gap(&self, tests: &Tests) -> Option<Verdict> {
         let name = self.harness.build.qualified_name(self.harness.contract);
         let own = tests.list.iter().filter(|test| test.build.qualified_name(test.contract) == name);

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// What is known of a function or a contract.
+/// The result of fuzzing a function or a contract.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     /// The fuzzer's own calls succeeded in it, and nothing fails because of it.

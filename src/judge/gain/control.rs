@@ -1,4 +1,4 @@
-//! What the control experiments on a gain share.
+//! Shared parts of the control experiments on a gain.
 
 use crate::{
     attack::{Lab, gain::Gain, operators::in_later_blocks},

@@ -1,4 +1,4 @@
-//! Whose expense a gain is at: the depositors that can withdraw less after the attack than without it.
+//! The victims of a gain: depositors that can withdraw less after the attack than without it.
 
 use crate::{
     attack::{
@@ -31,7 +31,7 @@ pub(super) fn shortfalls(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, ga
     let Some(run) = lab.runner.run(&honest) else { return Vec::new() };
     let shortfall = |depositor| {
         let ledger = lab.ledger_of(&run, depositor);
-        // One who put in two assets has traded with the attacker, and one who got an asset has borrowed.
+        // An account that paid two assets has traded with the attacker, and one that received an asset has borrowed.
         let only_deposits = received(&ledger, depositor).is_none()
             && ledger.entries().all(|it| it.1 != depositor || it.0 == asset || it.2.is_positive());
         let (_, principal) = spent(&ledger, depositor).filter(|_| only_deposits)?;

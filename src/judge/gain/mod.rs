@@ -89,11 +89,11 @@ fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Option<Witn
     Some(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from))
 }
 
-/// The contract believes a contract that the caller names, and pays out deposits.
+/// The contract trusts a caller-supplied contract, and pays out deposits.
 fn own_contract(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
     call.reaction.as_ref().filter(|it| it.account == call.sender && it.deed == Deed::Answer && it.answer.is_some())?;
-    // A router passes on whatever is left in it, and that is nobody's deposit.
+    // A router forwards its leftover balance, which is not a deposit.
     let is_deposit =
         |it: &Transaction| !is_of_token(table, it.call) && table.function(it.call).kind == FunctionKind::Function;
     let are_deposits = found.run.records.iter().all(|it| {
@@ -188,7 +188,7 @@ fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
     (attack.len() > 1 && attack.iter().all(|it| it.transaction.sender == attacker)).then_some(())?;
     let mut shortfalls = depositors::shortfalls(lab, scenario, from, found).into_iter();
     shortfalls.find(|it| found.amount.min(it.had.min(it.principal) - it.has) > dust(it.principal))?;
-    // What the last call pays alone is a gift, or else a theft.
+    // If the last call pays without the others, it is a gift or a plain theft.
     let is_certain = gain(lab, &lab.vary(scenario, &[Drop(Select::At((from..scenario.last()).collect()))])).is_none()
         && attack.iter().all(|it| !has_unseen_payment(lab, it))
         && is_riskless(lab, scenario, from, gain);

@@ -89,8 +89,8 @@ fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Op
     Some(Reentry { gain, attack: attack.calls })
 }
 
-/// If the last call uses the attacker's contract as a token: the slots that it writes for any sender. Those are the books
-/// of a token that is worth nothing, and not the attacker's credit.
+/// If the last call uses the attacker's contract as a token: the slots that it writes for any sender. They account for
+/// a worthless token, and are not the attacker's credit.
 fn token_entries(
     lab: &mut Lab<'_>,
     attack: &Scenario,

@@ -1,5 +1,5 @@
-//! A guard is an assertion in a pure function of a library, as SafeMath's were before 0.8: it says what the function may be called
-//! with. Where it fails, the place is the call that passed something else.
+//! A guard is an `assert` that validates the arguments of a pure library function, as in SafeMath before 0.8. Its
+//! failure is located at the call site.
 
 use super::standing::Walker;
 use crate::{
@@ -23,7 +23,7 @@ pub(super) fn is_guard(build: &Build, place: &Place) -> bool {
     is_library && source.ast.function_at(place.span).is_some_and(head)
 }
 
-/// The last call from outside of the library on the way to a guard; the guard itself if the way does not tell.
+/// The innermost call from outside the library on the path to a guard, or the guard itself if the path shows none.
 pub(super) fn call_of_guard(walker: &Walker<'_>, way: &[BlockId], guard: Place) -> Place {
     let build = walker.build;
     let Some(library) = build.source(guard.source).ast.contract_at(guard.span) else { return guard };

@@ -1,9 +1,9 @@
-//! The place of an INVALID, which solc before 0.8 puts behind every check of its own and every `assert`. It maps to the
-//! expression that it checks, also in optimized code, as long as the code is not shared with another place: see [`Standing`].
+//! Locates an INVALID, which solc before 0.8 emits for every `assert` and compiler check. It maps to the checked
+//! expression, also in optimized code, unless the optimizer has merged that code: see [`Standing`].
 //!
-//! The kind of check follows from the syntax tree, if an expression that has such a check is exactly at this place. An enum's
-//! range is checked wherever a value is used, and is recognised by the comparison with the number of members. Only a call of a
-//! function pointer jumps to the INVALID.
+//! The kind of check follows from the AST node at exactly that range. An enum's range is checked wherever a value is
+//! used, and is recognised by the comparison with the number of members. Only a call of a function pointer jumps to the
+//! INVALID.
 
 use super::{
     guard::{call_of_guard, is_guard},
@@ -21,19 +21,19 @@ use alloy_primitives::U256;
 use revm::bytecode::opcode;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A place, with the kind of expression there as far as it is known.
+/// A location, with the kind of its expression if known.
 pub(super) type FoundPlace = Option<(Place, Option<NodeKind>)>;
 
-/// Program, byte offset, the block before it, the selector of the call, and where the frame stands.
+/// Program, byte offset, previous block, selector of the call, and position of the frame.
 type InvalidKey = (ProgramId, u32, Option<BlockId>, Option<[u8; 4]>, Standing);
 
-/// Expressions to whose place their check maps.
+/// Expressions whose check maps to their own range.
 const CHECKS: [NodeKind; 5] =
     [NodeKind::Assert, NodeKind::Division, NodeKind::Index, NodeKind::Pop, NodeKind::Conversion];
-/// Places that are remembered; chosen by hand.
+/// The most cached locations. Heuristic.
 const MAX_KNOWN: usize = 4096;
 
-/// The places of INVALIDs found so far, and the indices that are needed to find them.
+/// The cached locations of INVALIDs, and the indices used to find them.
 #[derive(Debug)]
 pub(super) struct Invalids {
     syntax: Syntax,
@@ -48,7 +48,7 @@ impl Invalids {
         Self { syntax, shared: BTreeMap::new(), selected: BTreeMap::new(), known: BTreeMap::new() }
     }
 
-    /// The place of a failure and what fails there.
+    /// The location and cause of a failure.
     pub(super) fn find(&mut self, execution: &Execution<'_>, failure: &Failure) -> Option<(Place, Cause)> {
         let build = execution.build;
         let program = execution.programs.get(failure.program);
@@ -89,7 +89,7 @@ impl Invalids {
     }
 }
 
-/// The search for the place of one INVALID.
+/// The search for the location of one INVALID.
 struct InvalidSearch<'a> {
     build: &'a Build,
     program: &'a Program,
@@ -103,7 +103,7 @@ struct InvalidSearch<'a> {
 
 impl InvalidSearch<'_> {
     fn locate(&self, pc: u32, failing: BlockId, before: Option<BlockId>) -> FoundPlace {
-        // A getter's failure is no defect of the contract.
+        // A failure in a generated getter is not a bug.
         let is_getter = |at: SourceRange| match function_around(self.build, at) {
             Some(function) => self.syntax.exact_of(self.build, function, NodeKind::Getter).is_some(),
             None => !CHECKS.iter().any(|kind| self.syntax.exact_of(self.build, at, *kind).is_some()),
@@ -124,7 +124,7 @@ impl InvalidSearch<'_> {
         let guard = before.filter(|block| !jumped_to && block.exit == Exit::Branch);
         let of_enum = guard.is_some_and(|guard| self.compares_with_members(guard)).then_some(NodeKind::Conversion);
         let Some(at) = place(self.program, pc).or_else(|| place(self.program, guard?.last)) else {
-            // The compiler's own code: it checks enums that it encodes, and what only it knows.
+            // Compiler-generated code. Of its checks, only those of encoded enums are reported.
             return self
                 .functions()
                 .first()
@@ -137,15 +137,15 @@ impl InvalidSearch<'_> {
         self.tell(at, kind, exact.is_some())
     }
 
-    /// The place of the code, or what can be said where the code has the place of another one.
+    /// The location of the code, or the best approximation if it was merged with other code.
     fn tell(&self, at: SourceRange, kind: Option<NodeKind>, is_exact: bool) -> FoundPlace {
         let Some(borrowed) = self.borrowed(at) else { return Some((told(self.build, at), kind)) };
         let functions = self.functions();
-        // Where a function called another one that is not known, the place is not in its own code.
+        // If an unknown function is running, the location is not in the outermost one.
         let own = if self.standing.function == RunningFunction::Unknown { &[][..] } else { &functions };
         let all = self.syntax.with_modifiers(self.build, own);
         let inside = |range: SourceRange| all.iter().any(|of| of.0 == range.0 && of.1.contains(range.1));
-        // The same text at the same distance from where the way was left.
+        // Look for the same text at the same offset from where the path entered merged code.
         if let Some((from, to)) = borrowed
             && let Some(twin) = shift(at, from, to)
             && inside(twin)
@@ -168,7 +168,7 @@ impl InvalidSearch<'_> {
         outer.or(nearest).map(|at| (told(self.build, at), kind))
     }
 
-    /// Whether the code may have the place of another one, and if it is known, where it was left for that.
+    /// `Some` if the code may be merged, with the jump that entered it if that is known.
     fn borrowed(&self, at: SourceRange) -> Option<Option<(SourceRange, SourceRange)>> {
         if !self.optimized {
             return None;
@@ -184,11 +184,11 @@ impl InvalidSearch<'_> {
         (!known).then_some(None)
     }
 
-    /// The functions that may be running, as they are defined.
+    /// The definitions of the functions that may be running.
     fn functions(&self) -> Vec<SourceRange> {
         match self.standing.function {
             RunningFunction::Called(range) => vec![range],
-            // Without a selector it may be a constructor, or what takes everything else.
+            // Without a selector, it may be a constructor or a fallback function.
             RunningFunction::Outermost | RunningFunction::Unknown => self.selected.to_vec(),
         }
     }

@@ -1,9 +1,9 @@
-//! A [`Standing`] is where a frame of the EVM stands after the blocks that it came through: in which function, and whether the places of
-//! the blocks are its own.
+//! A [`Standing`] says which function an EVM frame is in after a path of blocks, and whether the source map is right
+//! for those blocks.
 //!
-//! The optimizer keeps one copy of code that occurs several times, under the place of one of them. Whoever runs it from elsewhere is
-//! recognised by the way there: a jump and where it lands belong to one expression or statement, a call lands in the function that it
-//! names, and a return lands at the call.
+//! The optimizer keeps one copy of duplicated code, mapped to one of the originals. A path from another original breaks
+//! one of these rules: a jump and its destination belong to one expression or statement, a call lands in the function
+//! that it names, and a return lands at the call.
 
 use super::syntax::{Syntax, function_around};
 use crate::{
@@ -12,39 +12,39 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// Where a frame stands.
+/// The position of a frame in the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Standing {
-    /// The function that runs, as far as the way tells.
+    /// The running function, as far as the path shows.
     pub(super) function: RunningFunction,
-    /// How it came to code of another place, if it did.
+    /// The jump into merged code, if there was one.
     pub(super) borrowed: Option<Borrowed>,
 }
 
 /// Which function runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum RunningFunction {
-    /// The one that the frame was called for.
+    /// The external function that the frame entered.
     Outermost,
-    /// The one that is defined here.
+    /// The internal function with this definition.
     Called(SourceRange),
     /// Not known.
     Unknown,
 }
 
-/// A way into code that has the place of other code.
+/// A jump into merged code, which maps to another original.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Borrowed {
-    /// The last place that is the frame's own.
+    /// The last range that is mapped correctly.
     pub(super) from: SourceRange,
-    /// The place that it came to from there.
+    /// The range of the jump's destination.
     pub(super) to: SourceRange,
 }
 
 /// One internal call.
 #[derive(Debug, Clone, Copy)]
 struct InternalCall {
-    /// The place of the jump that entered it, where the return has to land.
+    /// The call site, where the return must land.
     call: Option<SourceRange>,
     standing: Standing,
 }
@@ -54,24 +54,24 @@ pub(super) struct Walker<'a> {
     pub(super) build: &'a Build,
     pub(super) program: &'a Program,
     pub(super) syntax: &'a Syntax,
-    /// The functions that the frame may have been called for.
+    /// The external functions that the frame may have entered.
     pub(super) selected: &'a [SourceRange],
 }
 
 impl Walker<'_> {
-    /// Where the frame stands at the end of these blocks.
+    /// The frame's position after these blocks.
     pub(super) fn walk(&self, history: &[BlockId]) -> Standing {
         let last = self.levels(history).pop().map(|level| level.standing);
         last.unwrap_or(Standing { function: RunningFunction::Unknown, borrowed: None })
     }
 
-    /// The internal calls that the frame is in at the end of these blocks, the last one first.
+    /// The active internal calls after these blocks, the innermost first.
     pub(super) fn calls(&self, history: &[BlockId]) -> Vec<SourceRange> {
         self.levels(history).into_iter().rev().filter_map(|level| level.call).collect()
     }
 
     fn levels(&self, history: &[BlockId]) -> Vec<InternalCall> {
-        // Without its beginning, a way tells only what was called since.
+        // A truncated path shows only the calls made since its start.
         let whole = history.first() == Some(&BlockId(0));
         let function = if whole { RunningFunction::Outermost } else { RunningFunction::Unknown };
         let mut levels = vec![InternalCall { call: None, standing: Standing { function, borrowed: None } }];
@@ -153,8 +153,8 @@ impl Walker<'_> {
         level(Standing { function: RunningFunction::Called(if fits { reached } else { named }), borrowed })
     }
 
-    /// The callee of a function, where its code maps to the place of another function that calls `instead`. Known only if the
-    /// caller calls nothing else.
+    /// The real callee, where merged code maps to another function's call of `instead`. Known only if the caller calls
+    /// nothing else.
     fn only_named_by(&self, caller: RunningFunction, instead: SourceRange) -> Option<SourceRange> {
         let callers = match &caller {
             RunningFunction::Called(range) => std::slice::from_ref(range),
@@ -167,7 +167,7 @@ impl Walker<'_> {
             let calls = nodes.filter(|node| node.kind == NodeKind::Call && span.contains(node.span));
             named.extend(calls.filter_map(|call| self.syntax.named(self.build, call)));
         }
-        // Several calls of one function are one answer; that function is what runs, unless its own code is shared.
+        // Several calls of one function count as one. That function runs, unless its code is merged too.
         let only = named.pop_first().filter(|_| named.is_empty());
         only.filter(|only| *only == instead || self.syntax.is_alike(self.build, *only, instead))
     }
@@ -180,7 +180,7 @@ impl Walker<'_> {
                     standing.borrowed = Some(Borrowed { from: left, to: reached });
                 }
             }
-            // A range around the last place of its own is its own again.
+            // A range around the last correct one ends the merged code.
             Some(Borrowed { from, .. }) => {
                 if encloses(from) {
                     standing.borrowed = None;
@@ -189,7 +189,7 @@ impl Walker<'_> {
         }
     }
 
-    /// Modifiers stand in the code of the functions that invoke them.
+    /// Modifiers are inlined into the functions that invoke them.
     fn enters_or_leaves_modifier(&self, left: SourceRange, reached: SourceRange) -> bool {
         let is_modifier = |range: SourceRange| {
             self.build.source(range.0).ast.function_at(range.1).is_some_and(|node| node.kind == NodeKind::Modifier)
@@ -202,18 +202,18 @@ impl Walker<'_> {
         self.syntax.exact_of(self.build, range, NodeKind::Function).is_some()
     }
 
-    /// The place of an instruction, if it is not code of the compiler's own.
+    /// The source range of an instruction, unless it is compiler-generated.
     fn place(&self, pc: u32) -> Option<SourceRange> {
         place(self.program, pc)
     }
 }
 
-/// The place of an instruction, if it is not code of the compiler's own.
+/// The source range of an instruction, unless it is compiler-generated.
 pub(super) fn place(program: &Program, pc: u32) -> Option<SourceRange> {
     program.range(pc).filter(|_| program.is_in_source(pc))
 }
 
-/// The definitions in a program whose code calls of other functions run as well.
+/// The functions of a program into which the optimizer has merged others.
 pub(super) fn shared(build: &Build, program: &Program, syntax: &Syntax) -> BTreeSet<SourceRange> {
     let mut shared = BTreeSet::new();
     for id in program.code_blocks() {

@@ -12,9 +12,9 @@ use std::collections::BTreeMap;
 pub(super) struct Syntax {
     /// Nodes by the range that they cover exactly.
     exact: BTreeMap<SourceRange, Vec<u32>>,
-    /// Functions and modifiers by the compiler's number.
+    /// Functions and modifiers by AST id.
     declared: BTreeMap<i64, Vec<(SourceId, u32)>>,
-    /// The numbers of a contract's bases, itself included, by its own.
+    /// The AST ids of a contract and its bases, by the contract's id.
     bases: BTreeMap<i64, Vec<i64>>,
 }
 
@@ -46,15 +46,15 @@ impl Syntax {
         self.exact(build, range).find(|node| node.kind == kind)
     }
 
-    /// The definition of what a call or an invocation names, if that is a function or a modifier.
+    /// The function or modifier that a call or an invocation refers to.
     pub(super) fn named(&self, build: &Build, node: &Node) -> Option<SourceRange> {
         let same = |(source, at): &&(SourceId, u32)| build.source(*source).ast.nodes[*at as usize].name == node.name;
         let (source, at) = self.declared.get(&node.declaration?)?.iter().find(same)?;
         Some((*source, build.source(*source).ast.nodes[*at as usize].span))
     }
 
-    /// Whether a definition is another one, or overrides it: both have one name, in a contract and in one of its bases. A call of the
-    /// overridden one may run it.
+    /// Whether `definition` is `other` or overrides it: it has the same name, in a derived contract. A call of `other`
+    /// may then run it.
     pub(super) fn stands_for(&self, build: &Build, definition: SourceRange, other: SourceRange) -> bool {
         if definition == other {
             return true;
@@ -78,7 +78,7 @@ impl Syntax {
         kinds(one) == kinds(other)
     }
 
-    /// The functions that a frame with this selector may run, the most derived first; none where that cannot be told.
+    /// The functions that a frame with this selector may run, the most derived first. Empty if unknown.
     pub(super) fn selected(&self, build: &Build, program: &Program, selector: Option<[u8; 4]>) -> Vec<SourceRange> {
         let contract = build.contract(program.contract);
         let Some(function) = contract.abi.functions().find(|function| Some(function.selector().0) == selector) else {
@@ -89,7 +89,7 @@ impl Syntax {
         let mut found = Vec::new();
         for (index, source) in (0..).zip(&build.sources) {
             let ast = &source.ast;
-            // Before 0.6 the tree tells no selectors.
+            // Before 0.6 the AST has no selectors.
             let is_it = |node: &&Node| match (node.kind, node.selector) {
                 (NodeKind::Function | NodeKind::Getter, Some(own)) => Some(own) == selector,
                 (NodeKind::Function, None) => node.name == function.name,

@@ -58,7 +58,7 @@ impl Oracle for Judge {
     }
 }
 
-/// Whether an oracle finds something wrong with a call, with this value in wei, of code that stores 1 in slot 0 and emits a log.
+/// Whether an oracle reports a call with this value in wei, to code that stores 1 in slot 0 and emits a log.
 fn finds(oracle: &'static Judge, value: u64) -> bool {
     let build = Arc::new(Build::default());
     let programs = Arc::new(Programs::of(&build));
@@ -93,7 +93,7 @@ fn an_oracle_sees_the_states_before_and_after() {
 }
 
 #[test]
-fn an_oracle_sees_inside_of_calls_what_it_asked_for() {
+fn the_call_tree_has_only_the_requested_details() {
     fn logs() -> Needs {
         Needs { instruments: Instruments { logs: true, ..Instruments::default() }, ..every_transaction() }
     }
@@ -106,12 +106,12 @@ fn an_oracle_sees_inside_of_calls_what_it_asked_for() {
 }
 
 #[test]
-fn who_judges_failures_is_not_asked_where_nothing_failed() {
+fn a_failure_oracle_is_skipped_if_nothing_failed() {
     static ALWAYS: Judge = Judge(Needs::default, |_| true);
     assert!(!finds(&ALWAYS, 0));
 }
 
-/// Which of these two are asked in a world whose code reads this of a block.
+/// Which of the two block oracles apply to a world that reads these block fields.
 fn asked(block_reads: BlockReads) -> Vec<&'static str> {
     let calls = CallTable::of("C", Interface::new(&JsonAbi::default(), &|_| None)).with_block_reads(block_reads);
     let oracles: [&dyn Oracle; 2] = [&Timestamp, &BlockNumber];
@@ -119,7 +119,7 @@ fn asked(block_reads: BlockReads) -> Vec<&'static str> {
 }
 
 #[test]
-fn who_moves_blocks_is_not_asked_where_no_code_looks_at_a_block() {
+fn block_oracles_apply_only_if_their_fields_are_read() {
     let nothing = BlockReads::default();
     assert!(asked(nothing).is_empty());
     assert!(asked(BlockReads { base_fee: true, coinbase: true, ..nothing }).is_empty());

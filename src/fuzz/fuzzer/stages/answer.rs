@@ -1,5 +1,5 @@
-//! Runs a call again in which somebody without code is paid, called or asked for code: as a contract that accepts, with the answer that
-//! the call goes on with, as one that makes the call of it fail, and as one that calls back.
+//! Reruns a transaction that pays an EOA, calls it or checks its code, with an attacker's contract at that address. The
+//! contract accepts the call with the expected return value, fails, or re-enters.
 
 use super::{repay::repay, stage::Stage};
 use crate::{
@@ -14,19 +14,19 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use std::sync::Arc;
 
-/// The ways in which somebody makes a call of them fail, the mildest first.
+/// The ways in which a callee can fail, the cheapest first.
 const FAILING: [Deed; 3] = [Deed::Refuse, Deed::BurnGas, Deed::Bomb];
 
-/// Calls of one function for which all of these ways are tried, whatever comes of the first; chosen by hand.
+/// The first calls of each function that try every way to fail, whatever a plain revert does. Heuristic.
 const ALL_WAYS: u64 = 2;
 
-/// Calls back that are tried for one call at most; chosen by hand: a contract has a dozen functions that change something.
+/// The most callbacks tried for one call. Heuristic: a contract has about a dozen state-changing functions.
 const MAX_CALLS: usize = 24;
 
 /// Earlier calls that a user repeats at most. Heuristic.
 const MAX_FOLLOWED: usize = 8;
 
-/// Answers that are tried for one call at most; chosen by hand: what is answered is checked for its type, and then compared.
+/// The most return values tried for one call. Heuristic: a return value is validated for its type, and then compared.
 const MAX_ANSWERS: usize = 4;
 
 pub(super) struct Answer;
@@ -43,10 +43,10 @@ impl Stage for Answer {
     }
 }
 
-/// Runs such a call again with a user in that place who is a contract: one that accepts, some that fail, and one that calls back.
+/// Reruns the transaction with a callee that accepts, with callees that fail, and with callees that re-enter.
 fn answer(cx: &mut Context, executor: &mut Executor, unanswered: Unanswered, budget: &mut TransactionBudget<'_>) {
     let Unanswered { state, mut transaction, person: asked, wants_code, times } = unanswered;
-    // What the deployer does is no attack.
+    // The deployer is trusted, so a user takes its place.
     let person = if is_deployer(asked) { users().next().unwrap_or(asked) } else { asked };
     let session = cx.session.clone();
     transaction.put_in_place(asked, person, &session.harness.calls);
@@ -64,7 +64,7 @@ fn answer(cx: &mut Context, executor: &mut Executor, unanswered: Unanswered, bud
     };
     let calls: Vec<Transaction> =
         open.paying_calls_back().into_iter().chain(open.calls_back()).take(MAX_CALLS).collect();
-    // Who asks for a call back may want to be paid by it.
+    // A contract that makes a callback may expect to be paid in it.
     let contract = session.harness.calls.instance(transaction.call.target).address;
     let payments = OpenCall { accomplice: transaction.at.unwrap_or(contract), ..open }.calls_back().into_iter();
     let payments: Vec<Transaction> = payments.filter(|call| !calls.contains(call)).take(MAX_CALLS).collect();
@@ -78,9 +78,9 @@ fn answer(cx: &mut Context, executor: &mut Executor, unanswered: Unanswered, bud
         }
         let reaction = Some(Box::new(Reaction::new(person, deed)));
         let failed = Transaction { reaction, ..transaction.clone() };
-        // Where the contract goes on without them is a state of its own.
+        // If the contract survives the failure, it reaches a distinct state.
         let is_handled = cx.execute(executor, &state, failed, KeepState::IfNewPath, budget).succeeded;
-        // A call that fails if one refuses fails as well if one takes its gas, which costs milliseconds.
+        // If a revert fails the transaction, so does burning all gas, which costs milliseconds.
         if !is_handled && times > ALL_WAYS {
             break;
         }
@@ -133,7 +133,7 @@ fn follow(
     state
 }
 
-/// Runs a call in which somebody calls back. Returns whether it succeeds.
+/// Runs a transaction with a reentrant callback. Returns whether it succeeds.
 fn call_back(
     cx: &mut Context,
     executor: &mut Executor,
@@ -147,7 +147,7 @@ fn call_back(
     budget.spend();
     let outcome = cx.run_and_judge(executor, state, &transaction);
     cx.record(executor, state, &transaction, &outcome);
-    // What is called back may owe more than there is.
+    // The re-entered function may owe more ether than the contract has.
     cx.note_unpaid(executor.observation().unpaid, state, &transaction, false);
     if cx.session.coverage.would_grow(executor.observation()) {
         search_call_back(cx, executor, state, transaction, budget);
@@ -155,8 +155,8 @@ fn call_back(
     outcome.status == Status::Success
 }
 
-/// Keeps a call in which somebody calls back as an entry, if it reaches what only they can reach: then the words that they pass are
-/// searched like others. What the same call reaches that is made while no other one is open is covered that way.
+/// Adds a reentrant transaction to the corpus if it covers code that needs reentrancy, so that the search mutates the
+/// callback's arguments too. The callback first runs alone, to cover the code that does not.
 fn search_call_back(
     cx: &mut Context,
     executor: &mut Executor,
@@ -176,8 +176,8 @@ fn search_call_back(
     }
 }
 
-/// Runs the call with a person who accepts, and as long as it fails because of what they answer, with what that is compared with.
-/// Returns the last answer, and whether it succeeds with that.
+/// Runs the transaction with a callee that accepts. While it reverts, retries with the value that the callee's return
+/// value was compared with. Returns the last return value, and whether the transaction succeeded.
 fn accept(
     cx: &mut Context,
     executor: &mut Executor,
@@ -208,7 +208,7 @@ fn accept(
     (answer, false)
 }
 
-/// What an answer was last compared with, if that is another word. An answer that was not chosen is a selector.
+/// The value that the return value was last compared with, if they differ. The default return value is a selector.
 fn wanted(observation: &Observation, answer: Option<U256>) -> Option<U256> {
     let is_selector = |word: U256| !word.is_zero() && (word << 32_usize).is_zero();
     let is_answer = |word: U256| answer.map_or_else(|| is_selector(word), |answer| word == answer);

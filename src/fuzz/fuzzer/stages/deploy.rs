@@ -43,7 +43,7 @@ impl Stage for Redeploy {
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, _: &mut TransactionBudget<'_>) {
-        // A constructor may well refuse these arguments.
+        // A constructor may revert for these arguments.
         let alone = cx.roots[0].setup.steps().len() == 1;
         let _ = cx.deploy(executor, alone);
     }

@@ -14,7 +14,7 @@ use crate::{
 use alloy_primitives::U256;
 use rand::{RngExt, seq::IndexedRandom};
 
-/// The stage runs in one of this many steps. A heuristic.
+/// The stage runs in one of this many steps. Heuristic.
 const INTERVAL: u32 = 4;
 /// The most transactions of one attempt: two probes of two each, and three predictions.
 const COST: u64 = 7;

@@ -17,7 +17,7 @@ impl Stage for Finish {
         if cx.session.harness.calls.rules().properties.is_empty() {
             cx.session.give_up("it has no function that can be called; only its constructor was run".to_owned());
         } else {
-            // Its properties were called, and nothing changes what they say.
+            // Its properties have run, and no call can change their results.
             cx.session.finish();
         }
     }

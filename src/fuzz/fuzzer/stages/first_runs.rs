@@ -10,17 +10,17 @@ use crate::{
 use rand::RngExt;
 use std::collections::VecDeque;
 
-/// The inputs that each fuzz test gets before another test of its contract may run long. A heuristic.
+/// The inputs that each fuzz test gets before another test of its contract may run long. Heuristic.
 const FIRST_INPUTS: u32 = 4;
-/// The accepted inputs that each test gets. A heuristic.
+/// The accepted inputs that each test gets. Heuristic.
 const RUNS: u32 = 8;
 /// The rejected inputs after which a test is left to the other stages: forge's `max_test_rejects`.
 const MAX_REJECTS: u32 = 65_536;
-/// The same for a symbolic test, whose `require`s the search solves. A heuristic.
+/// The same for a symbolic test, whose `require`s the search solves. Heuristic.
 const MAX_SYMBOLIC_REJECTS: u32 = 256;
 /// Calls in one step, about as many as another stage makes.
 const BATCH: usize = 8;
-/// One in this many rejected inputs is solved for its assumption. A heuristic.
+/// One in this many rejected inputs is solved for its assumption. Heuristic.
 const INVERSION_INTERVAL: u32 = 8;
 
 /// The fuzz tests that have had too few inputs.

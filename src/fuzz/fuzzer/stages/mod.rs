@@ -81,7 +81,7 @@ impl Stages {
         self.0[at].1.run(cx, executor, budget);
     }
 
-    /// The place of a stage, drawn by weight. The last one is taken if none has any.
+    /// The index of a stage, drawn by weight. The last stage if all weights are zero.
     fn draw(&self, cx: &mut Context) -> usize {
         let total: u32 = self.0.iter().map(|(_, stage)| stage.weight(cx)).sum();
         let (drawn, mut sum) = (cx.rng.random_range(0..total.max(1)), 0);
@@ -92,12 +92,12 @@ impl Stages {
         at.unwrap_or(self.0.len() - 1)
     }
 
-    /// Tells all stages the transactions of a step.
+    /// Passes a step's transaction count to all stages.
     pub(super) fn count(&mut self, transactions: u64) {
         self.0.iter_mut().for_each(|(_, stage)| stage.count(transactions));
     }
 
-    /// Tells all stages their session.
+    /// Passes the current session to all stages.
     pub(super) fn join(&mut self, session: &Session) {
         self.0.iter_mut().for_each(|(_, stage)| stage.join(session));
     }

@@ -24,12 +24,12 @@ impl Stage for MutateLast {
             }
             let Some(entry) = entry.clone().filter(|_| !budget.is_spent()) else { return };
             if cx.session.harness.calls.property(entry.transaction.call).is_some_and(|kind| !kind.is_drawn()) {
-                // It has no words: what it says depends on the calls before.
+                // It has no arguments to mutate: its result depends on the earlier calls.
                 mutate_sequence_of(cx, executor, &entry, budget);
                 continue;
             }
             let mut transaction = cx.again(entry.transaction.clone());
-            // A test that fails is what is looked for.
+            // In a test, a revert is the goal, so mutations are not biased towards success.
             let is_plain = cx.session.harness.kind() == HarnessKind::Contract;
             if is_plain && cx.successes.includes(&entry) && cx.rng.random_ratio(3, 4) {
                 let field = cx.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);

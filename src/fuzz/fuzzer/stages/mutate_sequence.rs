@@ -9,8 +9,7 @@ use crate::{
 };
 use rand::RngExt;
 
-/// Changes an earlier transaction of an entry: leaves it out, mutates it, puts another before it, or moves it; or lets two people
-/// change places in all of them.
+/// Deletes, mutates, inserts or swaps transactions of an entry, or swaps two accounts throughout its sequence.
 pub(super) struct MutateSequence;
 
 impl Stage for MutateSequence {

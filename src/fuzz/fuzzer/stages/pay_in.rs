@@ -1,5 +1,5 @@
-//! Runs a call again in which a contract had too little ether for a payment, after somebody else paid some in: a contract that owes more
-//! than it has pays one with the ether of another.
+//! Reruns a call in which a contract lacked ether, after a deposit by another account. An insolvent contract then pays
+//! one user with the ether of another.
 
 use super::stage::Stage;
 use crate::{
@@ -12,9 +12,9 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-/// Payments that are tried before one call at most; chosen by hand.
+/// The most deposits tried before one call. Heuristic.
 const MAX_PAYMENTS: usize = 6;
-/// Payments as somebody made them elsewhere that are tried after those at most; chosen by hand.
+/// The most further deposits taken from other sequences. Heuristic.
 const MAX_ELSEWHERE: usize = 4;
 
 pub(super) struct PayIn;
@@ -31,7 +31,7 @@ impl Stage for PayIn {
     }
 }
 
-/// Runs such a call again after each of some payments of somebody else.
+/// Reruns the call after each candidate deposit, until it succeeds.
 fn pay_in(cx: &mut Context, executor: &mut Executor, call: UnpaidCall, budget: &mut TransactionBudget<'_>) {
     let UnpaidCall { state, transaction, unpaid } = call;
     let wanted = state.snapshot.balance(unpaid.payer).saturating_add(unpaid.missing);
@@ -50,7 +50,7 @@ fn pay_in(cx: &mut Context, executor: &mut Executor, call: UnpaidCall, budget: &
     }
 }
 
-/// The call that takes so much ether, where it says how much, or how many of something that has a price: with as much as there is.
+/// The call with its amount or quantity scaled down from `wanted` wei to the `there` wei that the contract has.
 fn of_what_is_there(cx: &Context, transaction: &Transaction, wanted: U256, there: U256) -> Option<Transaction> {
     let calls = &cx.session.harness.calls;
     let less = |word: U256| {
@@ -61,8 +61,8 @@ fn of_what_is_there(cx: &Context, transaction: &Transaction, wanted: U256, there
     other.replace_arguments(calls, less).then_some(other)
 }
 
-/// Payments to the contract that has too little: as somebody made them on the way there, by other functions that take ether, and as
-/// somebody made them elsewhere.
+/// Deposits into the contract that lacks ether: those of this sequence, new calls of payable functions, and deposits
+/// from other sequences.
 fn payments(cx: &mut Context, state: &State, transaction: &Transaction, unpaid: Unpaid) -> Vec<Transaction> {
     let calls = &cx.session.harness.calls;
     let is_payable =
@@ -77,7 +77,7 @@ fn payments(cx: &mut Context, state: &State, transaction: &Transaction, unpaid: 
     for payment in &mut raised {
         payment.value = payment.value.max(unpaid.missing);
     }
-    // What says how much is paid is paid as it was.
+    // These keep their `msg.value`, which may have to match an argument.
     let elsewhere = cx.withdrawals.payments().filter(|made| is_payable(made.call)).take(MAX_ELSEWHERE).cloned();
     let mut payments: Vec<Transaction> = raised.into_iter().chain(elsewhere).collect();
     for (index, payment) in payments.iter_mut().enumerate() {

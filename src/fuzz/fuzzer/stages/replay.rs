@@ -1,4 +1,4 @@
-//! Replaying: the corpus of other code, from an earlier build or an earlier process, is run on this build.
+//! Replays the corpus of an earlier build or process on this build.
 
 use super::stage::Stage;
 use crate::{

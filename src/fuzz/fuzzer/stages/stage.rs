@@ -23,9 +23,9 @@ pub(super) trait Stage: Send + Sync {
     /// Takes a step. Any transaction may be interrupted.
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>);
 
-    /// Learns the transactions of a step, whichever stage took it.
+    /// Receives the transaction count of each step, whichever stage ran it.
     fn count(&mut self, _transactions: u64) {}
 
-    /// Learns its session: the first one, and that of each later build with the same code.
+    /// Receives the session: the first one, and that of each later build with the same code.
     fn join(&mut self, _: &Session) {}
 }

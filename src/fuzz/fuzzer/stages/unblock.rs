@@ -105,7 +105,7 @@ fn routed(cx: &mut Context, inner: &Transaction) -> Option<Transaction> {
     Some(call)
 }
 
-/// A call that has succeeded, changed so that it hands on this one, with the state in which it did. A wallet's own functions can be
+/// A successful call, changed to forward `inner`, with the state that it ran on. A wallet's self-only functions can be
 /// called in no other way.
 fn forwarded(cx: &mut Context, inner: &Transaction) -> Option<(Arc<State>, Transaction)> {
     let calls = cx.generator.calls.clone();

@@ -1,5 +1,5 @@
-//! Several calls that change state, each from where the last one led, and then any call. What a call enters under a hash is looked
-//! for by the next one.
+//! A random walk: several state-changing calls in a row, then any call. A call that commits to a known hash is followed
+//! by the call that looks it up.
 
 use super::stage::Stage;
 use crate::{
@@ -42,7 +42,7 @@ impl Stage for Walk {
     }
 }
 
-/// A call that is drawn, and related to those before it.
+/// A random call that reuses values of the calls before it.
 fn related(cx: &mut Context, state: &State, draw: fn(&mut Context) -> Option<Transaction>) -> Option<Transaction> {
     let mut transaction = draw(cx)?;
     cx.reuse_arguments(state, &mut transaction);
@@ -50,8 +50,7 @@ fn related(cx: &mut Context, state: &State, draw: fn(&mut Context) -> Option<Tra
     Some(transaction)
 }
 
-/// The call at the end of a walk: in half of the walks of a function that requests other states, if there is one; otherwise
-/// of any.
+/// The last call of a walk. Half of the time it calls a function that needs other states, if there is one.
 fn last_transaction(cx: &mut Context) -> Option<Transaction> {
     if cx.search.demanding.is_empty() || cx.rng.random() {
         return cx.generator.any_transaction(&mut cx.rng);

@@ -1,5 +1,5 @@
-//! Has a user whose call led to a state withdraw what it stored, in the ways in which users were paid before: a contract that notes more than
-//! it got pays it out, or has too little for that.
+//! Makes the last sender withdraw the values that its call stored, through functions that have paid users before. A
+//! contract that credits more than it received then overpays, or runs out of ether.
 
 use super::stage::Stage;
 use crate::{
@@ -18,11 +18,11 @@ use alloy_primitives::U256;
 use rand::{RngExt, seq::IndexedRandom};
 use std::{collections::BTreeSet, sync::Arc};
 
-/// Functions that are tried from one state at most; chosen by hand.
+/// Functions that are tried from one state at most. Heuristic.
 const MAX_FUNCTIONS: usize = 4;
-/// Words that are withdrawn from one state at most; chosen by hand.
+/// The most amounts tried from one state. Heuristic.
 const MAX_AMOUNTS: usize = 3;
-/// Withdrawals in a row at most; chosen by hand.
+/// Withdrawals in a row at most. Heuristic.
 const MAX_IN_TURN: usize = 3;
 
 pub(super) enum Withdraw {
@@ -46,7 +46,7 @@ impl Stage for Withdraw {
     }
 }
 
-/// Withdraws what the call stored that led to a state, if a user made it.
+/// Withdraws the values stored by the call that led to `state`, if a user sent it.
 fn withdraw(cx: &mut Context, executor: &mut Executor, state: &Arc<State>, budget: &mut TransactionBudget<'_>) {
     let Some((before, made)) = &state.from else { return };
     if !users().any(|user| user == made.sender) || state.depth >= cx.max_depth {
@@ -74,9 +74,8 @@ fn withdraw(cx: &mut Context, executor: &mut Executor, state: &Arc<State>, budge
     }
 }
 
-/// Withdraws several times in a row what a call paid for, where the withdrawal does not say how much: by each of several words that the
-/// call passed, as whoever buys several things at once gives them back, or else in the same way. What was bought is paid with as little
-/// as possible.
+/// Repeats a withdrawal that takes no amount, after a payable call: once for each argument of that call, as when
+/// refunding a batch of items by id, or else unchanged. The purchase is first retried at the lowest price.
 fn withdraw_in_turn(
     cx: &mut Context,
     executor: &mut Executor,
@@ -110,8 +109,8 @@ fn withdraw_in_turn(
     }
 }
 
-/// The state that the same call leads to where it is paid with as little as any call of its function was, for as much or for more: one
-/// of its numbers may be the next one. None if it is not made for that.
+/// Reruns the last call with the smallest `msg.value` that its function has accepted, and sometimes with one argument
+/// incremented. `None` if that is the same call, or it reverts.
 fn more_for_less(
     cx: &mut Context,
     executor: &mut Executor,
