@@ -23,7 +23,7 @@ pub(crate) struct OpenCall<'a> {
     /// The state before it.
     pub(crate) before: Option<&'a Snapshot>,
     /// The attacker.
-    pub(crate) person: Address,
+    pub(crate) actor: Address,
     /// The account to which the attacker transfers its balances.
     pub(crate) accomplice: Address,
     /// The largest deposit so far, in wei.
@@ -56,7 +56,7 @@ impl OpenCall<'_> {
             if calls.is_created(call.target) && at.is_none() {
                 continue;
             }
-            let plain = Transaction::with_nothing(*call, self.person, calls);
+            let plain = Transaction::with_nothing(*call, self.actor, calls);
             let plain = Transaction { at, env: self.outer.env, ..plain };
             let filled = |amount: Option<U256>| {
                 let mut filled = plain.clone();
@@ -97,7 +97,7 @@ impl OpenCall<'_> {
     fn made_again(&self, made: &Transaction) -> Vec<Transaction> {
         let calls = &self.harness.calls;
         let function = calls.function(made.call);
-        let mut plain = Transaction { sender: self.person, env: self.outer.env, ..made.clone() };
+        let mut plain = Transaction { sender: self.actor, env: self.outer.env, ..made.clone() };
         let is_address = |field: &Field| field.leaf(function) == Some(&Type::Address);
         plain.replace_words(calls, |field, _| is_address(field).then(|| self.accomplice.into_word().into()));
         let numbers = plain.words(calls).into_iter().map(|(field, _)| field);

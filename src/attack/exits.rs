@@ -111,7 +111,7 @@ impl<'r> Position<'r> {
 
     /// Variants of a call with the position's amounts and ids. Each inner list is sorted by falling amount.
     pub(super) fn forms(&self, lab: &Lab<'_>, call: Transaction) -> Vec<Vec<Transaction>> {
-        let (table, call) = (&lab.harness.calls, self.about_it(lab, call));
+        let (table, call) = (&lab.harness.calls, self.for_same_market(lab, call));
         let mut forms = Vec::new();
         for amount in amount_fields(lab, &call) {
             let sizes = |call: &Transaction| {
@@ -130,7 +130,7 @@ impl<'r> Position<'r> {
     }
 
     /// The call with the market, pool or token of the one that opened the position. The same function trades back.
-    fn about_it(&self, lab: &Lab<'_>, mut call: Transaction) -> Transaction {
+    fn for_same_market(&self, lab: &Lab<'_>, mut call: Transaction) -> Transaction {
         let Some(opening) = self.calls.first() else { return call };
         if opening.call == call.call {
             return Transaction { env: call.env, ..reversed(opening) };

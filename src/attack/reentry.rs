@@ -39,10 +39,10 @@ pub(crate) fn callbacks(
     accomplice: Address,
 ) -> Vec<Scenario> {
     let Some(run) = lab.runner.run(scenario) else { return Vec::new() };
-    let (harness, person, before) = (lab.harness, callee.account, &run.last().before);
+    let (harness, actor, before) = (lab.harness, callee.account, &run.last().before);
     let contracts: Vec<_> = harness.calls.instances().iter().map(|it| it.address).chain(before.created()).collect();
     let words =
-        books::keys(person, &run.preimages).flat_map(|slot| contracts.iter().map(move |it| before.slot(*it, slot)));
+        books::keys(actor, &run.preimages).flat_map(|slot| contracts.iter().map(move |it| before.slot(*it, slot)));
     let held: BTreeSet<U256> = words.filter(|word| (1..=MAX_HELD.1).contains(&word.bit_len())).collect();
     let held = &Vec::from_iter(held.into_iter().take(MAX_HELD.0));
     let paid_in = scenario.calls.iter().map(|call| call.value).max().unwrap_or_default();
@@ -50,7 +50,7 @@ pub(crate) fn callbacks(
         harness,
         outer: &run.last().transaction,
         before: Some(before),
-        person,
+        actor,
         accomplice,
         paid_in,
         held,
@@ -71,19 +71,19 @@ pub(crate) fn on_deposits<T>(
     let table = &lab.harness.calls;
     let by_user = recast(table, &scenario, Role::LastSender, users().next()?);
     let (callee, scenario) = [scenario, by_user].into_iter().find_map(|it| Some((called(lab, &it, violation)?, it)))?;
-    let (person, mut others) = (callee.account, Vec::from_iter(users().filter(|user| *user != callee.account)));
+    let (actor, mut others) = (callee.account, Vec::from_iter(users().filter(|user| *user != callee.account)));
     others.sort_by_key(|user| scenario.calls.iter().any(|call| call.sender == *user));
     let [victim, accomplice, ..] = others[..] else { return None };
     let deposits = scenario.calls[..scenario.last()].iter().enumerate().rev();
-    let deposits = deposits.filter(|(_, call)| call.sender == person && !call.value.is_zero());
+    let deposits = deposits.filter(|(_, call)| call.sender == actor && !call.value.is_zero());
     let mirrored: Vec<_> = deposits.map(|(at, call)| Insert(at, vec![sent_by(table, call, victim)])).collect();
     let plain = [lab.vary(&scenario, &mirrored), scenario];
-    let mut bases: Vec<_> = plain.into_iter().flat_map(|it| [withdrawing(lab, &it, person, 1), it]).collect();
-    let prepared: Vec<_> = bases.iter().filter_map(|base| funded_and_approved(lab, base, person)).collect();
+    let mut bases: Vec<_> = plain.into_iter().flat_map(|it| [withdrawing(lab, &it, actor, 1), it]).collect();
+    let prepared: Vec<_> = bases.iter().filter_map(|base| funded_and_approved(lab, base, actor)).collect();
     bases.extend(prepared);
     viable(lab, bases).into_iter().find_map(|base| {
         let mut again = Transaction { sender: accomplice, ..base.calls[base.last()].clone() };
-        again.put_in_place(person, accomplice, table);
+        again.put_in_place(actor, accomplice, table);
         callbacks(lab, &base, &callee, accomplice).into_iter().find_map(|attack| {
             judge(lab, attack.clone()).or_else(|| judge(lab, then(&attack, std::slice::from_ref(&again))))
         })

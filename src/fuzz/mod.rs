@@ -6,7 +6,7 @@
 //! stage by weight. `execute.rs` is the one place where a transaction is judged and kept. While targets of the user or of a
 //! change are open, entries are picked by the schedule of the lookahead paper (`schedule.rs`, `steer.rs`).
 //!
-//! All campaigns of a server share one [`Pool`]: its `dispatcher` hands out slices, by rank first (`pool/turns.rs`: of eight slices
+//! All campaigns of a server share one [`Pool`]: its `dispatcher` hands out slices, by rank first (`pool/fair_queue.rs`: of eight slices
 //! five go to contracts of the open file, two to those that import the file that changed last, one to the rest), within a rank
 //! to the campaign that had the fewest transactions. `campaign/rebase.rs` moves sessions to a new build: findings are replayed; where a
 //! contract runs the same code, its session continues; where it does not, its corpus is replayed, adapted to the new interface.
@@ -39,7 +39,7 @@ pub use event::{Event, EventSink};
 pub use fuzzer::Fuzzer;
 pub use options::{Lines, Options};
 pub use pool::Pool;
-pub use pool::turns::Focus;
+pub use pool::fair_queue::Focus;
 pub use progress::{Progress, TargetReport};
 pub use schedule::Configuration;
 pub use session::Session;

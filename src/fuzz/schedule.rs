@@ -111,7 +111,7 @@ impl Schedule {
     }
 
     /// Sets the lookahead of an entry. `branches` are those of its run.
-    pub(super) fn tell(&mut self, path: u64, version: u64, ahead: &Ahead, branches: &[Branch]) {
+    pub(super) fn set_lookahead(&mut self, path: u64, version: u64, ahead: &Ahead, branches: &[Branch]) {
         let id = self.intern(ahead, branches);
         let entry = self.known.entry(path).or_default();
         if let Some((_, before)) = entry.id.replace((version, id)) {

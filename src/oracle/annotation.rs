@@ -78,7 +78,7 @@ impl Oracle for AnnotationHolds {
             write,
         });
         let weight = Weight::always("These calls make the annotation false.");
-        Some(weight.that_takes_call_back(flatten::needs_callback(trial, violation)))
+        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
     }
 
     fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {

@@ -70,7 +70,7 @@ impl Oracle for ArbitraryWrite {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        let sought = Sought { fits: &|kind| kind == NodeKind::Write, made_by_itself: true, narrow: only_inside };
+        let sought = Sought { fits: &|kind| kind == NodeKind::Write, includes_instruction: true, narrow: only_inside };
         for (index, failure) in execution.observation().failures.iter().enumerate() {
             if failure.kind == FailureKind::Write(META.id)
                 && let Some(place) = violations.expression(execution, index, &sought)

@@ -57,8 +57,8 @@ impl Oracle for Assertion {
                 return;
             }
         }
-        check::tell(execution, violations, |cause| {
-            let passed_on = || check::is_passed_on(cause, execution.outcome);
+        check::report_violations(execution, violations, |cause| {
+            let passed_on = || check::is_propagated(cause, execution.outcome);
             matches!(cause, Cause::Panic(0x01) | Cause::Event | Cause::Invalid(Some(NodeKind::Assert)))
                 || (cause == Cause::Guard && passed_on())
         });
@@ -81,13 +81,13 @@ impl Oracle for Assertion {
         }
         let Some(sides) = checks::sides(trial, violation) else {
             let because = "These calls make the assertion fail.";
-            return Some(Weight::always(because).that_takes_call_back(flatten::needs_callback(trial, violation)));
+            return Some(Weight::always(because).needing_callback(flatten::needs_callback(trial, violation)));
         };
         let weight = match checks::accepted_sender(trial, violation).filter(|_| !is_strict) {
             Some(accepted) => Weight::at_most(Level::Information, Grounds::RefusesSender { sides, accepted }),
             None => Weight::at_most(Level::Error, Grounds::Compared(sides[0], sides[1])),
         };
-        Some(weight.that_takes_call_back(flatten::needs_callback(trial, violation)))
+        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {

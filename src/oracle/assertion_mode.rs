@@ -35,7 +35,7 @@ pub(super) fn report(
                 config.failing_panics.contains(&code) && (counts_caught || check::is_panic(execution.outcome, code))
             }
             Cause::Event => counts_asserts,
-            Cause::Invalid(Some(NodeKind::Assert)) => counts_asserts && check::is_passed_on(cause, execution.outcome),
+            Cause::Invalid(Some(NodeKind::Assert)) => counts_asserts && check::is_propagated(cause, execution.outcome),
             // Before 0.8 the tools cannot tell an `assert` from the compiler's checks.
             Cause::Invalid(_) | Cause::Guard => counts_asserts && is_invalid,
             Cause::Collision(..) | Cause::Other(_) => false,

@@ -48,7 +48,7 @@ impl Oracle for BlockNumber {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        VALUES.tell(execution, violations);
+        VALUES.report_violations(execution, violations);
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

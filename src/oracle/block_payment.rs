@@ -32,7 +32,7 @@ impl BlockPayment {
         Needs { every_transaction: true, instruments, ..Needs::default() }
     }
 
-    pub(super) fn tell(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+    pub(super) fn report_violations(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         if execution.outcome.status != Status::Success || execution.call.scripted.is_some() {
             return;
         }

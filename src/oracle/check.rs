@@ -18,7 +18,11 @@ use alloy_primitives::U256;
 const APPOINTED: &str = "This failure requires a privileged account and a malicious contract that it controls.";
 
 /// Reports the checks that failed for a cause that `is_own`.
-pub(super) fn tell(execution: &Execution<'_>, violations: &mut Violations<'_>, is_own: impl Fn(Cause) -> bool) {
+pub(super) fn report_violations(
+    execution: &Execution<'_>,
+    violations: &mut Violations<'_>,
+    is_own: impl Fn(Cause) -> bool,
+) {
     for failure in 0..execution.observation().failures.len() {
         if let Some((place, cause)) = violations.check(execution, failure).filter(|(_, cause)| is_own(*cause)) {
             violations.add_failure(failure, place, cause);
@@ -28,7 +32,7 @@ pub(super) fn tell(execution: &Execution<'_>, violations: &mut Violations<'_>, i
 
 /// Whether the failure propagates to the transaction. A compiler check that fails in a call whose revert is caught
 /// works as intended.
-pub(super) fn is_passed_on(cause: Cause, outcome: &Outcome) -> bool {
+pub(super) fn is_propagated(cause: Cause, outcome: &Outcome) -> bool {
     match cause {
         Cause::Panic(code) => is_panic(outcome, code),
         _ => outcome.status != Status::Success,
@@ -38,15 +42,15 @@ pub(super) fn is_passed_on(cause: Cause, outcome: &Outcome) -> bool {
 /// Triages a failing check that may only be input validation. It is a bug if earlier calls led to a state in which it
 /// fails for all arguments tried.
 pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
-    let told = |grounds| Weight::at_most(Level::Information, grounds);
+    let information = |grounds| Weight::at_most(Level::Information, grounds);
     if trial.is_in_setup() {
-        return told(Grounds::InSetup);
+        return information(Grounds::InSetup);
     }
     match checks::other_arguments(trial, violation) {
-        Ok(other) => told(Grounds::OtherArguments(other)),
-        Err(_) if checks::fails_from_the_start(trial, violation) => told(Grounds::FromTheStart),
+        Ok(other) => information(Grounds::OtherArguments(other)),
+        Err(_) if checks::fails_from_the_start(trial, violation) => information(Grounds::FromTheStart),
         Err(_) if trial.has_reaction() && attacker::unprivileged(trial, violation).power == StrangerPower::None => {
-            told(Grounds::Always(APPOINTED))
+            information(Grounds::Always(APPOINTED))
         }
         Err(_) if caveats::names_own_contract(trial) => {
             trial.lower(Level::Information, "it needs a contract that the caller passes and that answers wrongly");
@@ -78,7 +82,7 @@ pub(super) fn weigh(violation: &Violation, trial: &mut Trial<'_>) -> Weight {
             Weight::always("The earlier calls only opened the way to this check.")
         }
         Err(tried) => Weight::at_most(Level::Error, Grounds::LedThere { tried })
-            .that_takes_call_back(flatten::needs_callback(trial, violation)),
+            .needing_callback(flatten::needs_callback(trial, violation)),
     }
 }
 

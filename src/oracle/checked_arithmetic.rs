@@ -35,8 +35,8 @@ impl Oracle for CheckedArithmetic {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        check::tell(execution, violations, |cause| {
-            cause == Cause::Panic(0x11) && check::is_passed_on(cause, execution.outcome)
+        check::report_violations(execution, violations, |cause| {
+            cause == Cause::Panic(0x11) && check::is_propagated(cause, execution.outcome)
         });
     }
 

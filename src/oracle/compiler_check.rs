@@ -42,7 +42,9 @@ impl Oracle for CompilerCheck {
             Cause::Invalid(kind) => kind != Some(NodeKind::Assert),
             Cause::Event | Cause::Guard | Cause::Collision(..) | Cause::Other(_) => false,
         };
-        check::tell(execution, violations, |cause| is_own(cause) && check::is_passed_on(cause, execution.outcome));
+        check::report_violations(execution, violations, |cause| {
+            is_own(cause) && check::is_propagated(cause, execution.outcome)
+        });
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

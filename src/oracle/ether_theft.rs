@@ -35,9 +35,9 @@ const TAKEN: &str = "anyone can take ether";
 /// Theft of tokens.
 const TOKENS_TAKEN: &str = "anyone can take tokens";
 /// Front-running.
-const COPIED: &str = "anyone who sees this call before it is mined can make it first, and take the ether";
+const FRONT_RUNNING: &str = "anyone who sees this call before it is mined can make it first, and take the ether";
 /// `tx.origin` phishing.
-const TRICKED: &str = "anyone whose contract is called can take ether in the name of the caller";
+const PHISHING: &str = "anyone whose contract is called can take ether in the name of the caller";
 
 /// Values with more bits are taken for hashes. Heuristic: only one hash in 2^64 is smaller.
 const MIN_HASH_BITS: usize = 192;
@@ -64,7 +64,7 @@ impl Oracle for EtherTheft {
             let is_called = |of: Address| matches!(execution.call.target, CallTarget::Account(at, _) if at == of);
             let is_meant = |to: Address| contract.is_none_or(|contract| to == contract && is_called(contract));
             let is_sought = |kind| matches!(kind, FailureKind::CallOut { to, pays: true, .. } if is_meant(to));
-            call_sites::report(execution, violations, is_sought, TRICKED);
+            call_sites::report(execution, violations, is_sought, PHISHING);
         }
         if execution.call.scripted.is_some() {
             return;
@@ -81,16 +81,16 @@ impl Oracle for EtherTheft {
         // The payout may reward knowing a hash preimage.
         let is_hash = |branch: &Branch| branch.left == branch.right && branch.left.bit_len() > MIN_HASH_BITS;
         if execution.observation().branches.iter().any(is_hash) {
-            call_sites::report_unprivileged(execution, violations, is_sought, COPIED);
+            call_sites::report_unprivileged(execution, violations, is_sought, FRONT_RUNNING);
         }
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        if violation.cause == Cause::Other(TRICKED) {
+        if violation.cause == Cause::Other(PHISHING) {
             let Trick { taken, tricked, attack } = hijack::phishing(trial, violation)?;
             return Some(Weight::at_most(Level::Warning, Grounds::Tricked { taken, tricked }).shown_by(attack));
         }
-        if violation.cause == Cause::Other(COPIED) {
+        if violation.cause == Cause::Other(FRONT_RUNNING) {
             let Copied { taken, author, attack } = hijack::front_running(trial, violation)?;
             // A plain theft needs no front-running.
             if theft::theft(trial, violation).is_some() {

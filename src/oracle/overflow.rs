@@ -42,7 +42,7 @@ const MAX_BITS: usize = 112;
 /// chance.
 const MIN_FACTOR_BITS: usize = 64;
 /// The basic blocks before a truncation that are searched for the helper's call site. Heuristic.
-const MAX_WAY_BACK: usize = 8;
+const MAX_BLOCKS_BACK: usize = 8;
 /// The assumed lifetime of a contract, in seconds: thirty years. Heuristic.
 const MAX_AGE: u64 = 30 * 365 * 24 * 3600;
 
@@ -68,7 +68,7 @@ impl Oracle for Overflow {
         }
         for (index, failure) in execution.observation().failures.iter().enumerate() {
             if let FailureKind::Wrap(wrap) = failure.kind
-                && is_ordinary(&wrap, call)
+                && is_realistic(&wrap, call)
                 && !is_compilers_offset(execution, failure, &wrap)
                 && let Some(place) = place(execution.build, execution.programs, failure)
             {
@@ -105,9 +105,9 @@ impl Oracle for Overflow {
         if let Some(reason) = intent::wrapping(&trial.harness().build, violation.place, &difference.wrap) {
             trial.lower(Level::Information, reason);
         }
-        let is_told = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);
+        let is_only_output = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);
         // A truncation may extract a flag or a packed field on purpose.
-        let is_minor = is_told || difference.wrap.kind == OperationKind::Narrow;
+        let is_minor = is_only_output || difference.wrap.kind == OperationKind::Narrow;
         let most = if is_minor { Level::Warning } else { Level::Error };
         Some(Weight::at_most(most, Grounds::Wraps(Box::new(difference))))
     }
@@ -165,7 +165,7 @@ fn is_negated_offset(word: &U256) -> bool {
 }
 
 /// Whether the operands are realistic: plausible amounts, or values that the caller passes.
-fn is_ordinary(wrap: &Wrap, call: &Call) -> bool {
+fn is_realistic(wrap: &Wrap, call: &Call) -> bool {
     let data = match &call.target {
         CallTarget::Account(_, data) => data.get(4..).unwrap_or_default(),
         CallTarget::Create(..) => &[],
@@ -190,7 +190,7 @@ fn called_for<'a>(
     failure: &Failure,
     sought: (OperationKind, IntegerType),
 ) -> Option<(SourceId, &'a Operation)> {
-    let way = failure.history.iter().rev().take(MAX_WAY_BACK).map(|block| program.block(*block).last);
+    let way = failure.history.iter().rev().take(MAX_BLOCKS_BACK).map(|block| program.block(*block).last);
     let calls = way.filter(|pc| program.element(*pc).is_some_and(|element| element.jump == Jump::In));
     calls.filter_map(|pc| program.range(pc)).find_map(|(source, span)| {
         let operations = build.source(source).ast.operations.iter();

@@ -7,10 +7,10 @@
 
 mod backtrace;
 mod call_graph;
+mod frame_position;
 mod guard;
 mod invalid;
 mod merged;
-mod standing;
 mod syntax;
 mod traced;
 
@@ -43,7 +43,7 @@ pub(super) struct Sought<'a> {
     /// Whether an expression of this kind matches.
     pub(super) fits: &'a dyn Fn(NodeKind) -> bool,
     /// Whether the failing instruction is part of the expression. Otherwise the expression precedes the failing block.
-    pub(super) made_by_itself: bool,
+    pub(super) includes_instruction: bool,
     /// Narrows the match where the source map is too coarse.
     pub(super) narrow: for<'n> fn(&'n Ast, &'n Node) -> &'n Node,
 }
@@ -62,7 +62,7 @@ pub(super) struct Places {
 }
 
 /// The basic blocks that the walk back examines. Heuristic: a generated check may span several.
-const MAX_WAY_BACK: usize = 12;
+const MAX_BLOCKS_BACK: usize = 12;
 /// The most cached locations. Heuristic.
 const MAX_KNOWN: usize = 4096;
 
@@ -93,7 +93,7 @@ impl Places {
         // An event is emitted by the failing instruction itself; a check stands in front of the block that fails.
         let sought = Sought {
             fits: &|kind| can_fail(cause, kind),
-            made_by_itself: cause == Cause::Event,
+            includes_instruction: cause == Cause::Event,
             narrow: |_, node| node,
         };
         self.find(execution, failure, &sought).map(|(place, kind)| match cause {
@@ -113,7 +113,7 @@ impl Places {
     }
 
     fn find(&mut self, execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> FoundPlace {
-        let way = failure.history.iter().rev().take(MAX_WAY_BACK).map(|block| block.0).collect();
+        let way = failure.history.iter().rev().take(MAX_BLOCKS_BACK).map(|block| block.0).collect();
         let key = (failure.program, failure.pc, failure.kind.without_accounts(), failure.selector, way);
         let mapped = self.known.get(&key).copied().unwrap_or_else(|| {
             let mapped = locate(execution, failure, sought);
@@ -155,8 +155,8 @@ fn is_through_ir(execution: &Execution<'_>, failure: &Failure) -> bool {
 fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> MappedPlace {
     let program = execution.programs.get(failure.program);
     let fits = |node: &Node| (sought.fits)(node.kind);
-    let own = sought.made_by_itself.then_some((failure.pc, 0));
-    let blocks = failure.history.iter().rev().enumerate().skip(1).take(MAX_WAY_BACK);
+    let own = sought.includes_instruction.then_some((failure.pc, 0));
+    let blocks = failure.history.iter().rev().enumerate().skip(1).take(MAX_BLOCKS_BACK);
     // The deciding instruction ends its block, but the optimizer may have kept only the ranges of earlier ones.
     let before = blocks.flat_map(|(later, block)| {
         program.instructions_of(program.block(*block)).iter().rev().map(move |instruction| (instruction.pc, later))

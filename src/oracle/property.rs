@@ -52,7 +52,7 @@ impl Oracle for PropertyHolds {
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
         let Some(harness) = execution.harness else { return };
         let broken = match called_property(harness, execution.call) {
-            Some((_, call, kind)) => fails(execution, violations, (call, kind)).then_some((call, told(kind))),
+            Some((_, call, kind)) => fails(execution, violations, (call, kind)).then_some((call, message(kind))),
             None if harness.kind() == HarnessKind::Test => failing_handler(harness, execution),
             None if harness.is_in_assertion_mode() && fails_library_assertion(harness, execution) => {
                 called(harness, execution).map(|call| (call, "call can fail an assertion"))
@@ -69,7 +69,7 @@ impl Oracle for PropertyHolds {
         let compared = stated::stated_comparison(trial, &ended);
         isolation::weigh(trial, violation, Some(&ended.status));
         let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
-        Some(weight.that_takes_call_back(flatten::needs_callback(trial, violation)))
+        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
     }
 
     fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
@@ -203,7 +203,7 @@ fn reverts_by_assertion(harness: &Harness, execution: &Execution<'_>, violations
 }
 
 /// The message, as a phrase that follows "this ".
-fn told(kind: PropertyKind) -> &'static str {
+fn message(kind: PropertyKind) -> &'static str {
     match kind {
         PropertyKind::Invariant | PropertyKind::AfterInvariant => "invariant can be broken",
         PropertyKind::FuzzTest => "fuzz test can fail",

@@ -36,13 +36,13 @@ const META: OracleMeta = oracle_meta! {
 pub(super) struct Reentrancy;
 
 /// With this many payments to one user in one transaction, it is a candidate whatever the user deposited.
-const SEVERAL: usize = 2;
+const MIN_PAYMENTS: usize = 2;
 
 /// The messages for a gain of ether, and for a gain through a hook.
 const PAID: &str = "call can be re-entered for a gain";
 const HOOKED: &str = "call of a hook can be re-entered for a gain";
 /// The message for a gain of internal balance during a payment.
-const NOTED: &str = "payment can be re-entered for a gain";
+const CREDITED: &str = "payment can be re-entered for a gain";
 /// The message for stale state without a gain.
 const OUT_OF_ORDER: &str = "call can be re-entered while state is not up to date";
 
@@ -55,7 +55,7 @@ fn gains(execution: &Execution<'_>, paid: Address) -> bool {
     // A transaction with a callback always records its call tree.
     let is_payment = |call: &&CallNode| call.depth > 0 && call.target == paid && call.success && !call.value.is_zero();
     let payments = execution.calls().nodes().iter().filter(is_payment).count();
-    !called_back.is_empty() && (payments >= SEVERAL || wealth > INITIAL_BALANCE * U256::from(count))
+    !called_back.is_empty() && (payments >= MIN_PAYMENTS || wealth > INITIAL_BALANCE * U256::from(count))
 }
 
 impl Oracle for Reentrancy {
@@ -88,7 +88,7 @@ impl Oracle for Reentrancy {
             FailureKind::CallOut { to, pays: true, speaks: false, may_act: true, .. } => may_call_back(to),
             _ => false,
         };
-        call_sites::report(execution, violations, is_paid, NOTED);
+        call_sites::report(execution, violations, is_paid, CREDITED);
         let is_called = |kind| match kind {
             FailureKind::CallOut { to, may_act: true, .. } => may_call_back(to),
             _ => false,
@@ -114,7 +114,7 @@ impl Oracle for Reentrancy {
             };
             return Some(Weight::at_most(most, Grounds::OutOfOrder(Box::new(found))).shown_by(attack));
         }
-        if is_of_books(violation) {
+        if gains_internal_balance(violation) {
             let because = "No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.";
             let attack = reentry::any_gain(trial, violation)?;
             return Some(Weight::at_most(Level::Error, Grounds::Always(because)).shown_by(attack));
@@ -125,10 +125,10 @@ impl Oracle for Reentrancy {
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
         if violation.cause == Cause::Other(OUT_OF_ORDER) {
-            let seen = replay.told_meanwhile().or_else(|| replay.left_by_callback());
+            let seen = replay.view_in_callback().or_else(|| replay.left_by_callback());
             return seen.ok_or("what is left is kept by a contract that no test knows");
         }
-        if is_of_books(violation) {
+        if gains_internal_balance(violation) {
             return replay.left_by_callback().ok_or("what is gained is kept by a contract that no test knows");
         }
         let callers = users().filter(|user| attacker::has_succeeded(&replay.after, *user));
@@ -139,13 +139,13 @@ impl Oracle for Reentrancy {
 }
 
 /// Whether the gain may be an internal balance instead of ether.
-fn is_of_books(violation: &Violation) -> bool {
-    [HOOKED, NOTED].map(Cause::Other).contains(&violation.cause)
+fn gains_internal_balance(violation: &Violation) -> bool {
+    [HOOKED, CREDITED].map(Cause::Other).contains(&violation.cause)
 }
 
 impl Replay<'_> {
     /// The view function that the attacker's callback calls.
-    fn told_meanwhile(&self) -> Option<Evidence> {
+    fn view_in_callback(&self) -> Option<Evidence> {
         let Deed::Call(asked) = &self.transaction.as_ref()?.reaction.as_deref()?.deed else { return None };
         let calls = &self.harness.calls;
         let function = calls.function(asked.call);

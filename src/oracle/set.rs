@@ -237,7 +237,7 @@ impl OracleSet {
     }
 
     /// Records a call that led to a new state, for triage to reuse as a callback.
-    pub(crate) fn note_made(&mut self, transaction: &Transaction, calls: &CallTable) {
+    pub(crate) fn record_made(&mut self, transaction: &Transaction, calls: &CallTable) {
         Arc::make_mut(&mut self.made).note(transaction, calls);
     }
 

@@ -30,7 +30,7 @@ use std::collections::BTreeSet;
 /// The storage words of an account that are searched for implementation addresses. Heuristic.
 const MAX_WORDS: usize = 1024;
 /// The basic blocks before a write that are searched for the call that passes the slot. Heuristic.
-const MAX_WAY_BACK: usize = 12;
+const MAX_BLOCKS_BACK: usize = 12;
 /// The shortest name that is matched inside another. Heuristic.
 const MIN_NAME: usize = 3;
 
@@ -61,19 +61,20 @@ impl Oracle for SlotCollision {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        let mut told = BTreeSet::new();
+        let mut reported = BTreeSet::new();
         for (index, failure) in execution.observation().failures.iter().enumerate() {
             let FailureKind::PlacedWrite(write) = failure.kind else { continue };
             let code = BuildCode { build: execution.build, programs: execution.programs };
-            let sought = Sought { fits: &|kind| kind == NodeKind::Write, made_by_itself: true, narrow: |_, node| node };
+            let sought =
+                Sought { fits: &|kind| kind == NodeKind::Write, includes_instruction: true, narrow: |_, node| node };
             let place = code.place(failure, &write, execution.before());
             let place = place.or_else(|| violations.expression(execution, index, &sought));
-            let Some(place) = place.filter(|place| !told.contains(place)) else { continue };
-            let met = code.meets(failure, &write, place, execution.before());
+            let Some(place) = place.filter(|place| !reported.contains(place)) else { continue };
+            let met = code.collision(failure, &write, place, execution.before());
             let lasts =
                 |met: &Collision| write.is_transient || is_changed(&write, met, execution.before(), execution.after());
             if let Some(met) = met.filter(lasts) {
-                told.insert(place);
+                reported.insert(place);
                 violations.add_failure(index, place, Cause::Collision(met.rival.declaration, met.written));
             }
         }
@@ -83,7 +84,7 @@ impl Oracle for SlotCollision {
         let shown = trial.shown(violation)?;
         let FailureKind::PlacedWrite(write) = shown.failure.kind else { return None };
         let code = BuildCode { build: &trial.harness().build, programs: &trial.harness().programs };
-        let Collision { rival, written } = code.meets(&shown.failure, &write, violation.place, &shown.before)?;
+        let Collision { rival, written } = code.collision(&shown.failure, &write, violation.place, &shown.before)?;
         let (before, after) = match write.is_transient {
             true => (write.before, write.after),
             false => (shown.before.slot(write.account, write.slot), shown.after.slot(write.account, write.slot)),
@@ -106,7 +107,7 @@ impl Oracle for SlotCollision {
         let code = BuildCode { build: &replay.harness.build, programs: &replay.harness.programs };
         let shown = replay.failures.iter().find_map(|failure| {
             let FailureKind::PlacedWrite(write) = failure.kind else { return None };
-            let met = code.meets(failure, &write, violation.place, &replay.before)?;
+            let met = code.collision(failure, &write, violation.place, &replay.before)?;
             let is_it = violation.cause == Cause::Collision(met.rival.declaration, met.written);
             is_it.then_some((failure, write, met))
         });
@@ -157,7 +158,7 @@ enum WriteTarget<'a> {
     /// A struct member.
     Members(Vec<&'a MemberWrite>),
     /// A slot from a manually computed hash.
-    ByHand,
+    ManualHash,
 }
 
 /// The code that runs.
@@ -173,9 +174,9 @@ impl<'a> BuildCode<'a> {
 
     /// The source ranges of a write and of the code before it, the latest first. The write's own range may be wrong:
     /// via-IR writes in a helper, and the optimizer merges equal code.
-    fn way(&self, failure: &Failure) -> impl Iterator<Item = SourceRange> {
+    fn recent_ranges(&self, failure: &Failure) -> impl Iterator<Item = SourceRange> {
         let program = self.programs.get(failure.program).as_ref();
-        let blocks = failure.history.iter().rev().skip(1).take(MAX_WAY_BACK);
+        let blocks = failure.history.iter().rev().skip(1).take(MAX_BLOCKS_BACK);
         let before = blocks.flat_map(|block| program.instructions_of(program.block(*block)).iter().rev());
         let before = before.map(|instruction| instruction.pc);
         std::iter::once(failure.pc).chain(before).filter_map(|pc| program.range(pc))
@@ -190,7 +191,7 @@ impl<'a> BuildCode<'a> {
             is_slot && write.derivation.is_none()
         };
         let raw: Vec<&RawSlot> = self.claims(failure.program)?.raw.iter().filter(is_stated).collect();
-        let found = self.way(failure).find_map(|range| {
+        let found = self.recent_ranges(failure).find_map(|range| {
             let stores = raw.iter().flat_map(|raw| &raw.stores).filter(|store| self.is_store_at(write, **store, range));
             let calls = raw.iter().flat_map(|raw| &raw.calls).filter(|call| **call == range);
             let members = self.build.source(range.0).ast.placements.members.iter();
@@ -203,7 +204,7 @@ impl<'a> BuildCode<'a> {
         });
         // A write to a computed slot is located by its instruction alone.
         let computed = || {
-            let range = self.way(failure).next()?;
+            let range = self.recent_ranges(failure).next()?;
             let stores = self.stores(range.0, write).map(|store| (range.0, store.span));
             stores.filter(|store| self.is_store_at(write, *store, range)).min_by_key(|at| at.1.len())
         };
@@ -239,11 +240,11 @@ impl<'a> BuildCode<'a> {
     }
 
     /// The collision that a write causes. `None` if it changes only its intended target, or that target is unknown.
-    fn meets(&self, failure: &Failure, write: &PlacedWrite, place: Place, before: &Snapshot) -> Option<Collision> {
+    fn collision(&self, failure: &Failure, write: &PlacedWrite, place: Place, before: &Snapshot) -> Option<Collision> {
         let claims = self.claims(failure.program)?;
         let owners = self.owners(failure.program, write, before)?;
         match self.written(claims, place, write)? {
-            WriteTarget::Raw(raw) => self.met_by_raw(owners, raw, self.written_slot(place)),
+            WriteTarget::Raw(raw) => self.raw_slot_collision(owners, raw, self.written_slot(place)),
             WriteTarget::Members(writes) => {
                 let is_meant =
                     |owner: &&SlotOwner| writes.iter().any(|write| owner.is_member(&write.structure, &write.member));
@@ -254,15 +255,15 @@ impl<'a> BuildCode<'a> {
                         let rival = owners.into_iter().find(|owner| is_rival(owner, &meant))?;
                         Some(Collision { rival, written })
                     }
-                    None if write.by_hand => self.met_by_hand(claims, owners, write, place),
+                    None if write.by_hand => self.manual_hash_collision(claims, owners, write, place),
                     None => None,
                 }
             }
-            WriteTarget::ByHand => self.met_by_hand(claims, owners, write, place),
+            WriteTarget::ManualHash => self.manual_hash_collision(claims, owners, write, place),
         }
     }
 
-    fn met_by_hand(
+    fn manual_hash_collision(
         &self,
         claims: &ProgramClaims,
         owners: Vec<SlotOwner>,
@@ -287,7 +288,7 @@ impl<'a> BuildCode<'a> {
     }
 
     /// The collision of a write to a constant or literal slot.
-    fn met_by_raw(&self, owners: Vec<SlotOwner>, raw: &RawSlot, written: SourceRange) -> Option<Collision> {
+    fn raw_slot_collision(&self, owners: Vec<SlotOwner>, raw: &RawSlot, written: SourceRange) -> Option<Collision> {
         // A constant that another contract only loads from may be an alias.
         let is_beside = |declaration: SourceRange| {
             let contract = |(source, span): SourceRange| {
@@ -335,7 +336,7 @@ impl<'a> BuildCode<'a> {
             (None, _) => {}
         }
         if is_raw {
-            return write.by_hand.then_some(WriteTarget::ByHand);
+            return write.by_hand.then_some(WriteTarget::ManualHash);
         }
         let members = placements.members.iter().filter(|member| member.span == place.span);
         Some(WriteTarget::Members(members.collect())).filter(|_| !write.is_transient)

@@ -51,7 +51,7 @@ pub(super) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Optio
         file: property.0,
     };
     let told = |(range, values)| StatedComparison { range, sides: StatedSides::Told(values), holds: false };
-    if let Some(values) = told_values(&ended.told(|_| None)).filter(|_| ended.status == Status::Revert) {
+    if let Some(values) = message_values(&ended.told(|_| None)).filter(|_| ended.status == Status::Revert) {
         return run.reverting_assertion(property).map(|range| told((range, values)));
     }
     let logs: Vec<&Log> = ended.logs.iter().filter(|log| log.address == *account).collect();
@@ -307,7 +307,7 @@ fn logged_value(logs: &[&Log], label: &str) -> Option<String> {
 }
 
 /// The two values at the end of the message of an assertion: `assertion failed: 2 != 1`.
-fn told_values(told: &str) -> Option<[String; 2]> {
+fn message_values(told: &str) -> Option<[String; 2]> {
     let text = told.strip_prefix("revert \"")?.strip_suffix('"')?;
     let (at, relation) = RELATIONS.iter().filter_map(|relation| Some((text.rfind(relation)?, *relation))).max()?;
     let (before, right) = (&text[..at], &text[at + relation.len()..]);
@@ -318,7 +318,7 @@ fn told_values(told: &str) -> Option<[String; 2]> {
 
 #[cfg(test)]
 mod tests {
-    use super::told_values;
+    use super::message_values;
 
     #[test]
     fn parses_both_values_from_an_assertion_message() {
@@ -331,7 +331,7 @@ mod tests {
             ("revert Failed", None),
             ("panic 0x01", None),
         ] {
-            assert_eq!(told_values(told), values.map(|sides| sides.map(str::to_owned)), "{told}");
+            assert_eq!(message_values(told), values.map(|sides| sides.map(str::to_owned)), "{told}");
         }
     }
 }

@@ -47,7 +47,7 @@ impl Oracle for Timestamp {
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        TIME.tell(execution, violations);
+        TIME.report_violations(execution, violations);
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {

@@ -57,7 +57,8 @@ impl<'a> Violations<'a> {
     pub(super) fn call(&mut self, execution: &Execution<'_>, failure: usize) -> Option<Place> {
         let failures = &execution.observation().failures;
         self.calls.resize(failures.len(), None);
-        let sought = Sought { fits: &|kind| kind == NodeKind::Call, made_by_itself: true, narrow: |_, node| node };
+        let sought =
+            Sought { fits: &|kind| kind == NodeKind::Call, includes_instruction: true, narrow: |_, node| node };
         *self.calls[failure].get_or_insert_with(|| self.places.expression(execution, &failures[failure], &sought))
     }
 

@@ -32,7 +32,7 @@ impl Weight {
     }
 
     /// Sets whether the violation needs reentrancy.
-    pub(super) fn that_takes_call_back(self, takes_call_back: bool) -> Self {
+    pub(super) fn needing_callback(self, takes_call_back: bool) -> Self {
         Self { takes_call_back, ..self }
     }
 

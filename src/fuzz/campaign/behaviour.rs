@@ -17,7 +17,7 @@ impl Campaign {
     /// rebased to `build`. `on_change` is called on any thread for each new or shrunk change, and must not block.
     pub fn compare(&self, baseline: Arc<Build>, build: &Arc<Build>, on_change: impl Fn() + Send + Sync + 'static) {
         let (generation, sessions) = {
-            let _turning = self.begin_turning();
+            let _rebasing = self.lock_rebase();
             (self.queue.generation(), self.sessions().clone())
         };
         let current = sessions.values().map(|session| &session.harness).find(|it| it.build.id == build.id);

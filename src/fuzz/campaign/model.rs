@@ -12,7 +12,7 @@ use crate::{
         coverage::{outlines::Outlines, survey::Survey},
         event::EventSink,
         options::Options,
-        pool::{Pool, queue::Queue, task, turns::Focus},
+        pool::{Pool, fair_queue::Focus, queue::Queue, task},
         progress::{Progress, TargetReport},
         session::{
             Session,
@@ -40,7 +40,7 @@ pub struct Campaign {
     /// Locked only briefly, and never during a replay, so that asking for progress does not block.
     sessions: Mutex<Sessions>,
     /// Held during a rebase and while the campaign is cleared, so that only one of them runs at a time.
-    turning: Mutex<()>,
+    rebasing: Mutex<()>,
     /// Retired sessions: those that the last change ended, kept in case that change is undone.
     pub(super) retired: Mutex<Sessions>,
     pub(super) numbering: Mutex<Numbering>,
@@ -91,7 +91,7 @@ impl Campaign {
             options: Mutex::new(options),
             listener,
             sessions: Mutex::default(),
-            turning: Mutex::default(),
+            rebasing: Mutex::default(),
             retired: Mutex::default(),
             numbering: Mutex::default(),
             plans: Plans::default(),
@@ -180,8 +180,8 @@ impl Campaign {
     }
 
     /// Waits until no other rebase is running, and holds the lock for this one.
-    pub(super) fn begin_turning(&self) -> MutexGuard<'_, ()> {
-        self.turning.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn lock_rebase(&self) -> MutexGuard<'_, ()> {
+        self.rebasing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Gives most slices to the contracts that the user works on, from the next slice on, for all builds. It does not wait for
@@ -278,7 +278,7 @@ impl Campaign {
     /// Deletes all sessions and findings, in memory and in the corpus store, so that the next build starts from nothing.
     /// Nothing is fuzzed until then.
     pub fn forget(&self, generation: u64) {
-        let _turning = self.begin_turning();
+        let _rebasing = self.lock_rebase();
         self.queue.begin(generation);
         self.queue.wait_until_idle();
         self.sessions().clear();

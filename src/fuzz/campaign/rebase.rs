@@ -113,7 +113,7 @@ impl Campaign {
         generation: u64,
         stop: Arc<dyn Fn() -> bool + Send + Sync>,
     ) -> bool {
-        let _turning = self.begin_turning();
+        let _rebasing = self.lock_rebase();
         let numbered = self.numbering.lock().unwrap_or_else(PoisonError::into_inner).programs(build);
         let (options, programs) = (self.options(), Arc::new(numbered));
         let retired = self.retired.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -165,7 +165,7 @@ impl Rebase<'_> {
             let path = &self.build.source(self.build.shown_at(*id).0).path;
             (looked.as_ref() != Some(path), products.support(file, name).is_some())
         });
-        self.campaign.history().turn_to(self.build);
+        self.campaign.history().set_build(self.build);
         queue.begin(self.generation);
         queue.expect_more(true);
         let (planning, mut sessions) = (self.planning.clone(), Sessions::new());
@@ -189,7 +189,7 @@ impl Rebase<'_> {
         campaign.queue.begin(self.generation);
         // Records the tests that pass on the old build.
         campaign.tests();
-        campaign.history().turn_to(self.build);
+        campaign.history().set_build(self.build);
         let layouts = campaign.layout_findings();
         let (mut old, mut sessions) = (campaign.sessions().clone(), Sessions::new());
         let mut contracts = self.contracts(planned, &mut old);
@@ -203,7 +203,7 @@ impl Rebase<'_> {
                 campaign.compare_layout(&session, self.config);
                 sessions.insert(key, session);
             } else {
-                self.tell_fixed(session.findings().iter().map(|finding| finding.id.clone()).collect());
+                self.report_fixed(session.findings().iter().map(|finding| finding.id.clone()).collect());
                 self.ended.insert(key, session);
             }
         }
@@ -212,7 +212,7 @@ impl Rebase<'_> {
         }
         campaign.queue.expect_more(false);
         self.start(&sessions, &sessions, count);
-        self.tell_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
+        self.report_fixed((&layouts - &campaign.layout_findings()).into_iter().collect());
     }
 
     /// Whether a session that is missing from the build keeps fuzzing its last good code. It does if its file fails to
@@ -349,7 +349,7 @@ impl Rebase<'_> {
             let is_back = self.back.iter().any(|back| Arc::ptr_eq(back, session));
             if is_back { task::fuzzers(session, fuzzers) } else { task::missing_fuzzers(session, fuzzers) }
         });
-        let mut tasks = in_turns(waiting.into_iter().chain(missing).collect(), sessions);
+        let mut tasks = interleaved(waiting.into_iter().chain(missing).collect(), sessions);
         tasks.extend(new.values().filter_map(task::shrink));
         campaign.queue.fill(self.generation, tasks);
     }
@@ -436,7 +436,7 @@ impl Rebase<'_> {
         let is_same = |session: &&Arc<Session>| {
             session.seed == self.options.seed
                 && session.techniques == self.options.techniques
-                && !session.is_left_alone()
+                && !session.is_abandoned()
                 && session.fork_gaps().is_empty()
                 && !Campaign::switches_on(&session.config(), self.config)
                 && harness.runs_the_same(&session.harness)
@@ -470,11 +470,11 @@ impl Rebase<'_> {
                 let session = self.seeded(restored.migrate_to(harness, self.config.clone(), self.generation));
                 before.iter().for_each(|before| session.take_files_of(before));
                 // They fail again, whether or not they failed meanwhile.
-                self.know_worlds(&session);
+                self.record_other_world(&session);
                 session.replay(&restored.findings_to_replay());
                 let findings = before.iter().flat_map(|before| before.findings_to_replay()).collect::<Vec<_>>();
-                self.tell_fixed(session.replay(&findings));
-                session.tell_undeployable();
+                self.report_fixed(session.replay(&findings));
+                session.report_undeployable();
                 self.ended.extend(before.map(|before| (before.harness.key(), before)));
                 self.back.push(session.clone());
                 return session;
@@ -497,7 +497,7 @@ impl Rebase<'_> {
                 let targets = self.options.targets_of(&harness);
                 let session = self.seeded(self.loading(harness, corpus).with_targets(targets));
                 // Whether they are fixed is reported by the session that found them.
-                self.know_worlds(&session);
+                self.record_other_world(&session);
                 session.replay(&findings);
                 return session;
             }
@@ -507,8 +507,8 @@ impl Rebase<'_> {
             }
         };
         let session = self.seeded(session);
-        self.know_worlds(&session);
-        self.tell_fixed(session.replay(&findings));
+        self.record_other_world(&session);
+        self.report_fixed(session.replay(&findings));
         near_edit.truncate(self.probes);
         // The fuzzers replay the same sequences, so slow ones are left to them.
         let goes_on = within(QUICK_BLOCKS, || session.probe(&near_edit)) == Ok(false);
@@ -519,14 +519,14 @@ impl Rebase<'_> {
                 session.refresh();
                 self.back.push(session.clone());
             }
-            session.tell_undeployable();
+            session.report_undeployable();
             before.hand_over(session.clone());
         }
         session
     }
 
     /// Records whether a session's contract is also fuzzed in another world.
-    fn know_worlds(&self, session: &Session) {
+    fn record_other_world(&self, session: &Session) {
         if session.harness.suite().is_none() && self.made.contains(&session.harness.contract) {
             session.set_has_other_world();
         }
@@ -572,7 +572,7 @@ impl Rebase<'_> {
         Arc::new(CodeChange::between((&before.build, &before.programs), (&harness.build, &harness.programs)))
     }
 
-    fn tell_fixed(&self, ids: Vec<String>) {
+    fn report_fixed(&self, ids: Vec<String>) {
         for id in ids {
             (self.campaign.listener)(Event::Fixed { generation: self.generation, id });
         }
@@ -599,7 +599,7 @@ fn targets(options: &Options, before: &Session, harness: &Harness, change: &Code
 }
 
 /// Orders tasks so that one fuzzer of each session comes first: with few workers every contract gets its turn.
-fn in_turns(tasks: Vec<Task>, sessions: &Sessions) -> Vec<Task> {
+fn interleaved(tasks: Vec<Task>, sessions: &Sessions) -> Vec<Task> {
     let places: HashMap<*const Session, usize> = sessions.values().map(Arc::as_ptr).zip(0..).collect();
     let place = |task: &Task| places.get(&Arc::as_ptr(task.session())).copied().unwrap_or(usize::MAX);
     let mut tasks: Vec<(usize, usize, Task)> = tasks.into_iter().map(|task| (0, place(&task), task)).collect();

@@ -75,6 +75,7 @@ impl Session {
         }
         let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(record) = records.0.get(&call) else { return Some((0, None)) };
-        (record.succeeded == 0).then(|| (record.calls, record.furthest.as_ref().map(|(_, outcome)| self.told(outcome))))
+        (record.succeeded == 0)
+            .then(|| (record.calls, record.furthest.as_ref().map(|(_, outcome)| self.describe_outcome(outcome))))
     }
 }

@@ -219,14 +219,15 @@ impl Session {
     /// The functions that were called many times and always reverted, each with its first revert.
     fn reverting(&self) -> BTreeMap<SourceRange, AlwaysReverted> {
         let records = self.shared.call_records.lock().unwrap_or_else(PoisonError::into_inner);
-        let told = |record: &CallRecord| self.always_reverted(record);
-        let all = records.0.iter().filter_map(|(call, record)| Some((self.harness.definition(*call)?, told(record))));
+        let reverted = |record: &CallRecord| self.always_reverted(record);
+        let all =
+            records.0.iter().filter_map(|(call, record)| Some((self.harness.definition(*call)?, reverted(record))));
         let all: Vec<(SourceRange, Option<AlwaysReverted>)> = all.collect();
         // Two contracts of the world may have the same function.
         let others: BTreeSet<SourceRange> =
-            all.iter().filter(|(_, told)| told.is_none()).map(|(definition, _)| *definition).collect();
+            all.iter().filter(|(_, reverted)| reverted.is_none()).map(|(definition, _)| *definition).collect();
         let reverting = all.into_iter().filter(|(definition, _)| !others.contains(definition));
-        reverting.filter_map(|(definition, told)| Some((definition, told?))).collect()
+        reverting.filter_map(|(definition, reverted)| Some((definition, reverted?))).collect()
     }
 
     pub(crate) fn fork_gaps(&self) -> Vec<(SourceRange, String)> {
@@ -250,7 +251,7 @@ impl Session {
     }
 
     fn always_reverted(&self, record: &CallRecord) -> Option<AlwaysReverted> {
-        let first = self.told(record.always_reverted(MANY_CALLS)?);
+        let first = self.describe_outcome(record.always_reverted(MANY_CALLS)?);
         let at = record.reverted_at.and_then(|(program, pc)| self.harness.programs.get(program).range(pc));
         Some(AlwaysReverted { first, at, all_there: !record.reverted_elsewhere })
     }

@@ -34,7 +34,7 @@ impl Survey {
         }
         let obstacle = here.iter().find_map(|contract| {
             let obstacle = contract.obstacle(&on_line, state)?;
-            Some(told_obstacle(&contract.harness.build, path, line, &obstacle))
+            Some(describe_obstacle(&contract.harness.build, path, line, &obstacle))
         });
         if state == BlockState::Unreachable {
             let proved = "Cannot be reached: proved within this world.";
@@ -42,7 +42,7 @@ impl Survey {
         }
         let plural = if transactions == 1 { "" } else { "s" };
         let count = grouped(&transactions.to_string(), ',');
-        let reverting = here.iter().find_map(|contract| contract.told_reverting(path, line));
+        let reverting = here.iter().find_map(|contract| contract.describe_reverts(path, line));
         let sentences = [Some(format!("Not reached yet, in {count} transaction{plural}.")), obstacle, reverting];
         Some(sentences.into_iter().flatten().collect::<Vec<_>>().join(" "))
     }
@@ -70,7 +70,7 @@ impl ContractSurvey {
     }
 
     /// Describes the reverts of the function around a line, if all its calls reverted.
-    fn told_reverting(&self, path: &Path, line: u32) -> Option<String> {
+    fn describe_reverts(&self, path: &Path, line: u32) -> Option<String> {
         let build = &self.harness.build;
         let of = build.source_at(path)?;
         let is_in = |function: &&FunctionSurvey| {
@@ -98,7 +98,7 @@ fn side_of(build: &Build, (source, span): SourceRange) -> &'static str {
 }
 
 /// Describes a blocking branch, for display at `line`.
-fn told_obstacle(build: &Build, path: &Path, line: u32, obstacle: &Obstacle) -> String {
+fn describe_obstacle(build: &Build, path: &Path, line: u32, obstacle: &Obstacle) -> String {
     let Obstacle { branch, never, proved, closest } = obstacle;
     let (source, whole) = *branch;
     let text = |span: Span| quoted(build, source, span);
@@ -114,20 +114,20 @@ fn told_obstacle(build: &Build, path: &Path, line: u32, obstacle: &Obstacle) -> 
         Never::Succeeded => format!("{}{} failed each time.", text(whole), place(whole)),
         Never::WentThere => format!("{}{} always went another way.", text(whole), place(whole)),
     };
-    match closest.as_ref().and_then(told_closest) {
+    match closest.as_ref().and_then(describe_closest) {
         Some(closest) => format!("{sentence} {closest}"),
         None => sentence,
     }
 }
 
 /// Describes the closest known call and its operands.
-fn told_closest(ClosestCall { call, compared }: &ClosestCall) -> Option<String> {
+fn describe_closest(ClosestCall { call, compared }: &ClosestCall) -> Option<String> {
     let compared = match compared.as_ref()? {
         Compared::Sides(sides, _) => {
-            let told = sides.iter().filter(|side| side.expression != side.value);
-            let told: Vec<String> =
-                told.map(|side| format!("`{}` was {}", side.expression, short(&side.value))).collect();
-            format!("where {}", told.join(" and "))
+            let operands = sides.iter().filter(|side| side.expression != side.value);
+            let operands: Vec<String> =
+                operands.map(|side| format!("`{}` was {}", side.expression, short(&side.value))).collect();
+            format!("where {}", operands.join(" and "))
         }
         Compared::Words(words) => {
             let [one, other] = words.each_ref().map(|word| short(word));

@@ -2,8 +2,8 @@
 //! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
 
 use super::{
-    cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants, keys::KnownKeys, mutations::Mutations,
-    patience::Patience, rerun::Rerun, sampling::Sampling, successes::Successes, unanswered::Unanswered,
+    callback_candidate::CallbackCandidate, cost::Cost, credit::Credit, guidance::Guidance, invariants::Invariants,
+    keys::KnownKeys, mutations::Mutations, patience::Patience, rerun::Rerun, sampling::Sampling, successes::Successes,
     unpaid::UnpaidCall, withdrawals::Withdrawals,
 };
 use crate::{
@@ -87,13 +87,13 @@ pub(super) struct Context {
     /// The call outcomes since the last slice.
     pub(super) records: CallRecords,
     /// Transactions that call an EOA, to be rerun with a contract at its address.
-    pub(super) unanswered: Rerun<Unanswered>,
+    pub(super) callback_candidates: Rerun<CallbackCandidate>,
     /// Transactions in which a contract lacks ether, to be rerun after a deposit.
     pub(super) unpaid: Rerun<UnpaidCall>,
     /// The ether deposits and withdrawals seen so far.
     pub(super) withdrawals: Withdrawals,
     /// Whether the contract is assigned to other machines of the fleet.
-    pub(super) falls_elsewhere: bool,
+    pub(super) is_assigned_elsewhere: bool,
     /// The setup or call that is being run, reported if it panics.
     pub(super) in_flight: InFlight,
 }
@@ -128,7 +128,7 @@ impl Context {
             tuning,
             oracles: session.oracles(),
             // Fuzzers of one session, and sessions of one campaign, draw different numbers.
-            rng: ChaCha8Rng::seed_from_u64(session.seed ^ number(index, harness)),
+            rng: ChaCha8Rng::seed_from_u64(session.seed ^ seed_salt(index, harness)),
             generator,
             roots: Vec::new(),
             corpus: LocalCorpus::new(session.tuning.clone()),
@@ -154,10 +154,10 @@ impl Context {
             keys: KnownKeys::default(),
             invariants: Invariants::default(),
             records: CallRecords::default(),
-            unanswered: Rerun::default(),
+            callback_candidates: Rerun::default(),
             unpaid: Rerun::default(),
             withdrawals: Withdrawals::default(),
-            falls_elsewhere: false,
+            is_assigned_elsewhere: false,
             in_flight: InFlight::Nothing,
             session,
             index,
@@ -209,7 +209,7 @@ impl Context {
             self.corpus.retain(&kept);
             self.search.retain(&kept, &self.session.meter);
             self.guidance.picked = None;
-            let _ = self.unanswered.take();
+            let _ = self.callback_candidates.take();
             let _ = self.unpaid.take();
             let _ = self.withdrawals.take();
         }
@@ -277,7 +277,7 @@ fn subjects(harness: &Harness) -> BTreeSet<ContractId> {
 }
 
 /// A salt for the seed, distinct for each fuzzer of each contract.
-fn number(index: usize, harness: &Harness) -> u64 {
+fn seed_salt(index: usize, harness: &Harness) -> u64 {
     let world = u64::from(harness.suite().is_some()) << 63;
     spread((index as u64 ^ (u64::from(harness.contract.0) << 32) ^ world).wrapping_add(0x9e37_79b9_7f4a_7c15))
 }

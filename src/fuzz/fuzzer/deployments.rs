@@ -7,7 +7,7 @@ use crate::{
     fuzz::fuzzer::{
         budget::TransactionBudget,
         context::{Context, InFlight},
-        refusal::{Refusal, Refusals},
+        failed_deployment::{FailedDeployment, FailedDeployments},
     },
     harness::{HarnessKind, Step},
     input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
@@ -66,7 +66,7 @@ impl Context {
     }
 
     fn try_deployments(&mut self, executor: &mut Executor, budget: &TransactionBudget<'_>) {
-        let mut refusals = Refusals::default();
+        let mut failures = FailedDeployments::default();
         let attempts = if self.has_choice() { MAX_DEPLOYMENTS } else { 1 };
         for attempt in 0..attempts {
             if budget.is_stopped() || self.deployment_gas > MAX_DEPLOYMENT_GAS {
@@ -81,7 +81,7 @@ impl Context {
             match self.deploy(executor, alone) {
                 Ok(()) if self.roots.len() >= self.tuning.roots => return,
                 Ok(()) => {}
-                Err(refusal) => refusal.into_iter().for_each(|refusal| refusals.add(refusal)),
+                Err(failure) => failure.into_iter().for_each(|failure| failures.add(failure)),
             }
             // One deployment is enough to start; others are tried later.
             let is_enough = attempt >= EAGER_DEPLOYMENTS || self.setup_steps >= EAGER_STEPS;
@@ -91,7 +91,7 @@ impl Context {
         }
         if self.roots.is_empty() && !budget.is_stopped() {
             let harness = &self.session.harness;
-            self.session.give_up(harness.world.setup_failure.clone().unwrap_or_else(|| refusals.explain(harness)));
+            self.session.give_up(harness.world.setup_failure.clone().unwrap_or_else(|| failures.explain(harness)));
         }
     }
 
@@ -112,7 +112,7 @@ impl Context {
 
     /// Tries one setup with new arguments, of the main instance `alone` or of all instances. If the main instance's
     /// constructor fails, the error describes that deployment.
-    pub(super) fn deploy(&mut self, executor: &mut Executor, alone: bool) -> Result<(), Option<Box<Refusal>>> {
+    pub(super) fn deploy(&mut self, executor: &mut Executor, alone: bool) -> Result<(), Option<Box<FailedDeployment>>> {
         let mut setup = self.draw_setup(alone);
         let harness = &self.session.harness;
         if harness.calls.signs
@@ -131,7 +131,7 @@ impl Context {
                 |call: &Call| matches!(call.target, CallTarget::Create(at, _) if at == harness.calls.main().address);
             let is_main = executor.call().is_some_and(creates_main);
             let refused = setup.main().filter(|_| is_main);
-            return Err(refused.map(|main| Box::new(Refusal::new(harness, main.clone(), &outcome, executor))));
+            return Err(refused.map(|main| Box::new(FailedDeployment::new(harness, main.clone(), &outcome, executor))));
         };
         self.keep_root(Arc::new(State::root(snapshot, setup, &self.session.meter)));
         Ok(())

@@ -124,7 +124,7 @@ impl Context {
         if has_waited {
             self.patience.count_wait(transaction.call);
         }
-        let outcome = ran.map_err(|missing| self.records.note_missing(transaction.call, missing)).ok()?;
+        let outcome = ran.map_err(|missing| self.records.record_missing(transaction.call, missing)).ok()?;
         self.cost.count(transaction.call, &outcome, executor.observation());
         // A test goes on after a call that burns its gas, so there burnt gas counts too.
         let is_test = self.session.harness.kind() != HarnessKind::Contract;
@@ -159,7 +159,7 @@ impl Context {
         }
         let skipped = group.map_or(SAMPLED.map(|_| true), |group| self.sampling.skipped(group, self.clock));
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, &outcome));
-        missing.into_iter().for_each(|missing| self.records.note_missing(transaction.call, missing));
+        missing.into_iter().for_each(|missing| self.records.record_missing(transaction.call, missing));
         for violation in violations {
             // A test may have used cheatcodes, which other oracles would mistake for what an attacker can do.
             // So would they with ether that was forced in.
@@ -173,15 +173,15 @@ impl Context {
             }
             if fails_tests(violation.oracle) {
                 let id = || finding_id(&session.harness, &violation);
-                self.records.note_violation(transaction.call, violation, executor.observation(), id);
-                self.invariants.note_violation(transaction.call, violation);
+                self.records.record_violation(transaction.call, violation, executor.observation(), id);
+                self.invariants.record_violation(transaction.call, violation);
             }
-            let way = || way(state, transaction, path, &session.harness.calls);
+            let fingerprint = || fingerprint(state, transaction, path, &session.harness.calls);
             let (before, exhausted) = (self.oracles.runs(), self.oracles.exhausted);
             let confirm = || session.confirm_call(&mut self.oracles, state, transaction, violation);
-            match reads::with_last_miss(|| session.claim(violation, Some(transaction), way, confirm)) {
+            match reads::with_last_miss(|| session.claim(violation, Some(transaction), fingerprint, confirm)) {
                 (true, _) => session.refresh(),
-                (false, Some(missing)) => self.records.note_missing(transaction.call, missing),
+                (false, Some(missing)) => self.records.record_missing(transaction.call, missing),
                 (false, None) => {}
             }
             let runs = self.oracles.runs() - before;
@@ -189,7 +189,7 @@ impl Context {
             if let Some((group, oracle)) = group.zip(SAMPLED.iter().position(|id| *id == violation.oracle)) {
                 self.sampling.count(group, oracle, runs, self.clock);
                 if self.oracles.exhausted > exhausted {
-                    self.records.note_unjudged(transaction.call, violation.oracle);
+                    self.records.record_unjudged(transaction.call, violation.oracle);
                 }
             }
         }
@@ -245,8 +245,8 @@ impl Context {
         let comes_nearer =
             session.techniques.just_missed && self.search.approach.comes_nearer(observation, &session.coverage);
         let unpaid = observation.unpaid;
-        self.note_codeless(observation, state, &transaction, new_path);
-        self.note_unpaid(unpaid, state, &transaction, new_path);
+        self.record_codeless(observation, state, &transaction, new_path);
+        self.record_unpaid(unpaid, state, &transaction, new_path);
         if outcome.status == Status::Success {
             let sender = transaction.sender;
             let balances = || [state.snapshot.balance(sender), executor.balance_after(sender)];
@@ -289,13 +289,13 @@ impl Context {
         if has_hashes && (new_path || covers_more || comes_nearer) {
             keys = keys::hashed(&transaction, &harness.calls, executor.observation());
         }
-        self.keys.note_call(transaction.call, covers_more, &keys);
+        self.keys.record_call(transaction.call, covers_more, &keys);
 
         let changes = outcome.status == Status::Success
             && harness.calls.can_change_state(transaction.call)
             && state.depth < self.max_depth;
         if !changes {
-            self.keys.note_wanted(&keys.words, &transaction);
+            self.keys.record_wanted(&keys.words, &transaction);
         }
         let is_asked = keep != KeepState::IfNewPath || new_path;
         let unchecked = changes.then(|| self.changes_to_check(executor)).flatten();
@@ -331,7 +331,7 @@ impl Context {
             keys = keys::hashed(&transaction, &harness.calls, executor.observation());
         }
         if is_new {
-            self.oracles.note_made(&transaction, &harness.calls);
+            self.oracles.record_made(&transaction, &harness.calls);
             keys = keys.with_returned(keys::returned(&transaction, &harness.calls, &outcome));
         }
         let next = Arc::new(State::after(state, transaction, keys, snapshot, &session.meter));
@@ -419,7 +419,7 @@ enum Caller {
 
 /// A fingerprint of how a call was reached: its path, the functions called before it, their senders, and whether
 /// another sender passed its sender's address, which may be a gift or a grant.
-fn way(before: &State, last: &Transaction, path: u64, calls: &CallTable) -> u64 {
+fn fingerprint(before: &State, last: &Transaction, path: u64, calls: &CallTable) -> u64 {
     let caller = |sender: Address| match sender {
         same if same == last.sender => Caller::Same,
         other if is_deployer(other) => Caller::Deployer,

@@ -17,7 +17,7 @@ use std::{collections::BTreeMap, sync::Arc};
 /// Beyond this percentage of all gas, invariants are called only in new states and after several calls. Heuristic.
 const MAX_SHARE: u64 = 33;
 /// The number of calls between checks beyond that share. Heuristic.
-const SEVERAL: usize = 8;
+const CHECK_INTERVAL: usize = 8;
 /// A reported invariant is called in one of this many checks, since it may have other assertions. Heuristic.
 const REPORTED_INTERVAL: u32 = 16;
 
@@ -72,7 +72,7 @@ impl Invariants {
     }
 
     /// Records a violation if the call is an invariant.
-    pub(super) fn note_violation(&mut self, call: CallId, violation: Violation) {
+    pub(super) fn record_violation(&mut self, call: CallId, violation: Violation) {
         self.known.entry(call).and_modify(|invariant| invariant.violation = Some(violation));
     }
 
@@ -98,12 +98,12 @@ impl Invariants {
             let (mut first, mut calls) = (next.state.clone(), 1);
             while let Some(skipped) = self.unchecked.pop_if(|earlier| {
                 let is_parent = first.from.as_ref().is_some_and(|(before, _)| Arc::ptr_eq(before, &earlier.state));
-                is_parent && !earlier.is_new && calls < SEVERAL
+                is_parent && !earlier.is_new && calls < CHECK_INTERVAL
             }) {
                 next.changes.extend(skipped.changes);
                 (first, calls) = (skipped.state, calls + 1);
             }
-            if next.is_new || calls == SEVERAL {
+            if next.is_new || calls == CHECK_INTERVAL {
                 return Some(next);
             }
         }

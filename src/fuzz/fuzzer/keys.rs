@@ -49,7 +49,7 @@ impl KnownKeys {
     }
 
     /// Counts a call of a function, which had these keys.
-    pub(super) fn note_call(&mut self, call: CallId, covers_more: bool, keys: &Keys) {
+    pub(super) fn record_call(&mut self, call: CallId, covers_more: bool, keys: &Keys) {
         let trial = self.trials.entry(call).or_insert(Some(0));
         *trial = trial
             .filter(|_| *keys == Keys::default())
@@ -57,7 +57,7 @@ impl KnownKeys {
     }
 
     /// Records the hashes that a call looked up. The first call is kept for each hash.
-    pub(super) fn note_wanted(&mut self, keys: &[U256], transaction: &Transaction) {
+    pub(super) fn record_wanted(&mut self, keys: &[U256], transaction: &Transaction) {
         for key in keys {
             if self.calls.iter().any(|(known, _)| known == key) {
                 continue;

@@ -1,6 +1,7 @@
 //! One worker's fuzzing loop and its stages.
 
 mod budget;
+mod callback_candidate;
 mod context;
 mod cost;
 mod created;
@@ -8,6 +9,7 @@ mod credit;
 mod delay;
 mod deployments;
 mod execute;
+mod failed_deployment;
 mod guidance;
 mod invariants;
 mod keys;
@@ -19,7 +21,6 @@ mod patience;
 mod pick;
 mod properties;
 mod receive;
-mod refusal;
 mod repetition;
 mod rerun;
 mod reuse;
@@ -29,7 +30,6 @@ mod small_numbers;
 mod stages;
 mod steer;
 mod successes;
-mod unanswered;
 mod unpaid;
 mod withdrawals;
 

@@ -51,13 +51,13 @@ impl Fuzzer {
             self.cx.clock += spent;
             if stepped.is_err() {
                 if let InFlight::Call(_, call) = &self.cx.in_flight {
-                    self.cx.records.note_interrupted(call.call);
+                    self.cx.records.record_interrupted(call.call);
                 }
                 self.cx.recover(executor);
                 break;
             }
         }
-        self.cx.session.shared.take_in(&mut self.cx.records);
+        self.cx.session.shared.merge_from(&mut self.cx.records);
         // Nothing runs now, and the last call would keep the states that led to it alive.
         self.cx.in_flight = InFlight::Nothing;
         self.cx.follow_evictions();
@@ -102,7 +102,8 @@ impl Fuzzer {
     pub(crate) fn rounds(&self) -> u64 {
         let Tuning { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
         let rounds = 1 + self.cx.stale / idle_after.max(1);
-        let rounds = if self.cx.falls_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
+        let rounds =
+            if self.cx.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
         let has_verdicts = !self.cx.has_unrun_tests && !self.cx.has_untried_tests;
         rounds.min(most_rounds.max(1)) * if has_verdicts { self.cx.session.tests_per_product() } else { 1 }
     }

@@ -20,7 +20,7 @@ impl Context {
     pub(super) fn receive(&mut self) {
         let session = self.session.clone();
         let Some(handle) = &session.exchange else { return };
-        self.falls_elsewhere = handle.falls_elsewhere();
+        self.is_assigned_elsewhere = handle.is_assigned_elsewhere();
         let records = handle.poll();
         if records.is_empty() {
             return;
@@ -37,7 +37,7 @@ impl Context {
             match read {
                 Ok((sequence, None)) => entries.push(sequence),
                 Ok((sequence, Some((id, shrunk)))) => {
-                    handle.note_finding(&id, shrunk);
+                    handle.record_finding(&id, shrunk);
                     if !knows(&session, &id) {
                         self.confirm_sampled(&sequence);
                         findings.push(sequence);

@@ -69,7 +69,7 @@ impl Repetition {
             };
             self.is_faithful &= next.is_some() || !recorded.succeeded;
             if let Some(next) = next {
-                self.note_created(&recorded.creates, &next.snapshot);
+                self.record_created(&recorded.creates, &next.snapshot);
                 self.state = next;
             }
         }
@@ -122,7 +122,7 @@ impl Repetition {
     }
 
     /// Pairs the contracts that a call created in the test with those that it created here, by the length of their code.
-    fn note_created(&mut self, in_test: &[(Address, usize)], after: &Snapshot) {
+    fn record_created(&mut self, in_test: &[(Address, usize)], after: &Snapshot) {
         if in_test.is_empty() {
             return;
         }

@@ -13,7 +13,7 @@ use rand::{RngExt, seq::IndexedRandom};
 const HASHES: u32 = 2;
 const NUMBERS: u32 = 32;
 /// The fewest shared arguments that count as a composite key. A struct counts on its own.
-const SEVERAL: usize = 2;
+const MIN_KEY_ARGUMENTS: usize = 2;
 
 impl Context {
     /// Relates a call to those before it. It may get the last call's sender, or a sender that call passed. It may also
@@ -71,7 +71,7 @@ impl Context {
             let values: Vec<(usize, Value)> =
                 same.into_iter().map(|(at, from)| (at, call.arguments[from].clone())).collect();
             let is_key = |(at, _): &(usize, Value)| matches!(wanted[*at].ty, Type::Tuple { .. });
-            (values.len() >= SEVERAL || values.iter().any(is_key)).then_some(values)
+            (values.len() >= MIN_KEY_ARGUMENTS || values.iter().any(is_key)).then_some(values)
         })
     }
 

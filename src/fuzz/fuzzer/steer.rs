@@ -25,7 +25,7 @@ impl Context {
 
     /// Follows changes of the targets: proves which ones are unreachable, and orders the objectives by their distance to those
     /// that are open.
-    pub(super) fn turn_to_targets(&mut self) {
+    pub(super) fn sync_targets(&mut self) {
         let session = self.session.clone();
         let targets = &session.targets;
         let looks = session.techniques.lookahead != Configuration::A;
@@ -108,7 +108,7 @@ impl Context {
                 ahead
             }
         };
-        self.guidance.schedule.tell(entry.path, version, &ahead, &observation.branches);
+        self.guidance.schedule.set_lookahead(entry.path, version, &ahead, &observation.branches);
     }
 }
 

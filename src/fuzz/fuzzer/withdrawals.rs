@@ -21,28 +21,22 @@ pub(super) struct Withdrawal {
 
 impl Withdrawal {
     /// The withdrawal as another account makes it: once for each of `amounts` if it takes an amount, or else once.
-    pub(super) fn by(&self, person: Address, amounts: &[U256], calls: &CallTable) -> Vec<Transaction> {
+    pub(super) fn by(&self, user: Address, amounts: &[U256], calls: &CallTable) -> Vec<Transaction> {
         let mut own = self.transaction.clone();
-        own.put_in_place(own.sender, person, calls);
+        own.put_in_place(own.sender, user, calls);
         let of = |amount: &U256| {
             let mut other = own.clone();
             other.replace_arguments(calls, |word| (word == self.paid).then_some(*amount)).then_some(other)
         };
-        let said: Vec<Transaction> = amounts.iter().filter_map(of).collect();
-        if said.is_empty() { vec![own] } else { said }
+        let sized: Vec<Transaction> = amounts.iter().filter_map(of).collect();
+        if sized.is_empty() { vec![own] } else { sized }
     }
 
     /// Consecutive withdrawals by another account. If several values were `passed`, each replaces the first non-account
     /// argument once. Otherwise the call is repeated `times` times. Empty if it takes an amount.
-    pub(super) fn in_turn(
-        &self,
-        person: Address,
-        passed: &[U256],
-        times: usize,
-        calls: &CallTable,
-    ) -> Vec<Transaction> {
+    pub(super) fn in_turn(&self, user: Address, passed: &[U256], times: usize, calls: &CallTable) -> Vec<Transaction> {
         let mut own = self.transaction.clone();
-        own.put_in_place(own.sender, person, calls);
+        own.put_in_place(own.sender, user, calls);
         let words = passed_words(&own, calls);
         if words.iter().any(|(_, word)| *word == self.paid) {
             return Vec::new();

@@ -1,11 +1,11 @@
-//! The [`Dispatcher`] decides which campaign of a pool gets the next slice: first by [rank](super::turns), so that the open
+//! The [`Dispatcher`] decides which campaign of a pool gets the next slice: first by [rank](super::fair_queue), so that the open
 //! file goes first whichever project it is in. Among the campaigns that have work of that rank, the one with the fewest
 //! transactions gets it. It also divides the memory among sessions.
 
 use super::{
+    fair_queue::{Rank, Round},
     membership::{MemberId, Membership},
     task::{SLICE, Spent, Task},
-    turns::{Rank, Round},
     waiting::Waiting,
 };
 use crate::fuzz::session::Session;
@@ -140,22 +140,22 @@ impl Dispatcher {
         for task in tasks {
             if task.generation == membership.generation() {
                 state.push(membership.id, task);
-            } else if let Some(waiting) = state.waiting(membership.id).filter(|waiting| waiting.turning) {
+            } else if let Some(waiting) = state.waiting(membership.id).filter(|waiting| waiting.rebasing) {
                 waiting.parked.push(task);
             } else {
                 behind.push(task);
             }
         }
-        let mut rests = false;
+        let mut becomes_idle = false;
         if behind.is_empty()
             && let Some(waiting) = state.waiting(membership.id)
         {
             waiting.running -= 1;
-            rests = waiting.rests();
+            becomes_idle = waiting.becomes_idle();
         }
         drop(state);
-        if rests {
-            membership.tell_quiet();
+        if becomes_idle {
+            membership.report_quiet();
         }
         self.notify();
         behind

@@ -39,12 +39,12 @@ impl Membership {
         self.generation.load(Ordering::SeqCst)
     }
 
-    pub(super) fn tell_quiet(&self) {
-        self.tell(Event::Quiet { generation: self.generation() });
+    pub(super) fn report_quiet(&self) {
+        self.emit(Event::Quiet { generation: self.generation() });
     }
 
     /// Sends an event. A panic of the sink is caught, since the thread serves other campaigns too.
-    pub(super) fn tell(&self, event: Event) {
+    pub(super) fn emit(&self, event: Event) {
         if catch_unwind(AssertUnwindSafe(|| (self.listener)(event))).is_err() {
             tracing::error!("internal error: an event of a campaign could not be reported");
         }

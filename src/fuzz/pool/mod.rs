@@ -2,11 +2,11 @@
 
 pub(super) mod differ;
 mod dispatcher;
+pub(super) mod fair_queue;
 mod membership;
 mod model;
 pub(super) mod queue;
 pub(super) mod task;
-pub(super) mod turns;
 mod waiting;
 mod worker;
 

@@ -3,9 +3,9 @@
 
 use super::{
     dispatcher::Dispatcher,
+    fair_queue::{Focus, Ranks},
     membership::{MemberId, Membership},
     task::Task,
-    turns::{Focus, Ranks},
     waiting::Waiting,
 };
 use crate::fuzz::{event::EventSink, session::Session};
@@ -50,7 +50,7 @@ impl Queue {
     pub(crate) fn begin(&self, generation: u64) {
         self.change(|waiting| {
             self.membership.generation.store(generation, Ordering::SeqCst);
-            waiting.turning = true;
+            waiting.rebasing = true;
             waiting.parked.extend(waiting.tasks.drain());
         });
     }
@@ -68,30 +68,30 @@ impl Queue {
     /// Lets tasks run. Tasks that were parked since [`unpark`](Self::unpark) are migrated first, without the lock, since that
     /// replays their findings.
     pub(crate) fn fill(&self, generation: u64, mut tasks: Vec<Task>) {
-        let rests = loop {
+        let becomes_idle = loop {
             let mut state = self.dispatcher.lock();
             let Some(waiting) = state.waiting(self.membership.id).filter(|_| generation == self.generation()) else {
                 return;
             };
             let late = std::mem::take(&mut waiting.parked);
             if late.is_empty() {
-                (waiting.quiet, waiting.turning) = (false, false);
+                (waiting.quiet, waiting.rebasing) = (false, false);
                 tasks.into_iter().for_each(|task| state.push(self.membership.id, task));
-                break state.waiting(self.membership.id).is_some_and(Waiting::rests);
+                break state.waiting(self.membership.id).is_some_and(Waiting::becomes_idle);
             }
             drop(state);
             tasks.extend(late.into_iter().flat_map(|task| task.migrate_to(self.membership.until_quiet)));
         };
         self.dispatcher.notify();
-        if rests {
-            self.membership.tell_quiet();
+        if becomes_idle {
+            self.membership.report_quiet();
         }
     }
 
     /// Adds tasks of the current generation. Does nothing during a rebase.
     pub(crate) fn add(&self, generation: u64, tasks: Vec<Task>) {
         let mut state = self.dispatcher.lock();
-        let Some(waiting) = state.waiting(self.membership.id).filter(|waiting| !waiting.turning) else { return };
+        let Some(waiting) = state.waiting(self.membership.id).filter(|waiting| !waiting.rebasing) else { return };
         if generation != self.generation() || tasks.is_empty() {
             return;
         }
@@ -142,12 +142,12 @@ impl Queue {
     /// Ends fuzzing; findings are still shrunk.
     pub(crate) fn end(&self) {
         self.membership.ended.store(true, Ordering::SeqCst);
-        let rests = self.change(|waiting| {
+        let becomes_idle = self.change(|waiting| {
             waiting.ended = true;
-            waiting.rests()
+            waiting.becomes_idle()
         });
-        if rests {
-            self.membership.tell_quiet();
+        if becomes_idle {
+            self.membership.report_quiet();
         }
     }
 

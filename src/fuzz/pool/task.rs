@@ -1,7 +1,7 @@
 //! A [`Task`] is a unit of work for the workers of a pool: a fuzzer, or the shrinking of a session's findings. Between slices
 //! it waits in the [`Queue`](super::queue::Queue) of its campaign. It moves to the next build if its session does.
 
-use super::{differ::Differ, turns::Rank};
+use super::{differ::Differ, fair_queue::Rank};
 use crate::{
     budget,
     evm::Executor,
@@ -146,7 +146,7 @@ impl Task {
         }
         let session = self.session();
         let nothing_new = || session.is_over() || (until_quiet && session.is_quiet() && !session.has_received());
-        session.is_left_alone() || (self.fuzzes() && nothing_new())
+        session.is_abandoned() || (self.fuzzes() && nothing_new())
     }
 }
 

@@ -1,8 +1,8 @@
 //! [`Waiting`] holds the waiting tasks of one campaign and the rest of its budget.
 
 use super::{
+    fair_queue::{FairQueue, Rank, Ranks, Turn},
     task::{OVERTIME, SLICE, Task},
-    turns::{Rank, Ranks, Turn, Turns},
 };
 
 /// Gas that shrinking may take after the budget is spent or the campaign is ended: a few hundred thousand transactions.
@@ -12,10 +12,10 @@ const LAST_GAS: u64 = 10_000_000_000;
 /// The waiting tasks of a campaign, under the lock of the dispatcher.
 #[derive(Default)]
 pub(crate) struct Waiting {
-    pub(crate) tasks: Turns<Task>,
+    pub(crate) tasks: FairQueue<Task>,
     /// Tasks of an older build, while the campaign is rebased to a new one.
     pub(super) parked: Vec<Task>,
-    pub(crate) turning: bool,
+    pub(crate) rebasing: bool,
     /// Whether more tasks of this build come.
     pub(super) expects_more: bool,
     /// The ranks by the current focus, and the number of changes of it.
@@ -96,10 +96,10 @@ impl Waiting {
     }
 
     /// Whether the campaign has just run out of work. True once each time that it goes idle.
-    pub(super) fn rests(&mut self) -> bool {
+    pub(super) fn becomes_idle(&mut self) -> bool {
         let done = self.running == 0 && !Rank::ALL.into_iter().any(|rank| self.left(rank, true).is_some());
-        let rests = done && !self.quiet && !self.turning && !self.expects_more;
-        self.quiet |= rests;
-        rests
+        let becomes_idle = done && !self.quiet && !self.rebasing && !self.expects_more;
+        self.quiet |= becomes_idle;
+        becomes_idle
     }
 }

@@ -193,13 +193,13 @@ fn replace(membership: &Membership, task: Task, panic: &(dyn std::any::Any + Sen
     };
     let panics = session.count_panic();
     let follows =
-        if !session.is_left_alone() { "its fuzzing continues" } else { "it is not fuzzed until the next build" };
+        if !session.is_abandoned() { "its fuzzing continues" } else { "it is not fuzzed until the next build" };
     let report = format!(
         "{words}; build {}, contract {name}, seed {}, {doing}; {follows}",
         session.harness.build.id, session.seed
     );
-    membership.tell(Event::Panicked { generation: task.generation, contract: name.clone(), report });
-    if session.is_left_alone() {
+    membership.emit(Event::Panicked { generation: task.generation, contract: name.clone(), report });
+    if session.is_abandoned() {
         return None;
     }
     let (index, generation) = (task.index + panics * 1000, task.generation);

@@ -128,7 +128,7 @@ impl CallRecords {
         is_better
     }
 
-    pub(crate) fn note_missing(&mut self, call: CallId, missing: Missing) {
+    pub(crate) fn record_missing(&mut self, call: CallId, missing: Missing) {
         let record = self.0.entry(call).or_default();
         match missing {
             Missing::Deferred => record.dropped += 1,
@@ -136,15 +136,15 @@ impl CallRecords {
         }
     }
 
-    pub(crate) fn note_interrupted(&mut self, call: CallId) {
+    pub(crate) fn record_interrupted(&mut self, call: CallId) {
         self.0.entry(call).or_default().interrupted = true;
     }
 
-    pub(crate) fn note_unjudged(&mut self, call: CallId, oracle: &'static str) {
+    pub(crate) fn record_unjudged(&mut self, call: CallId, oracle: &'static str) {
         self.0.entry(call).or_default().unjudged = Some(oracle);
     }
 
-    pub(crate) fn note_violation(
+    pub(crate) fn record_violation(
         &mut self,
         call: CallId,
         violation: Violation,
@@ -164,7 +164,7 @@ impl CallRecords {
     }
 
     /// Adds the records of another fuzzer, which are empty afterwards.
-    pub(crate) fn take_in(&mut self, other: &mut Self) {
+    pub(crate) fn merge_from(&mut self, other: &mut Self) {
         for (call, other) in std::mem::take(&mut other.0) {
             let record = self.0.entry(call).or_default();
             record.calls += other.calls;

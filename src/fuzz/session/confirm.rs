@@ -45,7 +45,7 @@ impl Session {
     pub(super) fn recheck(&self, old: &Finding) {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         if let Some(id) = self.carry_over(old, self.unless_state_is_missing(|| self.replay_one(&mut oracles, old))) {
-            self.tell(Event::Fixed { generation: self.generation, id });
+            self.emit(Event::Fixed { generation: self.generation, id });
         }
     }
 
@@ -232,21 +232,26 @@ impl Session {
     }
 
     /// Claims a violation, and runs `confirm` if that succeeds: for the first fuzzer that sees it, and never for an
-    /// oracle that was disabled meanwhile. `way` is a fingerprint of how it was reached. An interruption releases the
+    /// oracle that was disabled meanwhile. `fingerprint` identifies how it was reached. An interruption releases the
     /// claim. Returns the result of `confirm`, or false.
     pub(crate) fn claim(
         &self,
         violation: Violation,
         last: Option<&Transaction>,
-        way: impl FnOnce() -> u64,
+        fingerprint: impl FnOnce() -> u64,
         confirm: impl FnOnce() -> bool,
     ) -> bool {
         let runs = FREE_TRIAL_RUNS + self.executions() / EXECUTIONS_PER_TRIAL_RUN;
-        self.findings.claim(violation, || self.level(&violation) != Level::Off, runs, last.map(Entrance::of), way)
-            && catch(confirm).unwrap_or_else(|interrupted| {
-                self.findings.release(violation);
-                interrupted.resume()
-            })
+        self.findings.claim(
+            violation,
+            || self.level(&violation) != Level::Off,
+            runs,
+            last.map(Entrance::of),
+            fingerprint,
+        ) && catch(confirm).unwrap_or_else(|interrupted| {
+            self.findings.release(violation);
+            interrupted.resume()
+        })
     }
 
     /// Confirms a claimed violation of a transaction on a state. Most candidates are triaged many times before one is
@@ -278,7 +283,7 @@ impl Session {
         let runs = oracles.take_trial_runs();
         self.shared.count_trial_runs(runs);
         if !is_claimed {
-            self.findings.put_off(violation, runs);
+            self.findings.defer(violation, runs);
             return false;
         }
         self.confirm(oracles, sequence, violation)
@@ -291,7 +296,7 @@ impl Session {
         let discovery = Discovery { seed: self.seed, executions: self.executions(), elapsed };
         match self.describe(oracles, sequence.clone(), violation, discovery) {
             Ok(finding) => return self.publish(Arc::new(finding)),
-            Err(Unproven::NotClaimed) => self.findings.put_off(violation, 0),
+            Err(Unproven::NotClaimed) => self.findings.defer(violation, 0),
             Err(Unproven::NotShown) => {
                 tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a clean world; dropped")
             }
@@ -311,28 +316,28 @@ impl Session {
             self.shrinks.push(finding.violation, Shrinker::of(finding.sequence.clone()));
         }
         if finding.level != Level::Off {
-            self.tell(Event::Found { generation: self.generation, finding });
+            self.emit(Event::Found { generation: self.generation, finding });
         }
         true
     }
 
     /// The finding with another sequence, if triage accepts that sequence at no lower level.
-    pub(super) fn claimed(&self, oracles: &mut OracleSet, told: &Finding, sequence: &Sequence) -> Option<Finding> {
-        if told.sequence == *sequence {
-            return Some(Finding::clone(told));
+    pub(super) fn claimed(&self, oracles: &mut OracleSet, original: &Finding, sequence: &Sequence) -> Option<Finding> {
+        if original.sequence == *sequence {
+            return Some(Finding::clone(original));
         }
-        let other = self.describe(oracles, sequence.clone(), told.violation, told.discovery).ok()?;
-        (other.most <= told.most).then_some(other)
+        let other = self.describe(oracles, sequence.clone(), original.violation, original.discovery).ok()?;
+        (other.most <= original.most).then_some(other)
     }
 
     /// Reports a finding again, under the same id, with its shrunk sequence. Does nothing if it was taken over by the next
-    /// build, where it is shrunk anew.
+    /// build, where it is shrunk again.
     pub(super) fn replace_by_shorter(&self, shorter: Finding) {
         let replaced = self.findings.replace(shorter, || self.config());
         let Some(finding) = replaced else { return };
         self.archive_finding(&finding);
         if finding.level != Level::Off {
-            self.tell(Event::Shrunk { generation: self.generation, finding });
+            self.emit(Event::Shrunk { generation: self.generation, finding });
         }
     }
 }

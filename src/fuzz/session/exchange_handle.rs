@@ -63,7 +63,7 @@ impl ExchangeHandle {
     }
 
     /// Whether the contract is assigned to other machines.
-    pub(crate) fn falls_elsewhere(&self) -> bool {
+    pub(crate) fn is_assigned_elsewhere(&self) -> bool {
         !self.exchange.falls_here(&self.topic)
     }
 
@@ -82,7 +82,7 @@ impl ExchangeHandle {
 
     /// Shares a finding, once as it was found and once when it is shrunk. A finding of another machine is not sent back.
     pub(super) fn publish_finding(&self, finding: &Finding) {
-        if finding.level == Level::Off || !self.note_finding(&finding.id, finding.shrunk) {
+        if finding.level == Level::Off || !self.record_finding(&finding.id, finding.shrunk) {
             return;
         }
         if let Some(record) = Record::of_finding(&self.key, finding) {
@@ -91,7 +91,7 @@ impl ExchangeHandle {
     }
 
     /// Records that a finding is shared. False if it already was, and has not been shrunk since.
-    pub(crate) fn note_finding(&self, id: &str, shrunk: bool) -> bool {
+    pub(crate) fn record_finding(&self, id: &str, shrunk: bool) -> bool {
         let mut known = self.known();
         if known.findings.len() >= MAX_FINDINGS {
             known.findings.clear();

@@ -17,7 +17,7 @@ use std::{
 type Claims = BTreeMap<Violation, Claim>;
 
 /// The most fingerprints remembered for one violation. Heuristic.
-const MAX_WAYS: usize = 256;
+const MAX_FINGERPRINTS: usize = 256;
 
 /// The triage state of a violation.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ enum Claim {
     /// It is being confirmed, or did not reproduce.
     Open,
     /// Triage has not proved it on any sequence so far.
-    PutOff(PutOff),
+    Deferred(Deferred),
     /// It was confirmed.
     Confirmed(Arc<Finding>),
 }
@@ -45,11 +45,11 @@ impl Entrance {
 
 /// A violation that waits for another sequence to prove it.
 #[derive(Debug, Default)]
-struct PutOff {
+struct Deferred {
     /// How many times it was seen.
     times: u64,
     /// Fingerprints of how it was reached.
-    ways: BTreeSet<u64>,
+    fingerprints: BTreeSet<u64>,
     entrances: BTreeSet<Entrance>,
     /// The transactions spent on its triage.
     runs: u64,
@@ -57,10 +57,10 @@ struct PutOff {
     provisional: Option<Arc<Finding>>,
 }
 
-impl PutOff {
+impl Deferred {
     /// Records a fingerprint. False if it is known, or the set is full.
-    fn is_new(&mut self, way: u64) -> bool {
-        self.ways.len() < MAX_WAYS && self.ways.insert(way)
+    fn is_new(&mut self, fingerprint: u64) -> bool {
+        self.fingerprints.len() < MAX_FINGERPRINTS && self.fingerprints.insert(fingerprint)
     }
 }
 
@@ -68,7 +68,7 @@ impl Claim {
     fn finding(&self) -> Option<&Arc<Finding>> {
         match self {
             Self::Confirmed(finding) => Some(finding),
-            Self::PutOff(put_off) => put_off.provisional.as_ref(),
+            Self::Deferred(deferred) => deferred.provisional.as_ref(),
             Self::Open => None,
         }
     }
@@ -76,7 +76,7 @@ impl Claim {
     fn into_finding(self) -> Option<Arc<Finding>> {
         match self {
             Self::Confirmed(finding) => Some(finding),
-            Self::PutOff(put_off) => put_off.provisional,
+            Self::Deferred(deferred) => deferred.provisional,
             Self::Open => None,
         }
     }
@@ -84,7 +84,7 @@ impl Claim {
     fn finding_mut(&mut self) -> Option<&mut Arc<Finding>> {
         match self {
             Self::Confirmed(finding) => Some(finding),
-            Self::PutOff(put_off) => put_off.provisional.as_mut(),
+            Self::Deferred(deferred) => deferred.provisional.as_mut(),
             Self::Open => None,
         }
     }
@@ -103,7 +103,7 @@ pub(crate) struct Findings(Mutex<Claims>);
 impl Findings {
     /// Claims a violation if it `counts`: true for the first fuzzer that sees it. A deferred one is claimed again:
     /// - once for each entrance;
-    /// - for a new fingerprint (`way`), while its triage has used less than its share of `runs`;
+    /// - for a new `fingerprint`, while its triage has used less than its share of `runs`;
     /// - when its count is a power of two or a cube, while its triage has used less than `runs`.
     pub(crate) fn claim(
         &self,
@@ -111,7 +111,7 @@ impl Findings {
         counts: impl Fn() -> bool,
         runs: u64,
         entrance: Option<Entrance>,
-        way: impl FnOnce() -> u64,
+        fingerprint: impl FnOnce() -> u64,
     ) -> bool {
         let mut claims = self.lock();
         let all = claims.keys().filter(|it| !SAMPLED.contains(&it.oracle)).count() as u64;
@@ -123,12 +123,13 @@ impl Findings {
             Entry::Vacant(_) => false,
             Entry::Occupied(mut known) => match known.get_mut() {
                 // The fuzzer has already sampled it.
-                Claim::PutOff(_) if SAMPLED.contains(&violation.oracle) => counts(),
-                Claim::PutOff(put_off) => {
-                    put_off.times += 1;
-                    let is_new_way = put_off.runs < runs / all && put_off.is_new(way());
-                    let is_new_entrance = entrance.is_some_and(|it| put_off.entrances.insert(it));
-                    (is_new_entrance || is_new_way || put_off.runs < runs && is_due(put_off.times)) && counts()
+                Claim::Deferred(_) if SAMPLED.contains(&violation.oracle) => counts(),
+                Claim::Deferred(deferred) => {
+                    deferred.times += 1;
+                    let is_new_fingerprint = deferred.runs < runs / all && deferred.is_new(fingerprint());
+                    let is_new_entrance = entrance.is_some_and(|it| deferred.entrances.insert(it));
+                    (is_new_entrance || is_new_fingerprint || deferred.runs < runs && is_due(deferred.times))
+                        && counts()
                 }
                 Claim::Open | Claim::Confirmed(_) => false,
             },
@@ -145,10 +146,10 @@ impl Findings {
     }
 
     /// Defers a claimed violation that triage did not prove in `runs` transactions.
-    pub(super) fn put_off(&self, violation: Violation, runs: u64) {
+    pub(super) fn defer(&self, violation: Violation, runs: u64) {
         match self.lock().get_mut(&violation) {
-            Some(Claim::PutOff(put_off)) => put_off.runs += runs,
-            Some(claim @ Claim::Open) => *claim = Claim::PutOff(PutOff { times: 1, runs, ..PutOff::default() }),
+            Some(Claim::Deferred(deferred)) => deferred.runs += runs,
+            Some(claim @ Claim::Open) => *claim = Claim::Deferred(Deferred { times: 1, runs, ..Deferred::default() }),
             Some(Claim::Confirmed(_)) | None => {}
         }
     }
@@ -183,14 +184,14 @@ impl Findings {
             if !finding.is_provisional() {
                 claims.insert(finding.violation, Claim::Open);
             } else if let Some(claim @ Claim::Open) = claims.get_mut(&finding.violation) {
-                *claim = Claim::PutOff(PutOff::default());
+                *claim = Claim::Deferred(Deferred::default());
             }
             return false;
         }
         claims.values_mut().filter(|claim| is_same(claim).is_some()).for_each(|claim| *claim = Claim::Open);
         let violation = finding.violation;
         let claim = match finding.is_provisional() {
-            true => Claim::PutOff(PutOff { times: 1, provisional: Some(finding), ..PutOff::default() }),
+            true => Claim::Deferred(Deferred { times: 1, provisional: Some(finding), ..Deferred::default() }),
             false => Claim::Confirmed(finding),
         };
         claims.insert(violation, claim);
@@ -239,17 +240,17 @@ mod tests {
     };
 
     /// Which of these fingerprints are triaged, in order, if each triage takes ten transactions.
-    fn tried(ways: &[u64], affordable: u64) -> Vec<bool> {
+    fn tried(fingerprints: &[u64], affordable: u64) -> Vec<bool> {
         let findings = Findings::default();
         let violation = layout_change((SourceId(0), Span::new(0, 1)));
-        let mut claim = |way: &u64| {
-            let is_claimed = findings.claim(violation, || true, affordable, None, || *way);
+        let mut claim = |fingerprint: &u64| {
+            let is_claimed = findings.claim(violation, || true, affordable, None, || *fingerprint);
             if is_claimed {
-                findings.put_off(violation, 10);
+                findings.defer(violation, 10);
             }
             is_claimed
         };
-        ways.iter().map(&mut claim).collect()
+        fingerprints.iter().map(&mut claim).collect()
     }
 
     #[test]
@@ -264,7 +265,7 @@ mod tests {
         let claimed = [0, 0, 0, 1, 1, 0, 2].map(|function| {
             let entrance = Entrance { call: CallId::main(FunctionId(function)), is_by_deployer: false };
             let is_claimed = findings.claim(violation, || true, 0, Some(entrance), || 0);
-            findings.put_off(violation, 10);
+            findings.defer(violation, 10);
             is_claimed
         });
         assert_eq!(claimed, [true, true, false, true, false, false, true]);

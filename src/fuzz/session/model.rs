@@ -67,7 +67,7 @@ pub struct Session {
     /// The findings that are still to be shrunk.
     pub(crate) shrinks: ShrinkQueue,
     /// Whether it was reported for this build that the contract cannot be deployed.
-    told: AtomicBool,
+    has_reported_undeployable: AtomicBool,
     /// Whether the contract is fuzzed in the world of a test contract as well.
     has_other_world: AtomicBool,
     support: AtomicBool,
@@ -110,7 +110,7 @@ impl Session {
             is_outdated: false,
             findings: Findings::default(),
             shrinks: ShrinkQueue::default(),
-            told: AtomicBool::new(false),
+            has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
@@ -150,7 +150,7 @@ impl Session {
             is_outdated: false,
             findings: Findings::default(),
             shrinks: ShrinkQueue::default(),
-            told: AtomicBool::new(false),
+            has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
             support: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
@@ -219,7 +219,7 @@ impl Session {
     pub(crate) fn catch_up(&self, before: &Self) {
         self.replay(&before.take_findings());
         self.targets.reach_covered(&self.coverage);
-        self.tell_undeployable();
+        self.report_undeployable();
     }
 
     /// The same session with only these techniques.
@@ -389,8 +389,8 @@ impl Session {
     }
 
     /// Whether its fuzzers panicked so often that it is no longer fuzzed.
-    pub(crate) fn is_left_alone(&self) -> bool {
-        self.shared.is_left_alone()
+    pub(crate) fn is_abandoned(&self) -> bool {
+        self.shared.is_abandoned()
     }
 
     /// The number of distinct paths that were kept.
@@ -406,8 +406,8 @@ impl Session {
     /// Why the contract is no longer fuzzed, if so.
     pub(crate) fn given_up(&self) -> Option<String> {
         let panics = self.shared.panics();
-        let left_alone = || format!("Bellwether had {panics} internal errors while fuzzing it, and stopped");
-        self.undeployable().map(str::to_owned).or_else(|| self.is_left_alone().then(left_alone))
+        let abandoned = || format!("Bellwether had {panics} internal errors while fuzzing it, and stopped");
+        self.undeployable().map(str::to_owned).or_else(|| self.is_abandoned().then(abandoned))
     }
 
     /// Whether its contract is support code: a test, mock or example.
@@ -448,7 +448,7 @@ impl Session {
 
     pub(crate) fn give_up(&self, why: String) {
         self.shared.give_up(why);
-        self.tell_undeployable();
+        self.report_undeployable();
     }
 
     /// Records that the contract is also fuzzed in a test's world, so that a failed deployment here is not reported.
@@ -457,13 +457,13 @@ impl Session {
     }
 
     /// Reports once for each build that the contract cannot be deployed, if so.
-    pub(crate) fn tell_undeployable(&self) {
+    pub(crate) fn report_undeployable(&self) {
         if let Some(why) = self.undeployable().filter(|_| self.has_anything_to_run())
             && !self.has_other_world.load(Ordering::Relaxed)
-            && !self.told.swap(true, Ordering::Relaxed)
+            && !self.has_reported_undeployable.swap(true, Ordering::Relaxed)
         {
             let (generation, harness, why) = (self.generation, self.harness.clone(), why.to_owned());
-            self.tell(Event::Undeployable { generation, harness, why });
+            self.emit(Event::Undeployable { generation, harness, why });
         }
     }
 
@@ -480,7 +480,7 @@ impl Session {
     }
 
     /// Sends an event.
-    pub(crate) fn tell(&self, event: Event) {
+    pub(crate) fn emit(&self, event: Event) {
         (self.listener)(event);
     }
 

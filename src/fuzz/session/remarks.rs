@@ -83,7 +83,7 @@ impl Session {
                 && TOKEN_GETTERS.contains(&harness.calls.function(*call).signature.as_str())
                 && let Some(reverted) = record.always_reverted(MANY_CALLS)
             {
-                let told = self.told(reverted);
+                let told = self.describe_outcome(reverted);
                 say(
                     *call,
                     format!(
@@ -94,7 +94,7 @@ impl Session {
                 && (is_test || !rules.properties.is_empty())
                 && let Some(reverted) = record.always_reverted(MANY_CALLS)
             {
-                let told = self.told(reverted);
+                let told = self.describe_outcome(reverted);
                 say(*call, format!("every call of `{name}` reverted, the first one with {told}"));
             }
         }
@@ -114,7 +114,7 @@ impl Session {
 
 impl Session {
     /// Describes an outcome, with the names of custom errors.
-    pub(crate) fn told(&self, outcome: &Outcome) -> String {
+    pub(crate) fn describe_outcome(&self, outcome: &Outcome) -> String {
         outcome.told_in_words(|selector| self.harness.build.error_name(selector).map(str::to_owned))
     }
 }

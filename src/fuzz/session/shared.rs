@@ -179,7 +179,7 @@ impl SessionShared {
     }
 
     /// Whether its fuzzers panicked so often that it is no longer fuzzed.
-    pub(crate) fn is_left_alone(&self) -> bool {
+    pub(crate) fn is_abandoned(&self) -> bool {
         self.panics() > MAX_PANICS
     }
 
@@ -207,9 +207,9 @@ impl SessionShared {
     }
 
     /// Merges and clears a fuzzer's call records.
-    pub(crate) fn take_in(&self, records: &mut CallRecords) {
+    pub(crate) fn merge_from(&self, records: &mut CallRecords) {
         if !records.is_empty() {
-            self.call_records.lock().unwrap_or_else(PoisonError::into_inner).take_in(records);
+            self.call_records.lock().unwrap_or_else(PoisonError::into_inner).merge_from(records);
         }
     }
 

@@ -107,13 +107,14 @@ impl Shrinks {
     /// Reports a finding's shrunk sequence. If triage rejects it, returns a job that shrinks the original again and
     /// triages each candidate.
     fn finish(&mut self, job: &Job) -> Option<Job> {
-        let told = self.session.findings.get(&job.violation)?;
-        let shorter = self.session.claimed(&mut self.oracles, &told, job.shrinker.best());
+        let original = self.session.findings.get(&job.violation)?;
+        let shorter = self.session.claimed(&mut self.oracles, &original, job.shrinker.best());
         if shorter.is_none() && job.condition == Condition::Shown {
-            let shrinker = Shrinker::of(told.sequence.clone());
+            let shrinker = Shrinker::of(original.sequence.clone());
             return Some(Job { violation: job.violation, shrinker, condition: Condition::Claimed, gas: 0 });
         }
-        self.session.replace_by_shorter(Finding { shrunk: true, ..shorter.unwrap_or_else(|| Finding::clone(&told)) });
+        self.session
+            .replace_by_shorter(Finding { shrunk: true, ..shorter.unwrap_or_else(|| Finding::clone(&original)) });
         None
     }
 
@@ -137,8 +138,8 @@ impl Shrinks {
             }
             // Triage takes many runs.
             slice.transactions += SLICE / CLAIMS;
-            let told = session.findings.get(violation);
-            Some(told.is_some_and(|told| session.claimed(oracles, &told, candidate).is_some()))
+            let original = session.findings.get(violation);
+            Some(original.is_some_and(|original| session.claimed(oracles, &original, candidate).is_some()))
         };
         let ended = shrinker.run(harness, |candidate| catch(|| holds(candidate)).ok().flatten());
         *gas += slice.gas - before;

@@ -24,7 +24,7 @@ pub(in crate::fuzz) struct History {
 }
 
 impl History {
-    pub(in crate::fuzz) fn turn_to(&mut self, build: &Arc<Build>) {
+    pub(in crate::fuzz) fn set_build(&mut self, build: &Arc<Build>) {
         self.build = Some(build.clone());
         self.worldless.clear();
         self.edits.clear();

@@ -60,9 +60,8 @@ pub(crate) fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Option<Vec<T
 
 fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Option<Reentry> {
     let open = attack.calls.iter().rposition(|call| call.reaction.is_some())?;
-    let person = attack.calls[open].reaction.as_ref().filter(|it| attack.calls[open].at != Some(it.account))?.account;
-    let attackers =
-        Vec::from_iter(BTreeSet::from_iter(attack.calls[open..].iter().map(|it| it.sender).chain([person])));
+    let actor = attack.calls[open].reaction.as_ref().filter(|it| attack.calls[open].at != Some(it.account))?.account;
+    let attackers = Vec::from_iter(BTreeSet::from_iter(attack.calls[open..].iter().map(|it| it.sender).chain([actor])));
     let run = lab.sighting(&attack, violation)?.run;
     let experiment = Experiment {
         scenario: &attack,
@@ -91,16 +90,11 @@ fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Op
 
 /// If the last call uses the attacker's contract as a token: the slots that it writes for any sender. They account for
 /// a worthless token, and are not the attacker's credit.
-fn token_entries(
-    lab: &mut Lab<'_>,
-    attack: &Scenario,
-    run: &Run,
-    person: Address,
-) -> Option<BTreeSet<(Address, U256)>> {
-    run.calls.iter().find(|it| it.target == person && it.selector().is_some_and(|it| TOKEN_CALLS.contains(&it)))?;
+fn token_entries(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, actor: Address) -> Option<BTreeSet<(Address, U256)>> {
+    run.calls.iter().find(|it| it.target == actor && it.selector().is_some_and(|it| TOKEN_CALLS.contains(&it)))?;
     let outer = &attack.calls[attack.last()];
     let reaction = Some(Box::new(Reaction { deed: Deed::Answer, ..*outer.reaction.as_deref()? }));
-    let sender = if outer.sender == person { users().find(|it| *it != person)? } else { outer.sender };
+    let sender = if outer.sender == actor { users().find(|it| *it != actor)? } else { outer.sender };
     let plain = Replace(attack.last(), vec![Transaction { sender, reaction, ..outer.clone() }]);
     let run = lab.runner.run(&lab.vary(attack, &[plain]))?;
     Some(run.last().before.changes(run.end()).into_iter().map(|change| (change.0, change.1)).collect())
@@ -109,23 +103,23 @@ fn token_entries(
 /// The proof of a gain, and whether the attacker can cash it in.
 fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Option<(Counterfactual, bool)> {
     let (run, open) = (lab.sighting(attack, violation)?.run, attack.last());
-    let person = attack.calls[open].reaction.as_ref()?.account;
+    let actor = attack.calls[open].reaction.as_ref()?.account;
     let mut interventions = flatten::orders(lab.harness, attack, open);
     interventions.extend(flatten::subsets(lab.harness, attack));
-    let observables = &[Observable::Storage, Observable::Holdings(vec![person])];
+    let observables = &[Observable::Storage, Observable::Holdings(vec![actor])];
     let experiment =
         Experiment { scenario: attack, interventions: &interventions, observables, relation: Relation::Equal };
-    let of_token = token_entries(lab, attack, &run, person);
+    let of_token = token_entries(lab, attack, &run, actor);
     let is_credit = |account, slot| {
-        books::is_keyed_by(person, slot, &run.preimages)
+        books::is_keyed_by(actor, slot, &run.preimages)
             && of_token.as_ref().is_none_or(|entries| {
-                !entries.contains(&(account, slot)) && books::times_keyed(person, slot, &run.preimages) < 2
+                !entries.contains(&(account, slot)) && books::times_keyed(actor, slot, &run.preimages) < 2
             })
     };
-    let owns = |word: U256| Address::from_word(word.into()) == person;
+    let owns = |word: U256| Address::from_word(word.into()) == actor;
     let all = against_all(lab, experiment, &run, |divergence| match *divergence {
         Divergence::Balance { changes: [actual, flat], .. } => actual > flat,
-        Divergence::Slot { account, slot, words: [actual, flat] } if account != person => {
+        Divergence::Slot { account, slot, words: [actual, flat] } if account != actor => {
             actual > flat && is_credit(account, slot)
                 || owns(actual) && !owns(flat) && !owns(run.last().before.slot(account, slot))
         }
@@ -133,15 +127,15 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
     })?;
     // Minting at a token stands for buying it.
     let buys = attack.calls[open].call_back().is_some_and(|it| is_of_token(&lab.harness.calls, it.call))
-        && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != person);
-    let pays = buys || lab.runner.ledger(run.last()).has_loss(&[person]) || books::is_debited(person, &run);
+        && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != actor);
+    let pays = buys || lab.runner.ledger(run.last()).has_loss(&[actor]) || books::is_debited(actor, &run);
     if pays && flatten::expects_callback(lab, attack) {
         return None;
     }
     let is_unproved = |it: &Compared| {
         it.divergences.iter().all(|it| match *it {
             Divergence::Slot { account, slot, words: [actual, _] } => {
-                !owns(actual) && !is_claim(lab, &run, person, (account, slot))
+                !owns(actual) && !is_claim(lab, &run, actor, (account, slot))
             }
             _ => false,
         })

@@ -1,7 +1,7 @@
 //! The backtrace of a frame: the jumps of the internal calls that are still active, read from the blocks that it ran. Each jump is
 //! paired with the `PUSH` of its destination, so calls that have returned are skipped even where the source map does not mark them.
 
-use super::standing::place;
+use super::frame_position::place;
 use crate::{
     code::{BlockId, Exit, Instruction, Program},
     compile::{Jump, SourceRange},

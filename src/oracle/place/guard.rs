@@ -1,7 +1,7 @@
 //! A guard is an `assert` that validates the arguments of a pure library function, as in SafeMath before 0.8. Its
 //! failure is located at the call site.
 
-use super::standing::Walker;
+use super::frame_position::Walker;
 use crate::{
     code::BlockId,
     compile::{Build, ContractKind, Node, NodeKind, SourceRange},

@@ -1,13 +1,13 @@
 //! Locates an INVALID, which solc before 0.8 emits for every `assert` and compiler check. It maps to the checked
-//! expression, also in optimized code, unless the optimizer has merged that code: see [`Standing`].
+//! expression, also in optimized code, unless the optimizer has merged that code: see [`FramePosition`].
 //!
 //! The kind of check follows from the AST node at exactly that range. An enum's range is checked wherever a value is
 //! used, and is recognised by the comparison with the number of members. Only a call of a function pointer jumps to the
 //! INVALID.
 
 use super::{
+    frame_position::{FramePosition, RunningFunction, Walker, place, shared},
     guard::{call_of_guard, is_guard},
-    standing::{RunningFunction, Standing, Walker, place, shared},
     syntax::{Syntax, function_around},
 };
 use crate::{
@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) type FoundPlace = Option<(Place, Option<NodeKind>)>;
 
 /// Program, byte offset, previous block, selector of the call, and position of the frame.
-type InvalidKey = (ProgramId, u32, Option<BlockId>, Option<[u8; 4]>, Standing);
+type InvalidKey = (ProgramId, u32, Option<BlockId>, Option<[u8; 4]>, FramePosition);
 
 /// Expressions whose check maps to their own range.
 const CHECKS: [NodeKind; 5] =
@@ -64,17 +64,17 @@ impl Invalids {
             .or_insert_with(|| self.syntax.selected(build, program, failure.selector));
         let optimized = build.contract(program.contract).is_optimized();
         let walker = Walker { build, program, syntax: &self.syntax, selected };
-        let mut standing = Standing { function: RunningFunction::Outermost, borrowed: None };
+        let mut position = FramePosition { function: RunningFunction::Outermost, merge: None };
         if optimized || place(program, failure.pc).is_none() {
-            standing = walker.walk(way);
+            position = walker.walk(way);
         }
         let before = way.last().copied();
-        let key = (failure.program, failure.pc, before, failure.selector, standing);
+        let key = (failure.program, failure.pc, before, failure.selector, position);
         let found = match self.known.get(&key) {
             Some(known) => *known,
             None => {
                 let look =
-                    InvalidSearch { build, program, syntax: &self.syntax, selected, shared, optimized, standing };
+                    InvalidSearch { build, program, syntax: &self.syntax, selected, shared, optimized, position };
                 let found = look.locate(failure.pc, *failing, before);
                 if self.known.len() < MAX_KNOWN {
                     self.known.insert(key, found);
@@ -98,7 +98,7 @@ struct InvalidSearch<'a> {
     shared: &'a BTreeSet<SourceRange>,
     /// Whether code may be shared.
     optimized: bool,
-    standing: Standing,
+    position: FramePosition,
 }
 
 impl InvalidSearch<'_> {
@@ -118,7 +118,7 @@ impl InvalidSearch<'_> {
         if let Some(call) = before.filter(|block| jumped_to && block.exit == Exit::Jump) {
             let at = place(self.program, call.last);
             if let Some(at) = at.filter(|at| self.syntax.exact_of(self.build, *at, NodeKind::Call).is_some()) {
-                return self.tell(at, Some(NodeKind::Call), false);
+                return self.resolve(at, Some(NodeKind::Call), false);
             }
         }
         let guard = before.filter(|block| !jumped_to && block.exit == Exit::Branch);
@@ -128,31 +128,31 @@ impl InvalidSearch<'_> {
             return self
                 .functions()
                 .first()
-                .map(|at| told(self.build, *at))
+                .map(|at| place_of(self.build, *at))
                 .zip(of_enum)
                 .map(|(at, kind)| (at, Some(kind)));
         };
         let exact = CHECKS.into_iter().find(|kind| self.syntax.exact_of(self.build, at, *kind).is_some());
         let kind = exact.or(of_enum).filter(|_| !self.is_assembly(at));
-        self.tell(at, kind, exact.is_some())
+        self.resolve(at, kind, exact.is_some())
     }
 
     /// The location of the code, or the best approximation if it was merged with other code.
-    fn tell(&self, at: SourceRange, kind: Option<NodeKind>, is_exact: bool) -> FoundPlace {
-        let Some(borrowed) = self.borrowed(at) else { return Some((told(self.build, at), kind)) };
+    fn resolve(&self, at: SourceRange, kind: Option<NodeKind>, is_exact: bool) -> FoundPlace {
+        let Some(merge) = self.merge(at) else { return Some((place_of(self.build, at), kind)) };
         let functions = self.functions();
         // If an unknown function is running, the location is not in the outermost one.
-        let own = if self.standing.function == RunningFunction::Unknown { &[][..] } else { &functions };
+        let own = if self.position.function == RunningFunction::Unknown { &[][..] } else { &functions };
         let all = self.syntax.with_modifiers(self.build, own);
         let inside = |range: SourceRange| all.iter().any(|of| of.0 == range.0 && of.1.contains(range.1));
         // Look for the same text at the same offset from where the path entered merged code.
-        if let Some((from, to)) = borrowed
+        if let Some((from, to)) = merge
             && let Some(twin) = shift(at, from, to)
             && inside(twin)
             && self.text(twin) == self.text(at)
             && self.syntax.exact(self.build, twin).next().is_some()
         {
-            return Some((told(self.build, twin), kind));
+            return Some((place_of(self.build, twin), kind));
         }
         if let (Some(kind), true) = (kind, is_exact) {
             let mut candidates = all.iter().flat_map(|(source, span)| {
@@ -160,23 +160,23 @@ impl InvalidSearch<'_> {
                 nodes.filter(|node| node.kind == kind && span.contains(node.span)).map(|node| (*source, node.span))
             });
             if let (Some(only), None) = (candidates.next(), candidates.next()) {
-                return Some((told(self.build, only), Some(kind)));
+                return Some((place_of(self.build, only), Some(kind)));
             }
         }
         let outer = functions.first().copied();
-        let nearest = borrowed.map(|(from, _)| function_around(self.build, from).unwrap_or(from));
-        outer.or(nearest).map(|at| (told(self.build, at), kind))
+        let nearest = merge.map(|(from, _)| function_around(self.build, from).unwrap_or(from));
+        outer.or(nearest).map(|at| (place_of(self.build, at), kind))
     }
 
     /// `Some` if the code may be merged, with the jump that entered it if that is known.
-    fn borrowed(&self, at: SourceRange) -> Option<Option<(SourceRange, SourceRange)>> {
+    fn merge(&self, at: SourceRange) -> Option<Option<(SourceRange, SourceRange)>> {
         if !self.optimized {
             return None;
         }
-        if let Some(borrowed) = self.standing.borrowed {
-            return Some(Some((borrowed.from, borrowed.to)));
+        if let Some(merge) = self.position.merge {
+            return Some(Some((merge.from, merge.to)));
         }
-        if self.standing.function != RunningFunction::Unknown {
+        if self.position.function != RunningFunction::Unknown {
             return None;
         }
         let function = function_around(self.build, at)?;
@@ -186,7 +186,7 @@ impl InvalidSearch<'_> {
 
     /// The definitions of the functions that may be running.
     fn functions(&self) -> Vec<SourceRange> {
-        match self.standing.function {
+        match self.position.function {
             RunningFunction::Called(range) => vec![range],
             // Without a selector, it may be a constructor or a fallback function.
             RunningFunction::Outermost | RunningFunction::Unknown => self.selected.to_vec(),
@@ -220,7 +220,7 @@ impl InvalidSearch<'_> {
     }
 }
 
-fn told(build: &Build, (source, span): SourceRange) -> Place {
+fn place_of(build: &Build, (source, span): SourceRange) -> Place {
     Place::of(build, source, span)
 }
 

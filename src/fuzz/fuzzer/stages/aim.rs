@@ -28,7 +28,7 @@ pub(super) struct Aim {
 impl Stage for Aim {
     /// The first attempt at a branch near a target comes before this stage: most need no other state.
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.turn_to_targets();
+        cx.sync_targets();
         let share = (cx.clock + 3 * cx.clock.min(EARLY)) / 8;
         cx.guidance.is_on
             && cx.session.techniques.orders_objectives()

@@ -6,7 +6,7 @@ use crate::{
     attack::callbacks::OpenCall,
     corpus::State,
     evm::{Executor, Observation, Status},
-    fuzz::fuzzer::{budget::TransactionBudget, context::Context, unanswered::Unanswered},
+    fuzz::fuzzer::{budget::TransactionBudget, callback_candidate::CallbackCandidate, context::Context},
     input::{Deed, Reaction, Transaction},
     search::KeepState,
     world::{is_deployer, users},
@@ -33,31 +33,31 @@ pub(super) struct Answer;
 
 impl Stage for Answer {
     fn is_due(&mut self, cx: &mut Context) -> bool {
-        cx.unanswered.is_waiting()
+        cx.callback_candidates.is_waiting()
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if let Some(call) = cx.unanswered.take() {
+        if let Some(call) = cx.callback_candidates.take() {
             answer(cx, executor, call, budget);
         }
     }
 }
 
 /// Reruns the transaction with a callee that accepts, with callees that fail, and with callees that re-enter.
-fn answer(cx: &mut Context, executor: &mut Executor, unanswered: Unanswered, budget: &mut TransactionBudget<'_>) {
-    let Unanswered { state, mut transaction, person: asked, wants_code, times } = unanswered;
+fn answer(cx: &mut Context, executor: &mut Executor, candidate: CallbackCandidate, budget: &mut TransactionBudget<'_>) {
+    let CallbackCandidate { state, mut transaction, actor: asked, wants_code, times } = candidate;
     // The deployer is trusted, so a user takes its place.
-    let person = if is_deployer(asked) { users().next().unwrap_or(asked) } else { asked };
+    let actor = if is_deployer(asked) { users().next().unwrap_or(asked) } else { asked };
     let session = cx.session.clone();
-    transaction.put_in_place(asked, person, &session.harness.calls);
-    let follows = person != asked && times <= ALL_WAYS;
-    let state = if follows { follow(cx, executor, state, [asked, person], budget) } else { state };
+    transaction.put_in_place(asked, actor, &session.harness.calls);
+    let follows = actor != asked && times <= ALL_WAYS;
+    let state = if follows { follow(cx, executor, state, [asked, actor], budget) } else { state };
     let open = OpenCall {
         harness: &session.harness,
         outer: &transaction,
         before: Some(&state.snapshot),
-        person,
-        accomplice: users().rfind(|user| *user != person).unwrap_or(person),
+        actor,
+        accomplice: users().rfind(|user| *user != actor).unwrap_or(actor),
         paid_in: transaction.value,
         held: &[],
         made: cx.oracles.made(),
@@ -69,14 +69,14 @@ fn answer(cx: &mut Context, executor: &mut Executor, unanswered: Unanswered, bud
     let payments = OpenCall { accomplice: transaction.at.unwrap_or(contract), ..open }.calls_back().into_iter();
     let payments: Vec<Transaction> = payments.filter(|call| !calls.contains(call)).take(MAX_CALLS).collect();
     let (answer, mut goes_on) = match wants_code {
-        true => accept(cx, executor, &state, &transaction, person, budget),
+        true => accept(cx, executor, &state, &transaction, actor, budget),
         false => (None, false),
     };
     for deed in FAILING {
         if budget.is_spent() {
             return;
         }
-        let reaction = Some(Box::new(Reaction::new(person, deed)));
+        let reaction = Some(Box::new(Reaction::new(actor, deed)));
         let failed = Transaction { reaction, ..transaction.clone() };
         // If the contract survives the failure, it reaches a distinct state.
         let is_handled = cx.execute(executor, &state, failed, KeepState::IfNewPath, budget).succeeded;
@@ -86,7 +86,7 @@ fn answer(cx: &mut Context, executor: &mut Executor, unanswered: Unanswered, bud
         }
     }
     let reacting = |deed: Deed| {
-        let reaction = Some(Box::new(Reaction { account: person, deed, answer }));
+        let reaction = Some(Box::new(Reaction { account: actor, deed, answer }));
         Transaction { reaction, ..transaction.clone() }
     };
     let is_loan = wants_code && !goes_on;
@@ -148,7 +148,7 @@ fn call_back(
     let outcome = cx.run_and_judge(executor, state, &transaction);
     cx.record(executor, state, &transaction, &outcome);
     // The re-entered function may owe more ether than the contract has.
-    cx.note_unpaid(executor.observation().unpaid, state, &transaction, false);
+    cx.record_unpaid(executor.observation().unpaid, state, &transaction, false);
     if cx.session.coverage.would_grow(executor.observation()) {
         search_call_back(cx, executor, state, transaction, budget);
     }
@@ -183,7 +183,7 @@ fn accept(
     executor: &mut Executor,
     state: &Arc<State>,
     transaction: &Transaction,
-    person: Address,
+    actor: Address,
     budget: &mut TransactionBudget<'_>,
 ) -> (Option<U256>, bool) {
     let mut answer = None;
@@ -191,7 +191,7 @@ fn accept(
         if budget.is_spent() {
             break;
         }
-        let reaction = Some(Box::new(Reaction { account: person, deed: Deed::Answer, answer }));
+        let reaction = Some(Box::new(Reaction { account: actor, deed: Deed::Answer, answer }));
         let accepted = Transaction { reaction, ..transaction.clone() };
         budget.spend();
         if cx.run_and_judge(executor, state, &accepted).status == Status::Success {

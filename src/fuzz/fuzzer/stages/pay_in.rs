@@ -40,8 +40,9 @@ fn pay_in(cx: &mut Context, executor: &mut Executor, call: UnpaidCall, budget: &
             return;
         }
         let Some(paid) = cx.execute(executor, &state, payment, KeepState::Yes, budget).next else { continue };
-        let there = paid.snapshot.balance(unpaid.payer);
-        let attempts = std::iter::once(transaction.clone()).chain(of_what_is_there(cx, &transaction, wanted, there));
+        let available = paid.snapshot.balance(unpaid.payer);
+        let attempts =
+            std::iter::once(transaction.clone()).chain(scaled_to_balance(cx, &transaction, wanted, available));
         for attempt in attempts.collect::<Vec<_>>() {
             if budget.is_spent() || cx.execute(executor, &paid, attempt, KeepState::IfNewPath, budget).succeeded {
                 return;
@@ -50,12 +51,12 @@ fn pay_in(cx: &mut Context, executor: &mut Executor, call: UnpaidCall, budget: &
     }
 }
 
-/// The call with its amount or quantity scaled down from `wanted` wei to the `there` wei that the contract has.
-fn of_what_is_there(cx: &Context, transaction: &Transaction, wanted: U256, there: U256) -> Option<Transaction> {
+/// The call with its amount or quantity scaled down from `wanted` wei to the `available` wei that the contract has.
+fn scaled_to_balance(cx: &Context, transaction: &Transaction, wanted: U256, available: U256) -> Option<Transaction> {
     let calls = &cx.session.harness.calls;
     let less = |word: U256| {
         let is_factor = !word.is_zero() && (wanted % word).is_zero();
-        is_factor.then(|| there / (wanted / word)).filter(|less| !less.is_zero() && *less < word)
+        is_factor.then(|| available / (wanted / word)).filter(|less| !less.is_zero() && *less < word)
     };
     let mut other = transaction.clone();
     other.replace_arguments(calls, less).then_some(other)

@@ -54,19 +54,19 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
         cx.first_deployments(executor, budget);
     }
     let rerun = &session.shared.replays;
-    let mut way = PrefixHash::of(&sequence.setup);
-    let Some(mut state) = rerun.state(way).or_else(|| deploy_again(cx, executor, &sequence.setup, budget)) else {
+    let mut prefix = PrefixHash::of(&sequence.setup);
+    let Some(mut state) = rerun.state(prefix).or_else(|| deploy_again(cx, executor, &sequence.setup, budget)) else {
         return;
     };
-    rerun.note(way, &state);
+    rerun.note(prefix, &state);
     cx.know_instances();
     let is_planned = session.harness.test_steps(&state.setup).is_empty();
     if is_planned && cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
         cx.roots.push(state.clone());
     }
     for transaction in &sequence.transactions {
-        way = way.then(transaction);
-        if let Some(known) = rerun.state(way) {
+        prefix = prefix.then(transaction);
+        if let Some(known) = rerun.state(prefix) {
             state = known;
             continue;
         }
@@ -77,7 +77,7 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
         if let Some(next) = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget).next {
             state = next;
         }
-        rerun.note(way, &state);
+        rerun.note(prefix, &state);
     }
 }
 

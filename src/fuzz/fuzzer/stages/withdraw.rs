@@ -98,7 +98,7 @@ fn withdraw_in_turn(
     if attempts.is_empty() || budget.is_spent() {
         return;
     }
-    let mut state = more_for_less(cx, executor, state, budget).unwrap_or_else(|| state.clone());
+    let mut state = underpay(cx, executor, state, budget).unwrap_or_else(|| state.clone());
     for transaction in attempts {
         if budget.is_spent() || state.depth >= cx.max_depth {
             return;
@@ -111,7 +111,7 @@ fn withdraw_in_turn(
 
 /// Reruns the last call with the smallest `msg.value` that its function has accepted, and sometimes with one argument
 /// incremented. `None` if that is the same call, or it reverts.
-fn more_for_less(
+fn underpay(
     cx: &mut Context,
     executor: &mut Executor,
     state: &State,

@@ -1,4 +1,4 @@
-//! A [`Unanswered`] is a transaction that may take another path if one of the EOAs it involves had code.
+//! A [`CallbackCandidate`] is a transaction that may take another path if one of the EOAs it involves had code.
 
 use crate::{corpus::State, input::Transaction};
 use alloy_primitives::Address;
@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 /// A transaction that pays an EOA, calls it or checks its code.
 #[derive(Debug)]
-pub(super) struct Unanswered {
+pub(super) struct CallbackCandidate {
     /// The state before it.
     pub(super) state: Arc<State>,
     /// The call.
     pub(super) transaction: Transaction,
     /// The EOA.
-    pub(super) person: Address,
+    pub(super) actor: Address,
     /// Whether the transaction depends on the account having code.
     pub(super) wants_code: bool,
     /// The number of such calls of the function so far, this one included.

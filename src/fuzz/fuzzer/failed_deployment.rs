@@ -1,4 +1,4 @@
-//! Explains why a contract cannot be deployed. [`Refusals`] keeps the [`Refusal`] that got furthest, and reports its
+//! Explains why a contract cannot be deployed. [`FailedDeployments`] keeps the [`FailedDeployment`] that got furthest, and reports its
 //! revert and the parameters that must be contracts. That is never guessed from a parameter's type: the deployment is
 //! replayed with code at the argument's address, and that code alone must get it past the failing check.
 
@@ -13,7 +13,7 @@ use alloy_primitives::{Address, Bytes, U256, hex, keccak256};
 use std::collections::BTreeSet;
 
 /// The maximum number of addresses in constructor arguments that are examined: each costs a handful of runs. Heuristic.
-const MAX_PLACES: usize = 16;
+const MAX_ADDRESSES: usize = 16;
 /// The highest address that counts as a precompile of Ethereum. Those of rollups begin above it (RIP-7212).
 const LAST_PRECOMPILE: Address = Address::with_last_byte(0xff);
 /// The maximum number of functions of one contract that are named. Heuristic.
@@ -21,12 +21,12 @@ const MAX_NAMED: usize = 3;
 
 /// Code that is put at an address for an experiment: it does nothing, returns the word 1, or returns the words 32 and 0, which
 /// are an empty string or array.
-const STAND_INS: [&[u8]; 3] =
+const STUBS: [&[u8]; 3] =
     [&[0x00], &hex!("6001 6000 52 6020 6000 f3"), &hex!("6020 6000 52 6000 6020 52 6040 6000 f3")];
 
 /// A deployment that failed.
 #[derive(Debug)]
-pub(super) struct Refusal {
+pub(super) struct FailedDeployment {
     deployment: Deployment,
     /// How it ended, for the user.
     reason: String,
@@ -35,7 +35,7 @@ pub(super) struct Refusal {
     run: Run,
 }
 
-impl Refusal {
+impl FailedDeployment {
     /// The failed deployment that the executor has just run.
     pub(super) fn new(harness: &Harness, deployment: Deployment, outcome: &Outcome, executor: &Executor) -> Self {
         let names_precompile = places(harness, &deployment).iter().any(|place| place.address <= LAST_PRECOMPILE);
@@ -54,23 +54,23 @@ impl Refusal {
 
 /// The deployments of a contract that failed.
 #[derive(Debug, Default)]
-pub(super) struct Refusals {
+pub(super) struct FailedDeployments {
     count: u32,
-    furthest: Option<Box<Refusal>>,
+    furthest: Option<Box<FailedDeployment>>,
 }
 
-impl Refusals {
+impl FailedDeployments {
     /// Adds a failed deployment. Of several that got equally far, the first is kept.
-    pub(super) fn add(&mut self, refusal: Box<Refusal>) {
+    pub(super) fn add(&mut self, failure: Box<FailedDeployment>) {
         self.count += 1;
-        if self.furthest.as_ref().is_none_or(|furthest| refusal.surpasses(furthest)) {
-            self.furthest = Some(refusal);
+        if self.furthest.as_ref().is_none_or(|furthest| failure.surpasses(furthest)) {
+            self.furthest = Some(failure);
         }
     }
 
     /// Why no deployment succeeds, in one line: `token_ must be a contract: revert "token is not a contract"`.
     pub(super) fn explain(&self, harness: &Harness) -> String {
-        let Some(Refusal { deployment, reason, .. }) = self.furthest.as_deref() else {
+        let Some(FailedDeployment { deployment, reason, .. }) = self.furthest.as_deref() else {
             return "its constructor was not tried".to_owned();
         };
         let needed = needed_contracts(harness, deployment);
@@ -115,10 +115,10 @@ fn listed(items: &[String]) -> String {
 
 /// How a deployment ended, with the names of errors from anywhere in the build.
 fn reason(harness: &Harness, outcome: &Outcome) -> String {
-    let told = finding::ending(harness, outcome);
+    let ended = finding::ending(harness, outcome);
     let data = &outcome.output;
-    if told != "revert" || outcome.status != Status::Revert {
-        return told;
+    if ended != "revert" || outcome.status != Status::Revert {
+        return ended;
     }
     let Some(selector) = data.first_chunk::<4>() else { return "revert without a reason".to_owned() };
     harness.build.error_name(*selector).map_or_else(
@@ -128,7 +128,7 @@ fn reason(harness: &Harness, outcome: &Outcome) -> String {
 }
 
 /// An address in the constructor's arguments.
-struct Place {
+struct AddressArgument {
     argument: usize,
     position: Position,
     name: String,
@@ -137,17 +137,17 @@ struct Place {
 }
 
 /// The nonzero addresses in a deployment's arguments, in order.
-fn places(harness: &Harness, deployment: &Deployment) -> Vec<Place> {
+fn places(harness: &Harness, deployment: &Deployment) -> Vec<AddressArgument> {
     let inputs = &harness.interface().constructor.inputs;
     let mut places = Vec::new();
     for (argument, (value, input)) in deployment.arguments.iter().zip(inputs).enumerate() {
         for (position, word) in words(value, &input.ty) {
             if let Some(name) = address_name(input, &position).filter(|_| !word.is_zero()) {
-                places.push(Place { argument, position, name, address: Address::from_word(word.into()) });
+                places.push(AddressArgument { argument, position, name, address: Address::from_word(word.into()) });
             }
         }
     }
-    places.truncate(MAX_PLACES);
+    places.truncate(MAX_ADDRESSES);
     places
 }
 
@@ -172,7 +172,7 @@ fn address_name(parameter: &Parameter, position: &Position) -> Option<String> {
 }
 
 /// An address that occurs nowhere else, so that a call to it must take it from the arguments.
-fn unheard_of(number: usize) -> Address {
+fn fresh_address(number: usize) -> Address {
     Address::from_word(keccak256(format!("an argument of a constructor, {number}")))
 }
 
@@ -217,7 +217,7 @@ struct Experiment<'a> {
     harness: &'a Harness,
     executor: Executor,
     deployment: Deployment,
-    places: Vec<Place>,
+    places: Vec<AddressArgument>,
 }
 
 /// The parameters that have to be contracts for the deployment to come further, as far as runs show that, each with the
@@ -227,24 +227,24 @@ fn needed_contracts(harness: &Harness, deployment: &Deployment) -> Vec<Needed> {
     let mut executor = harness.executor();
     executor.set_detailed(true);
     let mut experiment = Experiment { harness, executor, deployment: deployment.clone(), places };
-    let before = experiment.run(&BTreeSet::new(), STAND_INS[0]);
-    experiment.stand_apart();
-    let mut failed = experiment.run(&BTreeSet::new(), STAND_INS[0]);
+    let before = experiment.run(&BTreeSet::new(), STUBS[0]);
+    experiment.use_distinct_addresses();
+    let mut failed = experiment.run(&BTreeSet::new(), STUBS[0]);
     // The replaced addresses must not have changed the outcome.
     if before.success || failed.success || before.last.map(site) != failed.last.map(site) {
         return Vec::new();
     }
     // A check for one contract may be followed by a check for another.
-    let (mut needed, mut stand_in) = (BTreeSet::new(), STAND_INS[0]);
+    let (mut needed, mut stub) = (BTreeSet::new(), STUBS[0]);
     while let Some((more, with)) = experiment.needed(&needed, &failed) {
-        (needed, stand_in) = (more, with);
-        failed = experiment.run(&needed, stand_in);
+        (needed, stub) = (more, with);
+        failed = experiment.run(&needed, stub);
         if failed.success {
             break;
         }
     }
-    let run = experiment.run(&needed, stand_in);
-    needed.iter().map(|at| experiment.told(*at, &run)).collect()
+    let run = experiment.run(&needed, stub);
+    needed.iter().map(|at| experiment.needed_contract(*at, &run)).collect()
 }
 
 fn site(branch: Branch) -> (ProgramId, u32, bool) {
@@ -253,8 +253,8 @@ fn site(branch: Branch) -> (ProgramId, u32, bool) {
 
 impl Experiment<'_> {
     /// Gives each address argument a distinct value. Their order is preserved, since a constructor may check it.
-    fn stand_apart(&mut self) {
-        let mut addresses: Vec<Address> = (0..self.places.len()).map(unheard_of).collect();
+    fn use_distinct_addresses(&mut self) {
+        let mut addresses: Vec<Address> = (0..self.places.len()).map(fresh_address).collect();
         addresses.sort_unstable();
         let mut order: Vec<usize> = (0..self.places.len()).collect();
         order.sort_by_key(|at| self.places[*at].address);
@@ -272,17 +272,17 @@ impl Experiment<'_> {
     /// that works. `None` if no stub helps.
     fn needed(&mut self, known: &BTreeSet<usize>, failed: &Run) -> Option<(BTreeSet<usize>, &'static [u8])> {
         let all: BTreeSet<usize> = (0..self.places.len()).collect();
-        let stand_in = STAND_INS.into_iter().find(|code| self.run(&all, code).passes(failed))?;
+        let stub = STUBS.into_iter().find(|code| self.run(&all, code).passes(failed))?;
         let mut needed = all;
         for at in 0..self.places.len() {
             if !known.contains(&at) {
                 needed.remove(&at);
-                if !self.run(&needed, stand_in).passes(failed) {
+                if !self.run(&needed, stub).passes(failed) {
                     needed.insert(at);
                 }
             }
         }
-        (needed.len() > known.len()).then_some((needed, stand_in))
+        (needed.len() > known.len()).then_some((needed, stub))
     }
 
     /// Deploys with `code` at the addresses with these indices.
@@ -296,8 +296,8 @@ impl Experiment<'_> {
     }
 
     /// The parameter with this index, and the functions that a run called on it.
-    fn told(&self, place: usize, run: &Run) -> Needed {
-        let Place { name, address, .. } = &self.places[place];
+    fn needed_contract(&self, place: usize, run: &Run) -> Needed {
+        let AddressArgument { name, address, .. } = &self.places[place];
         let contracts = &self.harness.build.contracts;
         let mut names: Vec<String> = Vec::new();
         for (_, selector) in run.called.iter().filter(|(target, _)| target == address) {

@@ -1,4 +1,4 @@
-//! A weighted fair queue: [`Round`] and [`Turns`] decide which waiting task runs next. Each task has a [`Rank`]. Of
+//! A weighted fair queue: [`Round`] and [`FairQueue`] decide which waiting task runs next. Each task has a [`Rank`]. Of
 //! every eight slices, five go to the first rank, two to the second and one to the rest, which alternates with tests
 //! and mocks. If a rank has no waiting task, the highest rank with one takes the slice, so no thread idles and no task
 //! starves. A pool has one round for all campaigns, and each campaign has its own queue. Slices are counted, never
@@ -14,7 +14,7 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     /// It is in the open file.
-    Looked,
+    OpenFile,
     /// It is in the file that changed last, or imports it.
     Changed,
     /// Any other production contract.
@@ -31,8 +31,16 @@ const SUPPORT: usize = 2;
 const IDLE: u64 = 15;
 
 /// The ranks of eight slices, repeated. Heuristic.
-const ROUND: [Rank; 8] =
-    [Rank::Looked, Rank::Looked, Rank::Changed, Rank::Looked, Rank::Rest, Rank::Looked, Rank::Changed, Rank::Looked];
+const ROUND: [Rank; 8] = [
+    Rank::OpenFile,
+    Rank::OpenFile,
+    Rank::Changed,
+    Rank::OpenFile,
+    Rank::Rest,
+    Rank::OpenFile,
+    Rank::Changed,
+    Rank::OpenFile,
+];
 
 /// The files that the user works on. By default there are none, and all contracts have the same rank.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -45,7 +53,7 @@ pub struct Focus {
 
 impl Rank {
     /// All ranks, highest first.
-    pub(super) const ALL: [Self; 4] = [Self::Looked, Self::Changed, Self::Rest, Self::Support];
+    pub(super) const ALL: [Self; 4] = [Self::OpenFile, Self::Changed, Self::Rest, Self::Support];
 }
 
 /// Counts slices, and gives the rank of the next one.
@@ -85,7 +93,7 @@ impl Focus {
         let affected = changed.map_or_else(Vec::new, |changed| build.dependents_of(changed));
         let rank = |at: usize| {
             if self.looked.as_ref() == Some(&build.sources[at].path) {
-                Rank::Looked
+                Rank::OpenFile
             } else if affected.get(at) == Some(&true) {
                 Rank::Changed
             } else {
@@ -138,7 +146,7 @@ impl Ranks {
 
 /// Waiting items by rank. An item that is pushed with a delay of `n` rounds waits until the others have had `n` turns.
 #[derive(Debug)]
-pub(crate) struct Turns<T> {
+pub(crate) struct FairQueue<T> {
     waiting: [BTreeMap<Turn, T>; Rank::ALL.len()],
     /// The round of each rank.
     rounds: [u64; Rank::ALL.len()],
@@ -154,13 +162,13 @@ pub(crate) struct Turn {
     pub(super) rounds: u64,
 }
 
-impl<T> Default for Turns<T> {
+impl<T> Default for FairQueue<T> {
     fn default() -> Self {
         Self { waiting: std::array::from_fn(|_| BTreeMap::new()), rounds: Default::default(), arrivals: 0 }
     }
 }
 
-impl<T> Turns<T> {
+impl<T> FairQueue<T> {
     /// Adds an item to a rank, with a delay of `rounds`.
     pub(crate) fn push(&mut self, rank: Rank, rounds: u64, waiting: T) {
         let turn = Turn { round: self.rounds[rank as usize] + rounds, arrival: self.arrivals, rounds };
@@ -205,7 +213,7 @@ mod tests {
 
     /// The same, with a delay in rounds for each item.
     fn slices_after_rounds(waiting: &[(Rank, char, u64)], count: usize) -> String {
-        let (mut turns, mut round) = (Turns::default(), Round::default());
+        let (mut turns, mut round) = (FairQueue::default(), Round::default());
         waiting.iter().for_each(|one| turns.push(one.0, one.2, *one));
         let mut order = String::new();
         for _ in 0..count {
@@ -219,14 +227,14 @@ mod tests {
 
     #[test]
     fn ranks_share_slices_five_to_two_to_one() {
-        use Rank::{Changed, Looked, Rest};
+        use Rank::{Changed, OpenFile, Rest};
         for (waiting, order) in [
-            (&[(Looked, 'a'), (Changed, 'b'), (Rest, 'c')][..], "aabacabaaabacaba"),
-            (&[(Rest, 'c'), (Changed, 'b'), (Looked, 'a'), (Rest, 'd'), (Looked, 'A')], "aAbacAbaAabAdabA"),
+            (&[(OpenFile, 'a'), (Changed, 'b'), (Rest, 'c')][..], "aabacabaaabacaba"),
+            (&[(Rest, 'c'), (Changed, 'b'), (OpenFile, 'a'), (Rest, 'd'), (OpenFile, 'A')], "aAbacAbaAabAdabA"),
             // If no item of a rank waits, the highest rank with one takes the slice.
             (&[(Changed, 'b'), (Rest, 'c')], "bbbbcbbb"),
-            (&[(Looked, 'a'), (Rest, 'c')], "aaaacaaa"),
-            (&[(Looked, 'a'), (Changed, 'b')], "aabaaaba"),
+            (&[(OpenFile, 'a'), (Rest, 'c')], "aaaacaaa"),
+            (&[(OpenFile, 'a'), (Changed, 'b')], "aabaaaba"),
         ] {
             assert_eq!(slices(waiting, order.len()), order);
         }
@@ -234,10 +242,10 @@ mod tests {
 
     #[test]
     fn of_sixteen_slices_one_goes_to_support() {
-        use Rank::{Looked, Rest, Support};
+        use Rank::{OpenFile, Rest, Support};
         for (waiting, order) in [
             (&[(Support, 's'), (Rest, 'c')][..], "ccccccccccccsccc"),
-            (&[(Looked, 'a'), (Rest, 'c'), (Support, 's')], "aaaacaaaaaaasaaa"),
+            (&[(OpenFile, 'a'), (Rest, 'c'), (Support, 's')], "aaaacaaaaaaasaaa"),
             // If nothing else waits, support gets all slices.
             (&[(Support, 's'), (Support, 't')], "stst"),
         ] {
@@ -277,7 +285,7 @@ mod tests {
 
     #[test]
     fn reranking_resets_the_delay() {
-        let (mut turns, mut round) = (Turns::default(), Round::default());
+        let (mut turns, mut round) = (FairQueue::default(), Round::default());
         turns.push(Rank::Rest, 64, 'a');
         turns.rank_again(|_| Rank::Rest);
         let rank = round.next(|rank| turns.first(rank, |_| true).map(|turn| turn.rounds));
@@ -286,18 +294,18 @@ mod tests {
 
     #[test]
     fn a_rank_can_change_while_others_wait() {
-        let mut turns = Turns::default();
+        let mut turns = FairQueue::default();
         "abc".chars().for_each(|name| turns.push(Rank::Rest, 1, name));
-        turns.rank_again(|name| if *name == 'c' { Rank::Looked } else { Rank::Rest });
+        turns.rank_again(|name| if *name == 'c' { Rank::OpenFile } else { Rank::Rest });
         let mut take = |rank, may_go: fn(&char) -> bool| {
             let turn = turns.first(rank, may_go)?;
             turns.take(rank, turn)
         };
         assert_eq!(take(Rank::Rest, |name| *name != 'a'), Some('b'));
-        assert_eq!(take(Rank::Looked, |_| true), Some('c'));
+        assert_eq!(take(Rank::OpenFile, |_| true), Some('c'));
         assert_eq!(take(Rank::Changed, |_| true), None);
         turns.rank_again(|_| Rank::Changed);
-        assert_eq!([Rank::Looked, Rank::Rest].map(|rank| turns.first(rank, |_| true)), [None, None]);
+        assert_eq!([Rank::OpenFile, Rank::Rest].map(|rank| turns.first(rank, |_| true)), [None, None]);
         assert_eq!(turns.drain().collect::<String>(), "a");
     }
 }

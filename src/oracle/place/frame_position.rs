@@ -1,4 +1,4 @@
-//! A [`Standing`] says which function an EVM frame is in after a path of blocks, and whether the source map is right
+//! A [`FramePosition`] says which function an EVM frame is in after a path of blocks, and whether the source map is right
 //! for those blocks.
 //!
 //! The optimizer keeps one copy of duplicated code, mapped to one of the originals. A path from another original breaks
@@ -14,11 +14,11 @@ use std::collections::BTreeSet;
 
 /// The position of a frame in the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Standing {
+pub(super) struct FramePosition {
     /// The running function, as far as the path shows.
     pub(super) function: RunningFunction,
     /// The jump into merged code, if there was one.
-    pub(super) borrowed: Option<Borrowed>,
+    pub(super) merge: Option<MergeJump>,
 }
 
 /// Which function runs.
@@ -34,7 +34,7 @@ pub(super) enum RunningFunction {
 
 /// A jump into merged code, which maps to another original.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Borrowed {
+pub(super) struct MergeJump {
     /// The last range that is mapped correctly.
     pub(super) from: SourceRange,
     /// The range of the jump's destination.
@@ -46,7 +46,7 @@ pub(super) struct Borrowed {
 struct InternalCall {
     /// The call site, where the return must land.
     call: Option<SourceRange>,
-    standing: Standing,
+    position: FramePosition,
 }
 
 /// Follows a frame through its blocks.
@@ -60,9 +60,9 @@ pub(super) struct Walker<'a> {
 
 impl Walker<'_> {
     /// The frame's position after these blocks.
-    pub(super) fn walk(&self, history: &[BlockId]) -> Standing {
-        let last = self.levels(history).pop().map(|level| level.standing);
-        last.unwrap_or(Standing { function: RunningFunction::Unknown, borrowed: None })
+    pub(super) fn walk(&self, history: &[BlockId]) -> FramePosition {
+        let last = self.levels(history).pop().map(|level| level.position);
+        last.unwrap_or(FramePosition { function: RunningFunction::Unknown, merge: None })
     }
 
     /// The active internal calls after these blocks, the innermost first.
@@ -74,7 +74,7 @@ impl Walker<'_> {
         // A truncated path shows only the calls made since its start.
         let whole = history.first() == Some(&BlockId(0));
         let function = if whole { RunningFunction::Outermost } else { RunningFunction::Unknown };
-        let mut levels = vec![InternalCall { call: None, standing: Standing { function, borrowed: None } }];
+        let mut levels = vec![InternalCall { call: None, position: FramePosition { function, merge: None } }];
         for pair in history.windows(2) {
             self.step(&mut levels, pair[0], pair[1]);
         }
@@ -105,18 +105,18 @@ impl Walker<'_> {
             Jump::Out => {
                 let call = levels.pop().and_then(|level| level.call);
                 if levels.is_empty() {
-                    let standing = Standing { function: RunningFunction::Unknown, borrowed: None };
-                    levels.push(InternalCall { call: None, standing });
+                    let position = FramePosition { function: RunningFunction::Unknown, merge: None };
+                    levels.push(InternalCall { call: None, position });
                 }
                 if let (Some(level), Some(call), Some(reached)) = (levels.last_mut(), call, reached)
                     && call != reached
                 {
-                    level.standing.borrowed.get_or_insert(Borrowed { from: call, to: reached });
+                    level.position.merge.get_or_insert(MergeJump { from: call, to: reached });
                 }
             }
             Jump::Regular => {
                 if let (Some(level), Some(left), Some(reached)) = (levels.last_mut(), left, reached) {
-                    self.arrive(&mut level.standing, left, reached);
+                    self.arrive(&mut level.position, left, reached);
                 }
             }
         }
@@ -129,28 +129,28 @@ impl Walker<'_> {
         reached: Option<SourceRange>,
     ) -> InternalCall {
         let caller =
-            top.map_or(Standing { function: RunningFunction::Unknown, borrowed: None }, |level| level.standing);
-        let level = |standing| InternalCall { call: left, standing };
+            top.map_or(FramePosition { function: RunningFunction::Unknown, merge: None }, |level| level.position);
+        let level = |position| InternalCall { call: left, position };
         let (Some(left), Some(reached)) = (left, reached) else { return level(caller) };
         if self.is_definition(left) {
             // From the code that decodes the arguments to the function itself.
             let fits = self.selected.is_empty() || self.syntax.is_among(self.build, reached, self.selected);
-            let borrowed = (!fits).then(|| Borrowed { from: self.selected[0], to: reached });
-            return level(Standing { function: RunningFunction::Outermost, borrowed });
+            let merge = (!fits).then(|| MergeJump { from: self.selected[0], to: reached });
+            return level(FramePosition { function: RunningFunction::Outermost, merge });
         }
         let call = self.syntax.exact_of(self.build, left, NodeKind::Call);
         let Some(named) = call.and_then(|call| self.syntax.named(self.build, call)) else {
             // A pointer may lead to any function; else it is code that the compiler adds, on behalf of the caller.
             let is_definition = self.is_definition(reached);
             let function = if is_definition { RunningFunction::Called(reached) } else { caller.function };
-            let borrowed = caller.borrowed.filter(|_| !is_definition);
-            return level(Standing { function, borrowed });
+            let merge = caller.merge.filter(|_| !is_definition);
+            return level(FramePosition { function, merge });
         };
-        let named = if caller.borrowed.is_some() { self.only_named_by(caller.function, named) } else { Some(named) };
-        let Some(named) = named else { return level(Standing { function: RunningFunction::Unknown, ..caller }) };
+        let named = if caller.merge.is_some() { self.only_named_by(caller.function, named) } else { Some(named) };
+        let Some(named) = named else { return level(FramePosition { function: RunningFunction::Unknown, ..caller }) };
         let fits = self.syntax.stands_for(self.build, reached, named);
-        let borrowed = (!fits).then_some(Borrowed { from: named, to: reached });
-        level(Standing { function: RunningFunction::Called(if fits { reached } else { named }), borrowed })
+        let merge = (!fits).then_some(MergeJump { from: named, to: reached });
+        level(FramePosition { function: RunningFunction::Called(if fits { reached } else { named }), merge })
     }
 
     /// The real callee, where merged code maps to another function's call of `instead`. Known only if the caller calls
@@ -172,18 +172,18 @@ impl Walker<'_> {
         only.filter(|only| *only == instead || self.syntax.is_alike(self.build, *only, instead))
     }
 
-    fn arrive(&self, standing: &mut Standing, left: SourceRange, reached: SourceRange) {
+    fn arrive(&self, position: &mut FramePosition, left: SourceRange, reached: SourceRange) {
         let encloses = |inner: SourceRange| reached.0 == inner.0 && reached.1.contains(inner.1);
-        match standing.borrowed {
+        match position.merge {
             None => {
                 if !encloses(left) && !self.enters_or_leaves_modifier(left, reached) {
-                    standing.borrowed = Some(Borrowed { from: left, to: reached });
+                    position.merge = Some(MergeJump { from: left, to: reached });
                 }
             }
             // A range around the last correct one ends the merged code.
-            Some(Borrowed { from, .. }) => {
+            Some(MergeJump { from, .. }) => {
                 if encloses(from) {
-                    standing.borrowed = None;
+                    position.merge = None;
                 }
             }
         }
