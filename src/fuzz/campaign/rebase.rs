@@ -24,7 +24,7 @@ use crate::{
     fuzz::{
         event::Event,
         options::Options,
-        pool::task::{self, Task},
+        pool::task,
         session::{
             Session,
             sessions::{Sessions, is_product, rank_support},
@@ -37,7 +37,7 @@ use crate::{
     world::foundry::{is_dedicated_world, only_sets_up},
 };
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, PoisonError},
 };
 
@@ -349,7 +349,7 @@ impl Rebase<'_> {
             let is_back = self.back.iter().any(|back| Arc::ptr_eq(back, session));
             if is_back { task::fuzzers(session, fuzzers) } else { task::missing_fuzzers(session, fuzzers) }
         });
-        let mut tasks = interleaved(waiting.into_iter().chain(missing).collect(), sessions);
+        let mut tasks = task::interleaved(waiting.into_iter().chain(missing).collect(), sessions);
         tasks.extend(new.values().filter_map(task::shrink));
         campaign.queue.fill(self.generation, tasks);
     }
@@ -596,19 +596,4 @@ fn targets(options: &Options, before: &Session, harness: &Harness, change: &Code
     let still = still.filter(|(id, block)| change.old(*id, *block).is_some_and(|old| waiting.contains(&old)));
     let targets = Targets::of_blocks(harness, changed.chain(still));
     if targets.is_empty() { options.targets_of(harness) } else { targets }
-}
-
-/// Orders tasks so that one fuzzer of each session comes first: with few workers every contract gets its turn.
-fn interleaved(tasks: Vec<Task>, sessions: &Sessions) -> Vec<Task> {
-    let places: HashMap<*const Session, usize> = sessions.values().map(Arc::as_ptr).zip(0..).collect();
-    let place = |task: &Task| places.get(&Arc::as_ptr(task.session())).copied().unwrap_or(usize::MAX);
-    let mut tasks: Vec<(usize, usize, Task)> = tasks.into_iter().map(|task| (0, place(&task), task)).collect();
-    tasks.sort_by_key(|(_, place, task)| (*place, task.index));
-    for at in 1..tasks.len() {
-        if tasks[at].1 == tasks[at - 1].1 {
-            tasks[at].0 = tasks[at - 1].0 + 1;
-        }
-    }
-    tasks.sort_by_key(|(turn, place, _)| (*turn, *place));
-    tasks.into_iter().map(|(.., task)| task).collect()
 }

@@ -7,10 +7,10 @@ use crate::{
     evm::Executor,
     fuzz::{
         fuzzer::Fuzzer,
-        session::{Session, shrinks::Shrinks},
+        session::{Session, sessions::Sessions, shrinks::Shrinks},
     },
 };
-use std::{cell::Cell, sync::Arc};
+use std::{cell::Cell, collections::HashMap, sync::Arc};
 
 /// Transactions in one slice. They are counted, not timed, so that one worker is deterministic; and few, so that a contract
 /// whose calls take milliseconds does not keep the others waiting. Heuristic.
@@ -165,4 +165,19 @@ pub(crate) fn missing_fuzzers(session: &Arc<Session>, count: usize) -> Vec<Task>
 /// The task that shrinks a session's findings, if there are any to shrink and there is no such task yet.
 pub(crate) fn shrink(session: &Arc<Session>) -> Option<Task> {
     session.shrinks.take_up().then(|| Task::shrink(Shrinks::new(session.clone()), session.generation))
+}
+
+/// Orders tasks so that one fuzzer of each session comes first: with few workers every contract gets its turn.
+pub(crate) fn interleaved(tasks: Vec<Task>, sessions: &Sessions) -> Vec<Task> {
+    let places: HashMap<*const Session, usize> = sessions.values().map(Arc::as_ptr).zip(0..).collect();
+    let place = |task: &Task| places.get(&Arc::as_ptr(task.session())).copied().unwrap_or(usize::MAX);
+    let mut tasks: Vec<(usize, usize, Task)> = tasks.into_iter().map(|task| (0, place(&task), task)).collect();
+    tasks.sort_by_key(|(_, place, task)| (*place, task.index));
+    for at in 1..tasks.len() {
+        if tasks[at].1 == tasks[at - 1].1 {
+            tasks[at].0 = tasks[at - 1].0 + 1;
+        }
+    }
+    tasks.sort_by_key(|(turn, place, _)| (*turn, *place));
+    tasks.into_iter().map(|(.., task)| task).collect()
 }
