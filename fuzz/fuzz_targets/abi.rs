@@ -1,16 +1,16 @@
-//! The decoder of calldata: any bytes decode as any types to values of these types and of a sane size, which encode as alloy encodes
-//! them, decode to themselves, and are made of words that can be read and set. The first bytes say the types, the rest is the calldata.
+//! Fuzzes the calldata decoder. Any bytes must decode to well-typed values of bounded size, which encode as in alloy,
+//! round-trip, and have readable and settable words. The first bytes select the types; the rest is the calldata.
 
 #![no_main]
 
 use bellwether::input::{Parameter, ValuePart, Type, Value, encode, set_word, words};
 use libfuzzer_sys::fuzz_target;
 
-/// Types may be nested so deep.
+/// The maximum nesting of types.
 const MAX_DEPTH: usize = 5;
-/// More words than this are not worth a test.
+/// Types whose smallest value is larger than this are skipped.
 const MAX_WORDS: usize = 2_000;
-/// Bytes that repairing malformed calldata may make of it at most, beside those that it has.
+/// The maximum number of bytes that repairing malformed calldata may add.
 const SANE: usize = 8 << 20;
 
 fuzz_target!(|data: &[u8]| {
@@ -41,14 +41,14 @@ fuzz_target!(|data: &[u8]| {
         for (position, word) in words {
             assert_eq!(bellwether::input::words::word(&value, &position), Some(word), "{position:?}");
             let before = value.clone();
-            // A length may be more than the engine itself makes.
+            // A decoded length may exceed the engine's own limit.
             assert!(set_word(&mut value, &parameter.ty, &position, word) || position.part == ValuePart::Length);
             assert_eq!(value, before, "{position:?}");
         }
     }
 });
 
-/// The type that the next bytes say: one that Solidity has, so that nothing in it is empty by its type.
+/// Builds a valid Solidity type from the next bytes. It has no empty structs or zero-length arrays.
 fn any_type(bytes: &mut impl Iterator<Item = u8>, depth: usize) -> Type {
     let (kind, size) = (bytes.next().unwrap_or(0), usize::from(bytes.next().unwrap_or(0)));
     let width = size % 32 + 1;
@@ -71,7 +71,7 @@ fn any_type(bytes: &mut impl Iterator<Item = u8>, depth: usize) -> Type {
     }
 }
 
-/// How many values the least value of a type is made of.
+/// The number of nodes in a minimal value of a type.
 fn least(ty: &Type) -> usize {
     match ty {
         Type::Array(inner) => least(inner),

@@ -1,5 +1,5 @@
-//! The decoder of frames: what comes out does not depend on the pieces in which it came in, a good frame is never lost whatever stands
-//! before it, and no more is kept than what came and is not done with. The first byte says how the rest is cut into pieces.
+//! Fuzzes the LSP frame parser. Its output must not depend on chunking, it must recover a valid frame after any input,
+//! and it must buffer only unconsumed bytes. The first byte sets the chunk size.
 
 #![no_main]
 
@@ -20,11 +20,11 @@ fuzz_target!(|data: &[u8]| {
         Some(Frame::Message { body, .. }) => assert_eq!(body, last),
         other => panic!("a good frame is lost: {other:?}"),
     }
-    // What came before it is read as before, as far as it was read.
+    // Appending a frame does not change the earlier ones.
     assert!(frames.starts_with(&whole.0));
 });
 
-/// What comes out, and how much is kept.
+/// The parsed frames, and the number of bytes still buffered.
 fn read<'a>(pieces: impl IntoIterator<Item = &'a [u8]>) -> (Vec<Frame>, usize) {
     let mut frames = Frames::default();
     let mut out = Vec::new();

@@ -1,5 +1,5 @@
-//! The reader of source maps: any text gives an empty map or an element for each of its parts, and what was read, written in full or as
-//! short as solc writes it, is read as the same.
+//! Fuzzes the source map parser. Any text must give an empty map or one element per entry, and the result must
+//! round-trip in both the full and solc's compressed notation.
 
 #![no_main]
 
@@ -36,7 +36,7 @@ fn fields(element: &SourceElement) -> [String; 4] {
     [element.span.start.to_string(), element.span.len().to_string(), file, jump.to_owned()]
 }
 
-/// Leaves out what is as in the element before.
+/// Omits the fields that equal the previous element's.
 fn shortened(fields: &[String; 4], before: Option<&[String; 4]>) -> String {
     let Some(before) = before else { return fields.join(":") };
     let parts: Vec<&str> =

@@ -1,7 +1,6 @@
-//! [`Coverage`] is the set of blocks and edges that the sessions of a contract have reached. Workers share it while they
-//! run; setting a bit twice changes nothing, so the order of workers does not matter. Code that an earlier build reached,
-//! and that is still the same, is included in the shares shown to users. It counts for nothing else: code that no entry of
-//! this corpus reaches is new to it.
+//! [`Coverage`] is the set of blocks and edges that a contract's sessions have reached. Workers share it, and setting a
+//! bit is idempotent, so their order does not matter. Unchanged code that an earlier build covered counts in the
+//! displayed figures only: for feedback, code is new until an entry of this corpus reaches it.
 
 use super::memory::MemoryAccount;
 use crate::{
@@ -25,7 +24,8 @@ pub struct Share {
     pub known: u32,
 }
 
-/// Hash buckets for pairs of edges; chosen by hand. Of two pairs in one bucket, one may never become an objective.
+/// The number of hash buckets for edge pairs. Heuristic. After a collision, one of the pairs may never become an
+/// objective.
 const CONTEXTS: usize = 1 << 17;
 
 /// One bit set for each program that was reached: a session runs few of the many programs of a build.
@@ -75,7 +75,7 @@ impl Reaches {
         chunk[at % CHUNK].get_or_init(make)
     }
 
-    /// The same for as many programs as another build has.
+    /// A copy resized for a build with `count` programs.
     fn for_programs(&self, count: usize) -> Self {
         let chunks = (0..count.div_ceil(CHUNK)).map(|at| self.0.get(at).cloned().unwrap_or_default());
         Self(chunks.collect())
@@ -120,7 +120,7 @@ impl Bits {
 }
 
 impl Coverage {
-    /// Coverage of nothing.
+    /// Empty coverage.
     pub fn new(programs: Arc<Programs>, meter: Arc<MemoryAccount>) -> Self {
         let reached = Reaches::new(programs.len());
         meter.charge_fixed(CONTEXTS as u64 / 8);
@@ -214,13 +214,12 @@ impl Coverage {
         self.reached.get(program).is_some_and(|reached| reached.has_edge(pc, taken))
     }
 
-    /// What it has reached, for users.
+    /// This session's coverage, for display.
     pub fn alone(&self) -> ReachedBy<'_> {
         ReachedBy(vec![self])
     }
 
-    /// The reached parts of a program in a session of a contract: on this build, and where it is the contract's deployed code on
-    /// earlier ones.
+    /// A program's coverage on this build and, if it is the contract's runtime code, on earlier builds.
     fn ever(&self, contract: ContractId, program: ProgramId) -> [Option<&Reached>; 2] {
         let earlier = self.earlier.as_ref().filter(|_| program == self.programs.id(contract, Stage::Runtime));
         [self.reached.get(program), earlier].map(|known| known.map(|reached| &**reached))
@@ -232,13 +231,13 @@ impl Coverage {
     }
 }
 
-/// What sessions of one contract have reached together, each in its own world: on this build, and on earlier ones as far as the code is
-/// still the same.
+/// The union of the coverage of a contract's sessions, one per world. Includes unchanged code covered on earlier
+/// builds.
 #[derive(Debug)]
 pub struct ReachedBy<'a>(Vec<&'a Coverage>);
 
 impl<'a> ReachedBy<'a> {
-    /// By one session, and by others. Those of another build are left out.
+    /// Adds other sessions, skipping those on another build.
     #[must_use]
     pub fn with(mut self, others: impl Iterator<Item = &'a Coverage>) -> Self {
         let programs = self.0[0].programs.clone();
@@ -252,7 +251,7 @@ impl<'a> ReachedBy<'a> {
         self.edges(contract, id, program.written_jumps())
     }
 
-    /// Edges of these branches of a program, the byte offsets of JUMPIs, in sessions of a contract.
+    /// The edge coverage of the given branches, which are byte offsets of JUMPIs in `program`.
     pub fn edges(&self, contract: ContractId, program: ProgramId, branches: impl Iterator<Item = u32>) -> Share {
         let mut share = Share::default();
         let reached: Vec<&Reached> = self.ever(contract, program).collect();

@@ -1,26 +1,26 @@
-//! [`Keys`] are what later calls can name of an earlier one: the ids that it returned, and the hashes under which it kept
-//! something.
+//! [`Keys`] are the identifiers that a transaction produces and later calls may pass back: returned ids, and hashes
+//! used as mapping keys.
 
 use crate::evm::Preimage;
 use alloy_primitives::{B256, U256};
 use std::collections::BTreeSet;
 
-/// Words that are kept of one transaction; chosen by hand.
+/// The maximum number of keys per transaction. Heuristic.
 const MAX_WORDS: usize = 8;
-/// Words of the arguments in one hash, from which on they are a key together.
+/// The number of distinct argument words in one hash that make it a composite key.
 const SEVERAL: usize = 2;
 
-/// What later calls can name of a transaction.
+/// The identifiers that a transaction produced.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Keys {
     /// Words that it returned, and hashes that a mapping is keyed by.
     pub words: Box<[U256]>,
-    /// Whether it hashed its arguments together, as for an order or a proposal that is known by all of its fields.
+    /// Whether it hashed several arguments together, as for an order or a proposal identified by its fields.
     pub hashes_arguments: bool,
 }
 
 impl Keys {
-    /// The keys of a transaction with these words as `arguments`, which computed hashes.
+    /// Derives the keys from a transaction's argument words and hash preimages.
     pub fn new(arguments: &[U256], preimages: &[Preimage]) -> Self {
         let hashes: BTreeSet<B256> = preimages.iter().map(|preimage| preimage.hash).collect();
         // A mapping's slot is the hash of a key and a slot.
@@ -45,7 +45,7 @@ impl Keys {
         Self { words: self.words.into_iter().chain(returned).take(MAX_WORDS).collect(), ..self }
     }
 
-    /// The bytes that they take beside themselves.
+    /// The heap size in bytes.
     pub(super) fn bytes(&self) -> u64 {
         size_of_val(&*self.words) as u64
     }
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_is_known_by_its_hash_and_by_its_fields() {
+    fn hashed_order_is_a_composite_key() {
         let [maker, price, slot] = [7_u64, 900, 3].map(U256::from);
         let order = hashed(&[maker, price]);
         let id = U256::from_be_bytes(order.hash.0);
@@ -71,14 +71,14 @@ mod tests {
     }
 
     #[test]
-    fn a_balance_is_known_by_neither() {
+    fn plain_mapping_access_yields_no_key() {
         let [holder, amount, slot] = [7_u64, 900, 3].map(U256::from);
         let keys = Keys::new(&[holder, amount], &[hashed(&[holder, slot])]);
         assert_eq!(keys.with_returned([U256::ONE]), Keys { words: [U256::ONE].into(), hashes_arguments: false });
     }
 
     #[test]
-    fn of_an_allowance_the_inner_slot_is_no_key() {
+    fn inner_slot_of_a_nested_mapping_is_not_a_key() {
         let [owner, spender, slot] = [7_u64, 8, 3].map(U256::from);
         let inner = hashed(&[owner, slot]);
         let outer = hashed(&[spender, U256::from_be_bytes(inner.hash.0)]);

@@ -8,7 +8,7 @@ use alloy_primitives::{
 };
 use std::sync::Arc;
 
-/// Slots that are told apart; chosen by hand. A mapping has one slot for each key.
+/// The maximum number of tracked slots, since a mapping has one per key. Heuristic.
 const MAX_SLOTS: usize = 16_384;
 
 /// The entries and states of one fuzzer.

@@ -10,14 +10,13 @@ use std::sync::{
 
 /// Bytes in a mebibyte.
 pub(crate) const MIB: u64 = 1024 * 1024;
-/// Bytes that each session may keep, however many sessions share the bound; chosen by hand. Less would leave no useful
-/// corpus.
+/// The minimum memory bound of a session, in bytes. Heuristic: less would leave no useful corpus.
 pub(crate) const LEAST: u64 = MIB / 4;
 
 /// The byte count of one session.
 #[derive(Debug)]
 pub struct MemoryAccount {
-    /// Bytes of things that come and go.
+    /// Bytes held by live charges.
     kept: AtomicU64,
     /// Bytes that stay as long as the session does.
     fixed: AtomicU64,
@@ -130,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_dropped_is_not_counted_any_more() {
+    fn dropped_charges_are_refunded() {
         let meter = MemoryAccount::new();
         meter.set_bound(LEAST);
         let first = meter.charge(LEAST);
@@ -151,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn values_weigh_what_hangs_on_them() {
+    fn value_size_includes_heap_data() {
         let plain = of_value(&Value::Bool(true));
         assert!(of_value(&Value::Bytes(vec![0; 1000])) >= plain + 1000);
         assert_eq!(of_value(&Value::Array(vec![Value::Bool(true); 3])), plain * 4);

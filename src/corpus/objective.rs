@@ -41,7 +41,7 @@ pub enum Objective {
 }
 
 impl Objective {
-    /// A number that other processes give the objective too: it is made of the hash of the code and of byte offsets in it.
+    /// An id that is stable across processes, derived from code hashes and byte offsets.
     pub fn number(self, programs: &Programs) -> u64 {
         let place = |program: ProgramId, pc: u32, side: u32| {
             spread(programs.get(program).hash() ^ (u64::from(pc) << 2 | u64::from(side)))

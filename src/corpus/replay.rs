@@ -1,5 +1,5 @@
-//! A [`ReplayQueue`] holds the corpus of an earlier build or an earlier day that is still to be replayed on this build:
-//! sequences in order of priority. Most of them share a prefix; a shared prefix is run once.
+//! A [`ReplayQueue`] holds the sequences of an earlier build or run that are still to be replayed on this build, in
+//! priority order. Shared prefixes, which are common, run only once.
 
 use super::state::State;
 use crate::input::{
@@ -15,11 +15,11 @@ use std::{
     },
 };
 
-/// Transactions that are replayed before any other work; chosen by hand. They belong to the entries that reached the most,
-/// so a user who waits for the effect of an edit need not wait for the whole corpus.
+/// The number of transactions replayed before any other work. Heuristic. They come from the entries with the most
+/// coverage, so the effect of an edit shows before the whole corpus has run.
 const FIRST: u64 = 256;
-/// Sequences that wait to be replayed, beyond which none of other machines is added; chosen by hand, twice what a folder keeps of a
-/// contract.
+/// The queue length beyond which sequences from other machines are dropped. Heuristic: twice a contract's stored
+/// corpus.
 const MAX_ADDED: usize = 2048;
 
 /// The sequences to replay, and the states that replayed prefixes led to.
@@ -77,8 +77,8 @@ impl ReplayQueue {
         next
     }
 
-    /// Adds sequences of other machines, those that show findings as the next ones. Beyond a bound they are left out: they come faster
-    /// than they are run.
+    /// Adds sequences from other machines, with findings at the front. The excess is dropped if they arrive faster than
+    /// they run.
     pub(crate) fn add(&self, findings: Vec<Sequence>, entries: Vec<Sequence>) {
         let mut parts = self.lock();
         let room = MAX_ADDED.saturating_sub(parts.left.len());

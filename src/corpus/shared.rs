@@ -7,10 +7,10 @@ use crate::evm::spread;
 use alloy_primitives::map::HashSet;
 use std::sync::Arc;
 
-/// States passed from fuzzer to fuzzer and from build to build; chosen by hand, more than one fuzzer's corpus holds. A
-/// further state replaces another one.
+/// The maximum number of states shared between fuzzers and builds; further ones replace others. Heuristic: more than
+/// one fuzzer's corpus holds.
 const MAX_SHARED_STATES: usize = 1024;
-/// Percent of the room that is used after an eviction; chosen by hand. The gap keeps each new entry from causing the next
+/// The fill level after an eviction, in percent. Heuristic: the slack keeps each new entry from causing another
 /// eviction.
 const FILLED: u64 = 75;
 
@@ -22,7 +22,7 @@ pub(crate) enum Shared {
 }
 
 impl Shared {
-    /// The identity of the item among all that live: its address.
+    /// The item's address, which is unique among live items.
     pub(crate) fn identity(&self) -> usize {
         match self {
             Self::Entry(entry) => Arc::as_ptr(entry) as usize,
@@ -38,8 +38,8 @@ impl Shared {
         }
     }
 
-    /// The order of eviction; the smallest rank is dropped last. An entry that reached new code is the hardest to find
-    /// again. Any other entry took a path of its own. A state is only a place to start from, and is reached again by the way.
+    /// The eviction rank; the lowest is dropped last. An entry with new coverage is the hardest to rediscover, then one
+    /// with a new path. A state is only a starting point, and is reached again as a side effect.
     pub(crate) fn rank(&self) -> u8 {
         match self {
             Self::Entry(entry) if entry.covers_more => 0,
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn states_beyond_the_bound_take_the_place_of_others_and_always_of_the_same() {
+    fn states_beyond_the_limit_replace_others_deterministically() {
         let meter = MemoryAccount::new();
         let root = sample::root(&meter);
         let kept = || {
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn what_reached_new_code_stays_longest_and_shared_states_are_counted_once() {
+    fn new_coverage_is_evicted_last_and_shared_states_count_once() {
         let meter = MemoryAccount::new();
         let root = sample::root(&meter);
         let heavy = sample::after(&root, 100_000, &meter);

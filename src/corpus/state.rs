@@ -19,7 +19,7 @@ pub struct State {
     pub setup: Arc<Setup>,
     /// The state before, and the transaction that led here; none right after the setup.
     pub from: Option<(Arc<State>, Transaction)>,
-    /// What later calls can name of that transaction.
+    /// The identifiers which that transaction produced, for use in later calls.
     pub keys: Keys,
     /// The number of transactions that led here.
     pub depth: usize,
@@ -41,7 +41,7 @@ impl State {
         Self { snapshot, setup: Arc::new(setup), from: None, keys: Keys::default(), depth: 0, charge }
     }
 
-    /// The state that a transaction leads to, which is known by these keys.
+    /// The state after a transaction that produced these keys.
     pub fn after(
         before: &Arc<Self>,
         transaction: Transaction,

@@ -21,27 +21,27 @@ pub struct ContractResult {
     pub line: u32,
     /// The contract's name.
     pub name: String,
-    /// What its session is about.
+    /// The kind of its harness.
     pub kind: HarnessKind,
     /// The compiler's version: `0.8.37`.
     pub solc: String,
     /// The reason why no transaction was run on it, if none was.
     pub not_fuzzed: Option<String>,
-    /// Whether no longer a run would change that: it cannot be deployed, or nothing of it can be called.
+    /// Whether a longer run would not help: it cannot be deployed, or has no callable function.
     pub cannot_be_fuzzed: bool,
     /// The instances of its world, itself first; none if it has no session.
     pub world: Vec<Member>,
-    /// The test contract in whose world it is fuzzed as well, or only.
+    /// The test contract whose `setUp()` provides one of its worlds.
     pub suite: Option<String>,
     /// Transactions executed.
     pub executions: u64,
-    /// Transactions that were run beside those, to weigh what was found against its alternatives.
+    /// Additional transactions, run in counterfactual replays to triage findings.
     pub trial_runs: u64,
     /// Paths kept.
     pub paths: usize,
-    /// Edges of branches in its source, reached and in all.
+    /// Covered and total branch edges in its source.
     pub branches: Share,
-    /// Instructions of its runtime code, reached and in all.
+    /// Covered and total instructions in its runtime code.
     pub instructions: Share,
     /// Its targets, in their order.
     pub targets: Vec<TargetResult>,
@@ -62,12 +62,12 @@ pub struct TargetResult {
     pub state: TargetState,
 }
 
-/// What helps where a contract cannot be fuzzed.
+/// The advice for a contract that cannot be fuzzed.
 const REMEDY: &str = "To have it fuzzed, add a test contract whose `setUp()` deploys it, or say in `[world]` of bellwether.toml what it is \
                       given; `--exclude` leaves its file out.";
 
 impl ContractResult {
-    /// Why it was not fuzzed, and what to do about it; none if it was.
+    /// Why it was not fuzzed, with a remedy; `None` if it was fuzzed.
     pub fn told_not_fuzzed(&self) -> Option<String> {
         let reason = self.not_fuzzed.as_ref()?;
         Some(if self.cannot_be_fuzzed && self.kind == HarnessKind::Contract {
@@ -77,13 +77,13 @@ impl ContractResult {
         })
     }
 
-    /// Which share of its branches was taken, in words.
+    /// Its branch coverage, as text.
     pub(super) fn told_branches(&self) -> String {
         let share = (self.branches.covered * 100).checked_div(self.branches.known);
         share.map_or_else(|| "no branches".to_owned(), |percent| format!("{percent} % of branches"))
     }
 
-    /// Whether a finding of its project was made through it.
+    /// Whether a finding of the same project was found by fuzzing this contract.
     pub(super) fn has(&self, finding: &Finding) -> bool {
         let harness = &finding.harness;
         harness.build.shown_name(harness.contract) == (&self.file, &self.name)
@@ -99,7 +99,7 @@ impl ContractResult {
         format!("{}:{}", path(&self.project, &self.file), self.name)
     }
 
-    /// A contract of which no transaction was run.
+    /// The result for a contract that ran no transaction.
     pub(super) fn not_fuzzed(project: &str, build: &Build, id: ContractId, why: String) -> Self {
         let (file, name) = build.shown_name(id);
         let (source, span) = build.shown_at(id);

@@ -1,4 +1,4 @@
-//! Counts and rates as a report words them, the same in the result and in progress messages.
+//! Formats counts and rates, for both reports and progress messages.
 
 pub use crate::input::print::counted;
 
@@ -12,7 +12,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_thing_is_not_many() {
+    fn counts_are_grouped_and_pluralized() {
         for (count, text) in [
             (0, "0 transactions"),
             (1, "1 transaction"),

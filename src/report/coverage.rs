@@ -1,5 +1,5 @@
-//! [`FileCoverage`] is what a run reached of a file: its lines, functions and branches. Code that should have been fuzzed and was not
-//! is in it as well, and was not reached. Lines without code, and files of tests, scripts and dependencies, are not.
+//! [`FileCoverage`] is a file's line, function and branch coverage. Selected contracts that were not fuzzed count as
+//! uncovered. Lines without code, tests, scripts and dependencies are excluded.
 
 use crate::{
     code::{BlockId, ProgramOutline, Programs, Stage},
@@ -12,7 +12,7 @@ use std::{
     sync::Arc,
 };
 
-/// What was reached of a file.
+/// The coverage of a file.
 #[derive(Debug, Clone)]
 pub struct FileCoverage {
     /// The project's root, as the user gave it.
@@ -29,10 +29,10 @@ pub struct FileCoverage {
     pub branches: Vec<BranchCoverage>,
 }
 
-/// What was reached of a function or a modifier.
+/// The coverage of a function or a modifier.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FunctionCoverage {
-    /// Its name with that of its contract: `Vault.deposit`. Functions of the same name have a number behind it from the second on.
+    /// The qualified name, such as `Vault.deposit`. Overloads after the first get a numeric suffix.
     pub name: String,
     /// The line that it begins on, from 1.
     pub line: u32,
@@ -40,35 +40,35 @@ pub struct FunctionCoverage {
     pub is_reached: bool,
 }
 
-/// What was reached of a branch.
+/// The coverage of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BranchCoverage {
     /// The line that it begins on, from 1.
     pub line: u32,
-    /// The ways that it went.
+    /// The outcomes that were taken.
     pub went: BranchSurvey,
 }
 
 impl FileCoverage {
-    /// How many of its lines with code were reached, and how many there are.
+    /// The numbers of covered and total lines with code.
     pub fn line_counts(&self) -> (usize, usize) {
         let reached = self.lines.values().filter(|state| **state == BlockState::Reached).count();
         (reached, self.lines.len())
     }
 
-    /// How many of the ways of its branches were gone, and how many there are.
+    /// The numbers of taken and total branch outcomes.
     pub fn branch_counts(&self) -> (usize, usize) {
         let gone = |branch: &BranchCoverage| usize::from(branch.went.was_true) + usize::from(branch.went.was_false);
         (self.branches.iter().map(gone).sum(), self.branches.len() * 2)
     }
 
-    /// How many of its functions were reached, and how many there are.
+    /// The numbers of covered and total functions.
     pub fn function_counts(&self) -> (usize, usize) {
         (self.functions.iter().filter(|function| function.is_reached).count(), self.functions.len())
     }
 }
 
-/// What is known of the sources of a build.
+/// Accumulates the coverage of a build's sources.
 #[derive(Default)]
 struct Reached {
     lines: BTreeMap<(SourceId, u32), BlockState>,
@@ -77,8 +77,8 @@ struct Reached {
 }
 
 impl FileCoverage {
-    /// What was reached of the own files of a project. `contracts` are those that were to be fuzzed; those that the campaign did not
-    /// come to, or all if there was none, are code that was not reached.
+    /// The coverage of a project's own files. Any of the selected `contracts` that the campaign did not run, or all
+    /// without a campaign, count as uncovered.
     pub(super) fn of_project(
         name: &str,
         project: &Project,
@@ -120,7 +120,7 @@ impl Reached {
         }
     }
 
-    /// Adds the code of contracts of which nothing was run.
+    /// Adds the code of these contracts as uncovered.
     fn add_unreached(&mut self, build: &Build, contracts: &[ContractId]) {
         let programs = Programs::of(build);
         for contract in contracts {
@@ -187,7 +187,7 @@ pub(super) fn function_name(build: &Build, (id, span): SourceRange) -> String {
     }
 }
 
-/// Makes names differ, as overloaded functions have one.
+/// Gives overloads distinct names.
 fn number_equal_names(functions: &mut [FunctionCoverage]) {
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     for function in functions {
@@ -204,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn functions_of_one_name_are_told_apart() {
+    fn overloads_are_numbered() {
         let function = |name: &str| FunctionCoverage { name: name.to_owned(), line: 1, is_reached: false };
         let mut functions = ["A.f", "A.g", "A.f", "A.f"].map(function);
         number_equal_names(&mut functions);

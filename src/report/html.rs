@@ -1,5 +1,5 @@
-//! The HTML form of a report: one page by itself, for a browser without a network. Nothing on it is a program, and the page says so to
-//! the browser, so that a hostile source cannot be one either; the templates escape all text.
+//! The HTML report: one self-contained page that works offline. The templates escape all text, and the Content Security
+//! Policy forbids scripts, so a hostile source cannot inject one.
 
 mod bar;
 mod contracts;
@@ -18,13 +18,13 @@ use sources::sources;
 use std::fmt::Write;
 use text::visible;
 
-/// The style of the page, for light and dark, phones and desks.
+/// The responsive style sheet, with light and dark themes.
 const STYLE: &str = include_str!("html/style.css");
 
-/// What the page lets the browser load and run: its own style.
+/// The Content Security Policy, which allows only inline styles.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
-/// How a run ended, by how good that is.
+/// The overall result of a run.
 enum Verdict {
     Good,
     Unsure,
@@ -32,7 +32,7 @@ enum Verdict {
 }
 
 impl Report {
-    /// The HTML form.
+    /// The report as an HTML page.
     pub fn to_html(&self) -> String {
         let (verdict, said) = verdict(self);
         let class = match verdict {
@@ -61,7 +61,7 @@ impl Report {
     }
 }
 
-/// How it ended, in a few words. Only a run in which all was fuzzed that should have been, and nothing was found, is good.
+/// The overall result and its headline. A run is good only if it fuzzed every selected contract and found nothing new.
 fn verdict(report: &Report) -> (Verdict, String) {
     let new = report.findings.iter().filter(|reported| reported.known.is_none()).count() as u64;
     let not_fuzzed = report.contracts.iter().filter(|contract| contract.not_fuzzed.is_some()).count() as u64;
@@ -93,7 +93,7 @@ fn verdict(report: &Report) -> (Verdict, String) {
     (verdict, said)
 }
 
-/// The numbers of the run, and where on the page to go.
+/// The run's statistics and the navigation links.
 fn facts(report: &Report) -> Markup {
     let facts = [
         counted(report.executions(), "transaction"),
@@ -118,7 +118,7 @@ mod tests {
     use super::{super::sample, *};
 
     #[test]
-    fn only_a_run_in_which_all_was_fuzzed_and_nothing_found_is_good() {
+    fn only_a_complete_run_without_findings_is_good() {
         let mut report = sample::report();
         let said = |report: &Report| {
             let (verdict, said) = verdict(report);

@@ -1,6 +1,5 @@
-//! The JSON form of a report, for other programs. A finding in it is a FINDING.json: the saved form of a finding
-//! (`finding/saved.rs`, which also reads it back), with the data of one run added. Fields may be added; existing ones keep
-//! their meaning.
+//! The JSON report. Each finding is a FINDING.json: the saved format of `finding/saved.rs`, plus data from this run.
+//! Fields may be added; existing ones keep their meaning.
 
 use super::{
     ContractResult, Problem, Report, ReportedFinding, TargetResult,
@@ -11,7 +10,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 impl Report {
-    /// The JSON form.
+    /// The report as JSON.
     pub fn to_json(&self) -> Value {
         let mut json = json!({
             "version": self.version,
@@ -82,7 +81,7 @@ impl ReportedFinding {
     }
 }
 
-/// One of the places of a finding.
+/// One location of a finding.
 fn place(finding: &Finding) -> Value {
     let lines = finding.lines;
     json!({
@@ -157,7 +156,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn programs_read_all_of_it_in_one_object() {
+    fn report_is_one_json_object() {
         let report = sample::report();
         assert_eq!(
             report.to_json(),

@@ -1,13 +1,13 @@
-//! The JUnit form of a report, as CI servers read it: a suite for each contract, in it a case that says whether it was fuzzed, and one
-//! for each finding. A contract that was not fuzzed is skipped with the reason, a file that does not compile is an error, and a run in
-//! which nothing was fuzzed has an error of its own: some readers take what is skipped for passed.
+//! The JUnit report. Each contract is a suite, with one case for whether it was fuzzed and one per finding. An unfuzzed
+//! contract is skipped with the reason, and a file that does not compile is an error. A run that fuzzed nothing is also
+//! an error, because some CI servers count skipped cases as passed.
 
 use super::{ContractResult, Problem, ProblemKind, Report, ReportedFinding, count::counted, path::path};
 use crate::finding::Finding;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 impl Report {
-    /// The JUnit form.
+    /// The report as JUnit XML.
     pub fn to_junit(&self) -> String {
         let mut junit = quick_junit::Report::new("bellwether");
         junit.set_time(self.elapsed).add_test_suites(suites(self));
@@ -85,7 +85,7 @@ fn of_left_out(problem: &Problem) -> TestSuite {
     suite(if place.is_empty() { "." } else { place.trim_end_matches('/') }, [case])
 }
 
-/// The suite of what is about the whole run, if there is anything.
+/// The suite for errors and notes about the whole run, if there are any.
 fn of_run(report: &Report) -> Option<TestSuite> {
     let internal = report.errors.iter().filter(|problem| problem.kind == ProblemKind::Internal);
     let mut cases: Vec<_> = internal.map(|problem| error("no internal error", "internal", &problem.message)).collect();
@@ -150,7 +150,7 @@ mod tests {
     use expect_test::expect;
 
     #[test]
-    fn what_was_not_fuzzed_is_skipped_and_what_does_not_compile_is_an_error() {
+    fn unfuzzed_contracts_are_skipped_and_compile_failures_are_errors() {
         expect![[r#"
             <?xml version="1.0" encoding="UTF-8"?>
             <testsuites name="bellwether" tests="5" skipped="1" failures="0" errors="3" time="0.500">
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn any_text_is_xml() {
+    fn text_is_escaped_for_xml() {
         let report = Report { notes: vec!["a<b> &\u{1b}[0m\u{0}\u{ffff}".to_owned()], ..sample::report() };
         assert!(report.to_junit().contains("<system-out>a&lt;b&gt; &amp;\u{fffd}</system-out>"));
     }

@@ -1,4 +1,4 @@
-//! A finding is [`Known`] if it is not new to whoever asked for what is new only. It is told all the same.
+//! A [`Known`] finding is pre-existing according to `--baseline` or `--new-since`. It is still reported.
 
 /// Why a finding is not new.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,7 +18,7 @@ impl Known {
         }
     }
 
-    /// For people, in brackets behind the finding.
+    /// The label shown in brackets after the finding.
     pub(super) fn words(self) -> &'static str {
         match self {
             Self::Baseline => "in the baseline",

@@ -1,13 +1,13 @@
-//! The lcov form of a report: a tracefile, as `lcov`, `genhtml`, editors and services for coverage read it. A run counts no visits:
-//! a line, function or way of a branch that was reached has the count 1, one that was not has 0.
+//! The lcov tracefile, for `lcov`, `genhtml`, editors and coverage services. Hits are not counted: a covered line,
+//! function or branch outcome has the count 1, and others 0.
 
 use super::{FileCoverage, Problem, ProblemKind, Report, path::path};
 use crate::{fuzz::BlockState, input::print::on_one_line};
 use std::fmt::Write;
 
 impl Report {
-    /// The lcov form: a record for each file with code that was or should have been fuzzed. A file that does not compile has one in
-    /// which nothing is reached. Why something was not fuzzed stands in comments.
+    /// The report as an lcov tracefile, with a record for each file whose code was selected for fuzzing. A file that
+    /// does not compile gets a record without hits. Comments explain why a contract was not fuzzed.
     pub fn to_lcov(&self) -> String {
         let mut text = String::new();
         for contract in &self.contracts {

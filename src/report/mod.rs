@@ -1,6 +1,6 @@
-//! A [`Report`] is the result of a fuzzing run: its contracts with their targets, its findings, and everything that could
-//! not be fuzzed, with the reason. It is a value, made from builds and campaigns during the run. Each output form has its
-//! own file: `text.rs` for people, `json.rs` for programs. A report knows no terminal and writes no file.
+//! A [`Report`] is the result of a fuzzing run: contracts and their targets, findings, and everything that could not be
+//! fuzzed, with the reason. It is plain data, collected from builds and campaigns. Each output format has its own file,
+//! such as `text.rs` and `json.rs`. This module neither prints nor writes files.
 
 mod annotations;
 mod causes;
@@ -57,9 +57,9 @@ pub struct Report {
     pub elapsed: Duration,
     /// All contracts that were to be fuzzed, by project.
     pub contracts: Vec<ContractResult>,
-    /// One finding for each oracle and place of a project, or each code that was copied, without those that are ignored.
+    /// The unsuppressed findings, one per project, oracle and location. Findings in duplicated code are grouped.
     pub findings: Vec<ReportedFinding>,
-    /// The findings that a person said are meant.
+    /// The suppressed findings.
     pub ignored: Vec<ReportedFinding>,
     /// Problems that kept something from being fuzzed, and other remarks about files.
     pub errors: Vec<Problem>,
@@ -69,15 +69,15 @@ pub struct Report {
     pub interrupted: bool,
     /// Whether the user named lines to reach.
     pub targeted: bool,
-    /// Whether only what is new counts.
+    /// Whether only new findings fail the run.
     pub only_new: bool,
-    /// What was reached of the projects' own files, where that was asked for.
+    /// The coverage of the projects' own files, if requested.
     pub coverage: Vec<FileCoverage>,
-    /// How many records were shared with other machines, if any could be.
+    /// The corpus sync counts, if the run joined a fleet.
     pub exchange: Option<Counts>,
-    /// Of the transactions, those that ran again what was found before or elsewhere.
+    /// The number of transactions that replayed stored or shared sequences.
     replayed: u64,
-    /// The coverage of the fuzzer and of the tests, where that was asked for.
+    /// The separate coverage of the fuzzer and of the tests, if requested.
     reach: Option<reach::Reach>,
     /// The main functions that never succeeded, by project, file and contract.
     never_succeeded: BTreeMap<[String; 3], Vec<NeverSucceeded>>,
@@ -98,12 +98,12 @@ pub struct ReportedFinding {
     pub finding: Arc<Finding>,
     /// Findings of the same code in other contracts.
     pub copies: Vec<Arc<Finding>>,
-    /// Why it is not new, if only what is new counts and it is not.
+    /// Why it counts as pre-existing, if it does.
     pub known: Option<Known>,
 }
 
 impl ReportedFinding {
-    /// Whether a build fails for it.
+    /// Whether it fails the run.
     pub fn counts(&self) -> bool {
         self.known.is_none() && self.finding.is_serious()
     }
@@ -218,8 +218,8 @@ impl Report {
         self.executions() - before
     }
 
-    /// Adds what was reached of the own files of a project. `contracts` are those that were to be fuzzed; those that the campaign did not
-    /// come to, or all if there was none, are code that was not reached.
+    /// Adds the coverage of a project's own files. Any of the selected `contracts` that the campaign did not run, or
+    /// all without a campaign, count as uncovered.
     pub fn add_coverage(
         &mut self,
         name: &str,
@@ -253,7 +253,7 @@ impl Report {
         }
     }
 
-    /// Adds the ignores of a project that ignore nothing: those with a mistake, and those that match no finding any more.
+    /// Adds a project's malformed and unused suppressions.
     pub fn add_ignores(&mut self, name: &str, project: &Project, build: &Build, campaign: &Campaign) {
         let is_own = |path: &Path| project.role(path) != FileRole::Dependency;
         let mistakes = ignore_mistakes(build).into_iter().map(|(source, mistake)| (build.source(source), mistake));
@@ -263,7 +263,7 @@ impl Report {
         self.errors.extend(idle.map(|idle| Problem::of_idle_ignore(name, project, &idle)));
     }
 
-    /// The findings made through a contract, as one of their places or the only one.
+    /// The findings of a contract, including groups in which it has a copy.
     pub fn findings_of(&self, contract: &ContractResult) -> impl Iterator<Item = &ReportedFinding> {
         let is_its = move |reported: &&ReportedFinding| {
             let mut all = std::iter::once(&reported.finding).chain(&reported.copies);

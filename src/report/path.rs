@@ -1,6 +1,6 @@
-//! Where a file is, as other programs are told: as a path from where the run was started, and as a URI.
+//! File paths and URIs for reports, relative to the working directory.
 
-/// The path of a file of a project, with forward slashes: relative to where the run was started if the project was given so.
+/// The path of a project's file, with forward slashes. It is relative if the project's path is.
 pub(super) fn path(project: &str, file: &str) -> String {
     let project = project.strip_prefix("./").unwrap_or(project).trim_end_matches('/');
     let path = match project {
@@ -8,7 +8,7 @@ pub(super) fn path(project: &str, file: &str) -> String {
         "." | "" => file.to_owned(),
         project => format!("{project}/{file}"),
     };
-    // Forms that are read line by line must not be told of other files by a file's name.
+    // A file name must not inject records into line-based formats.
     path.replace(char::is_control, "?")
 }
 
@@ -18,13 +18,13 @@ pub(super) fn uri(project: &str, file: &str) -> String {
     let encoded: String = path.bytes().map(encode).collect();
     match (is_absolute(&path), path.starts_with('/')) {
         (true, true) => format!("file://{encoded}"),
-        // A drive's letter.
+        // A Windows drive letter.
         (true, false) => format!("file:///{}", encoded.replacen("%3A", ":", 1)),
         (false, _) => encoded,
     }
 }
 
-/// Whether a URI is one that needs no base.
+/// Whether a URI is absolute.
 pub(super) fn is_absolute_uri(uri: &str) -> bool {
     uri.starts_with("file://")
 }
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_are_named_from_where_the_run_was_started() {
+    fn paths_are_relative_to_the_working_directory() {
         for (project, file, at, reference) in [
             (".", "src/A.sol", "src/A.sol", "src/A.sol"),
             ("./a/", "src/A.sol", "a/src/A.sol", "a/src/A.sol"),

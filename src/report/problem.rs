@@ -14,9 +14,9 @@ pub enum ProblemKind {
     Compiling,
     /// A contract that was not fuzzed. Its [result](super::ContractResult) has the reason as well.
     NotFuzzed,
-    /// A defect of Bellwether.
+    /// A bug in Bellwether.
     Internal,
-    /// An ignore that does not do what it says. It kept nothing from being fuzzed.
+    /// A malformed ignore comment. It does not affect fuzzing.
     Ignore,
     /// A remark that kept nothing from being fuzzed.
     Note,
@@ -64,13 +64,13 @@ impl Problem {
         Self { kind: ProblemKind::Note, project: project.to_owned(), file, line, message }
     }
 
-    /// The problem of a comment that ignores nothing because of a mistake.
+    /// The problem of a malformed ignore comment.
     pub(super) fn of_ignore(project: &str, file: &str, mistake: IgnoreMistake) -> Self {
         let IgnoreMistake { line, message } = mistake;
         Self { kind: ProblemKind::Ignore, project: project.to_owned(), file: file.to_owned(), line, message }
     }
 
-    /// What there is to say of a contract beside its findings.
+    /// A note or hint about a contract.
     pub(super) fn of_remark(project: &str, remark: Remark) -> Self {
         Self {
             kind: ProblemKind::Note,
@@ -81,7 +81,7 @@ impl Problem {
         }
     }
 
-    /// The problem of an ignore that matches no finding.
+    /// The problem of an unused suppression.
     pub(super) fn of_idle_ignore(name: &str, project: &Project, idle: &IdleIgnore) -> Self {
         Self {
             kind: ProblemKind::Note,

@@ -66,7 +66,7 @@ impl Reach {
         self.fuzzer.iter().zip(&self.tests).map(count).sum()
     }
 
-    /// What the fuzzer's own calls have reached of the same file.
+    /// The coverage of the same file by the fuzzer's own calls.
     pub(super) fn of_fuzzer(&self, file: &FileCoverage) -> Option<&FileCoverage> {
         self.fuzzer.iter().find(|it| (&it.project, &it.file) == (&file.project, &file.file))
     }

@@ -1,6 +1,5 @@
-//! The SARIF 2.1.0 form of a report, as code hosts and editors read it: the oracles are its rules, the findings its results, each with the
-//! calls that prove it as a code flow. What kept something from being fuzzed is a notification: a run without results that has some was
-//! not clean.
+//! The SARIF 2.1.0 report. Oracles are rules, and findings are results with their call sequences as code flows.
+//! Problems that prevented fuzzing are notifications, so a run with those is not clean even if it has no results.
 
 mod location;
 mod notification;
@@ -15,12 +14,12 @@ use result::results;
 use rule::rule;
 use serde_json::{Value, json};
 
-/// The schema, at the place where its committee keeps it.
+/// The official schema URL.
 pub(super) const SCHEMA: &str =
     "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
 
 impl Report {
-    /// The SARIF form: a log with one run.
+    /// The report as a SARIF log with one run.
     pub fn to_sarif(&self) -> Value {
         let what_is = "The folder in which bellwether was started.";
         json!({

@@ -1,10 +1,9 @@
-//! Support: contracts of a project that are tests, mocks, examples and the like. They are fuzzed last, for a small share of
-//! the time, which one note of the report mentions.
+//! The note about tests, mocks and examples, which are fuzzed last and for a small share of the time.
 
 use super::count::counted;
 use crate::{fuzz::Progress, project::Products};
 
-/// The most places that are named; chosen by hand.
+/// The maximum number of folders and contracts that the note lists. Heuristic.
 const MAX_PLACES: usize = 3;
 
 /// A note that names the contracts with a small share of the time, and how to change that; none if there are none.
@@ -43,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_few_places_are_named() {
+    fn long_lists_are_abbreviated() {
         let places: Vec<String> = ["mocks", "test", "MockA", "MockB", "MockC"].map(str::to_owned).to_vec();
         assert_eq!(named(&places[..2]), "mocks, test");
         assert_eq!(named(&places[..4]), "mocks, test, MockA and 1 other place");

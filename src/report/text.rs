@@ -1,4 +1,4 @@
-//! The text form of a report, for people.
+//! The text report.
 
 use super::{
     ContractResult, Problem, ProblemKind, Report, ReportedFinding,
@@ -35,7 +35,7 @@ impl Report {
     pub fn to_text(&self, color: bool) -> String {
         let plain = self.painted(Paint(false));
         let escaped = crate::finding::escape_terminal(&plain);
-        // With colours, the project's escape sequences could not be told from ours.
+        // In coloured text, escape sequences from the project could not be distinguished from ours.
         if color && escaped == plain { self.painted(Paint(true)) } else { escaped }
     }
 
@@ -66,7 +66,7 @@ impl Report {
     }
 }
 
-/// What is known or ignored, in a line each.
+/// Lists the known and ignored findings, one per line.
 fn aside(text: &mut String, paint: Paint, report: &Report) {
     let known = report.findings.iter().filter_map(|reported| {
         let message = format!("{} ({})", reported.finding.message, reported.known?.words());
@@ -233,7 +233,7 @@ mod tests {
     use super::super::sample;
 
     #[test]
-    fn people_read_what_was_fuzzed_what_was_not_and_the_sum() {
+    fn text_lists_contracts_problems_and_totals() {
         assert_eq!(
             sample::report().to_text(false),
             "\
@@ -251,7 +251,7 @@ note: vault: 2 contracts
     }
 
     #[test]
-    fn colours_are_escape_sequences_and_change_no_letter() {
+    fn colours_only_add_escape_sequences() {
         let (plain, mut colored) = (sample::report().to_text(false), sample::report().to_text(true));
         assert!(colored.starts_with("\x1b[32m✓\x1b[0m vault/src/Vault.sol:Vault"), "{colored:?}");
         for code in ["31", "32", "33", "1;31", "1;36", "0"] {
@@ -261,7 +261,7 @@ note: vault: 2 contracts
     }
 
     #[test]
-    fn how_many_were_not_fuzzed_is_said_in_words() {
+    fn unfuzzed_count_is_grammatical() {
         for (count, all, said) in [
             (1, 1, "the only contract was not fuzzed"),
             (3, 3, "none of 3 contracts was fuzzed"),

@@ -1,7 +1,7 @@
-//! [`Approach`] holds how near runs have come to each branch of the source of which one side is open, and tells which runs come
-//! much nearer. What it takes to reach a side is often spread over several calls none of which takes a new path: a price that
-//! each donation moves a little, a counter that has to be high enough. sFuzz keeps the input that comes closest to each branch
-//! (§3.2); here the run that halves the distance is kept with the state that it started from, since what led there may lead on.
+//! [`Approach`] tracks the smallest branch distance to each uncovered source edge, and detects runs that reduce it
+//! substantially. Reaching an edge often takes several calls that each add no coverage, such as donations that move a
+//! price or increments of a counter. sFuzz keeps the closest input for each branch (§3.2). Here a run that halves the
+//! distance is kept together with its starting state, since the same calls may get closer still.
 
 use crate::{
     corpus::{Coverage, Objective},
@@ -9,10 +9,10 @@ use crate::{
 };
 use alloy_primitives::map::HashMap;
 
-/// Edges that are told apart; chosen by hand. A contract has a few hundred branches.
+/// The maximum number of tracked edges. Heuristic: a contract has a few hundred branches.
 const MAX_EDGES: usize = 4_096;
 
-/// The nearest that runs have come to edges that none took.
+/// The smallest branch distances to uncovered edges.
 #[derive(Debug, Default)]
 pub(crate) struct Approach {
     /// The length of the smallest distance in bits, by edge.
@@ -20,8 +20,7 @@ pub(crate) struct Approach {
 }
 
 impl Approach {
-    /// Whether a run at least halved the distance to an open edge that an earlier run has missed. The first run that misses an
-    /// edge comes no nearer.
+    /// Whether a run reduced the bit length of the distance to an uncovered edge. An edge's first miss does not count.
     pub(crate) fn comes_nearer(&mut self, observation: &Observation, coverage: &Coverage) -> bool {
         let mut nearer = false;
         for branch in observation.branches.iter().filter(|branch| branch.in_source) {
@@ -63,7 +62,7 @@ mod tests {
     use alloy_primitives::U256;
     use std::sync::Arc;
 
-    /// A run that asks once whether `left` is below ten.
+    /// A run with one branch on `left < 10`.
     fn run(left: u64) -> Observation {
         let branch = Branch {
             program: ProgramId(0),
@@ -84,14 +83,14 @@ mod tests {
     }
 
     #[test]
-    fn a_run_comes_nearer_where_the_distance_loses_a_bit() {
+    fn run_is_closer_if_the_distance_loses_a_bit() {
         let (mut approach, coverage) = (Approach::default(), coverage());
         let nearer = [1_000, 900, 400, 500, 20, 20, 10].map(|left| approach.comes_nearer(&run(left), &coverage));
         assert_eq!(nearer, [false, false, true, false, true, false, true]);
     }
 
     #[test]
-    fn what_the_compiler_decides_is_not_approached() {
+    fn compiler_generated_branches_are_ignored() {
         let (mut approach, coverage) = (Approach::default(), coverage());
         let generated = |left| {
             let mut run = run(left);

@@ -1,7 +1,6 @@
-//! One attempt at an objective. A few runs show how the difference that decides the objective, and the differences before
-//! it, move with each word of the transaction; words predicted from that are run (HARVEY §IV, extended to several words at
-//! once). Where no word of the transaction moves the difference but the state does, another state is searched for: see
-//! `storage`.
+//! One attempt at an objective. Probe runs measure how each input word changes the operand difference at the objective
+//! and at the branches before it, and the predicted inputs are then run (HARVEY §IV, extended to several words at
+//! once). If only the state affects the difference, `storage` searches for another state.
 
 use super::{
     constraint::PathConstraint,
@@ -172,8 +171,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         assignments.iter().try_for_each(|changed| self.run(changed).map(drop))
     }
 
-    /// Replaces one word by another of its kind: an address that is named twice often takes the same path, but is booked
-    /// twice.
+    /// Sets one argument equal to another of the same shape: passing an address twice often takes the same path but
+    /// corrupts the accounting.
     fn repeat_words(&mut self, assignment: &Assignment) -> Result<(), Reached> {
         let calls = self.calls();
         let function = calls.function(assignment.transaction.call);
@@ -197,14 +196,14 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(())
     }
 
-    /// Starts from another kept state, in which one of the slots that the transaction reads holds another word: first the
-    /// highest, then the lowest, since bounds tend to break there, later any word. The first of a few states from which the
-    /// run gets to the objective is taken.
+    /// Moves to another kept state in which a slot that the transaction reads has a different value: first the highest,
+    /// then the lowest, since bounds tend to break there, and later a random one. Takes the first of a few such states
+    /// from which the run reaches the objective's branch.
     fn move_elsewhere(&mut self, transaction: &Transaction) -> Result<(), Reached> {
         self.run(&Assignment::new(transaction, &self.state))?;
         let mut slots = slots_read(self.runner.observation(), self.tuning.looked_slots);
         slots.shuffle(self.runner.lend().rng);
-        // A look into every state for every slot would cost more than the attempt. Only the extremes need all of them.
+        // Scanning every state for every slot would cost more than the attempt. Only the extremes need a full scan.
         let count = self.runner.states().len();
         let end = self.runner.lend().rng.random_range(count.min(SAMPLED_STATES)..=count);
         let states = if self.attempt <= 4 { 0..count } else { end.saturating_sub(SAMPLED_STATES)..end };
@@ -236,7 +235,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     }
 }
 
-/// The slots that a run read, each once, and at most this many. An attacker's script is no state to search for.
+/// Up to `most` distinct slots that a run read, excluding those of attacker accounts, which hold their scripts.
 fn slots_read(observation: &Observation, most: usize) -> Vec<(Address, U256)> {
     let mut slots = Vec::new();
     for access in observation.reads.iter().filter(|it| !crate::world::is_actor(it.address)) {

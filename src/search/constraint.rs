@@ -47,8 +47,8 @@ pub(super) struct PathConstraint {
 }
 
 impl PathConstraint {
-    /// The constraint of this run; none if it did not get to the place where the objective is decided. If it got there
-    /// several times, on several paths, successive attempts take them in turn, the closest first.
+    /// The constraint of a run; `None` if it did not execute the objective's branch or write. If it did so on several
+    /// paths, successive attempts use them in turn, closest first.
     pub(super) fn new(objective: Objective, observation: &Observation, attempt: u32, tuning: &Tuning) -> Option<Self> {
         let branches = &observation.branches;
         let (length, relation, operands) = match objective {
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_check_that_many_places_share_is_chosen_in_each_of_them() {
+    fn shared_check_is_targeted_in_each_context() {
         // The branch is not in the source; it is reached with 1 after 3, and after 4 with 90 and then with 50.
         let shared = |left| branch(107, false, left, 0);
         let branches =
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_that_went_another_way_tells_nothing() {
+    fn diverged_run_has_no_operands() {
         let objective = Objective::Edge(Edge { program: PROGRAM, pc: 9, taken: true });
         let constraint = PathConstraint::new(
             objective,
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_write_is_as_far_from_anywhere_as_its_slot_is_from_the_sentinel() {
+    fn write_distance_is_measured_to_the_sentinel_slot() {
         let objective = Objective::ArbitraryWrite { program: PROGRAM, pc: 40 };
         let wrote = |slot: U256, value: u64| {
             let mut seen = observation(vec![branch(3, true, 1, 1)], vec![(0, value)]);
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_is_the_last_that_was_written() {
+    fn storage_objective_uses_the_last_write() {
         let objective = Objective::StorageValue { address: Address::ZERO, slot: U256::from(2), word: U256::from(9) };
         let twice = observation(vec![branch(3, true, 1, 1)], vec![(2, 9), (1, 4), (2, 7)]);
         assert!(!objective.is_reached(&twice));

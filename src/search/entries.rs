@@ -14,8 +14,8 @@ const MAX_MEMBERS: u64 = 16;
 const MAX_WRITERS: usize = 2;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
-    /// Calls of other functions than those of `known` that should write a slot that `reader` reads from a mapping. `preimages`
-    /// keeps the reader's hashes for the next slot.
+    /// Calls that should write the mapping slot that `reader` reads, from functions not in `known`. `preimages` caches
+    /// the reader's hashes for the next slot.
     pub(super) fn writers_of_entry(
         &mut self,
         reader: &Transaction,

@@ -161,8 +161,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(())
     }
 
-    /// Flips the bits in which the operands of an equality differ in each word whose bits move them one by one, as `^` does: with the
-    /// differences of numbers alone, such a word ends where each step leads away.
+    /// For an equality, flips the differing bits in each word that affects the operands bitwise, as through `^`.
+    /// Numeric differences alone would get stuck in a local minimum there.
     fn flip_bits(
         &mut self,
         assignment: &Assignment,
@@ -176,7 +176,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(())
     }
 
-    /// Runs the roots of the curve along which an equality moves with one word.
+    /// Fits a polynomial to an equality's difference as a function of one word, and runs its roots.
     fn fit_polynomial(
         &mut self,
         assignment: &Assignment,
@@ -187,7 +187,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         for column in columns.iter().filter(|column| !column.at_goal.is_none()).take(self.tuning.fitted_words) {
             let (now, step) = (column.now, column.step);
             let next = here + column.at_goal.way;
-            // If there are no numbers farther on, those on the other side serve as well.
+            // At the end of the range, sample in the other direction.
             let on = column.span.holds(step + step + step);
             let third = if on { now + step + step } else { now - step };
             let Some(third) = self.difference_at(assignment, constraint, column, third)? else { continue };
@@ -247,8 +247,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     }
 }
 
-/// The number with the bits flipped in which the operands differ, wherever in the operands its bits are; none if they are not there as
-/// they are in the number.
+/// The variable's value with the operands' differing bits flipped, allowing for a shift; `None` if its bits do not map
+/// one to one onto the operands.
 fn flipped(constraint: &PathConstraint, column: &FiniteDifference) -> Option<Integer> {
     let Operands { left, right, .. } = constraint.operands;
     let Delta { left: left_moved, right: right_moved, .. } = column.at_goal;
@@ -267,7 +267,7 @@ fn flipped(constraint: &PathConstraint, column: &FiniteDifference) -> Option<Int
     are_there.then(|| if is_signed { signed(number) } else { unsigned(number) })
 }
 
-/// The distance that one variable has to move for the objective, if the difference moves with it as it was measured.
+/// The steps that one variable needs to reach the objective, by linear extrapolation.
 fn alone(constraint: &PathConstraint, column: &FiniteDifference) -> impl Iterator<Item = Integer> {
     secant((Integer::ZERO, Integer::ZERO), (column.step, column.at_goal.way), constraint.required_change())
         .into_iter()

@@ -32,7 +32,7 @@ pub(crate) type PackedSlots = HashMap<(Address, U256), Vec<(usize, usize)>>;
 pub(crate) struct Search {
     /// The objectives to try next.
     pub(crate) queue: ObjectiveQueue,
-    /// How near runs have come to edges that none took.
+    /// The smallest branch distances to uncovered edges.
     pub(crate) approach: Approach,
     /// The transactions that changed each slot.
     pub(crate) writers: Writers,

@@ -1,24 +1,23 @@
-//! `search` pursues [`Objective`](crate::corpus::Objective)s. It takes something that runs transactions ([`Runner`]) and
-//! produces runs that reach an objective that was just missed. It knows no fuzzer, no session and no campaign.
+//! Directed search for [`Objective`](crate::corpus::Objective)s that a run has just missed. It executes transactions
+//! through a [`Runner`], and does not depend on fuzzers, sessions or campaigns.
 //!
-//! The [`queue`] keeps, for each objective, the entries that came closest. An [`attempt`](mod@attempt) replays one of them
-//! with each word moved by a step ([`probe`]), which shows how the operands of its branches move. The prediction of a
-//! single word is run at once, and often that is enough. Otherwise `solve` computes words that reach the objective and
-//! leave the branches before it as they are ([`follow`], [`model`]): exact integers first, then sums that wrap, then the
-//! secant method where nothing is linear (HARVEY §IV). An equality that moves with the square or the cube of a word is
-//! solved by the polynomial through four runs. Where a branch before the objective holds only while several words keep
-//! their sum, one of them compensates for each of the others, branch by branch ([`eliminate`]).
+//! The [`queue`] keeps the closest entries for each objective. An [`attempt`](mod@attempt) replays one of them with
+//! each input word changed by a step ([`probe`]), which measures the effect on the branch operands. A single word's
+//! prediction runs at once, and is often enough. Otherwise `solve` computes inputs that reach the objective and
+//! preserve the path to it ([`follow`], [`model`]): over the integers, then with wrapping arithmetic, then by the
+//! secant method for non-linear cases (HARVEY §IV). A quadratic or cubic equality is solved by fitting a polynomial
+//! through four runs. If an earlier branch fixes the sum of several words, one of them compensates for the others,
+//! branch by branch ([`eliminate`]).
 //!
-//! The first attempt at an objective moves words of the transaction alone. Later ones also replace a word by another of its
-//! kind, start in other kept states, probe words of earlier transactions that changed a slot or the balance that decides,
-//! and search for other states: words of storage are moved in the same way, without leaving a trace ([`storage`], HARVEY's
-//! aggressive mode, §V). If that reaches the objective, transactions known to write the slot are searched for one that
-//! writes the word needed ([`reach`]). Where nothing of that moves a difference, words of the setup may: they are moved in the
-//! same way, in a world of their own each ([`setup_words`]).
+//! The first attempt changes only the transaction. Later ones also make two arguments equal, start from other kept
+//! states, and probe earlier transactions that changed a relevant slot or balance. They also probe storage values on a
+//! scratch state ([`storage`], HARVEY's aggressive mode, §V); if that reaches the objective, the slot's known writers
+//! are searched for a call that writes the needed value ([`reach`]). If none of this affects the difference, the
+//! setup's arguments are probed, each in a newly deployed world ([`setup_words`]).
 //!
-//! An attempt has one budget for its runs and its arithmetic, counted in steps and never in time. Each failed attempt makes
-//! the objective wait a quarter longer, until an entry comes closer, reaches new code, or a state is kept in which a slot
-//! that the last attempt read holds a word that it never held before.
+//! An attempt has one budget for runs and arithmetic, counted in steps and never in time. Each failure lengthens the
+//! objective's backoff by a quarter. The wait ends when an entry gets closer or adds coverage, or when a kept state has
+//! a new value in a slot that the last attempt read.
 
 mod approach;
 mod attempt;

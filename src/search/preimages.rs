@@ -4,7 +4,7 @@ use crate::{corpus::MemoryAccount, evm::Preimage};
 use alloy_primitives::{U256, map::HashMap};
 use std::sync::Arc;
 
-/// Hashes whose preimages are kept; chosen by hand.
+/// The maximum number of stored preimages. Heuristic.
 const MAX_HASHES: usize = 4096;
 
 /// The preimage of each hash.

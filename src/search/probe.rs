@@ -72,8 +72,8 @@ impl Delta {
         Self { left: is.left.wrapping_sub(was.left), right: is.right.wrapping_sub(was.right), way }
     }
 
-    /// Whether the difference can be extrapolated: a hash changes in all bits. A small step of a value in the left part of
-    /// a word moves it far, too, but leaves the right part.
+    /// Whether the difference can be extrapolated. A hash changes in all bits, so large changes are rejected, unless
+    /// their low bits are zero, as after a small step of a left-aligned value.
     pub(super) fn can_be_followed(&self) -> bool {
         let way = self.way.unsigned_abs();
         !way.is_zero() && (way.bit_len() <= 200 || way.trailing_zeros() >= 64)
@@ -84,7 +84,7 @@ impl Delta {
     }
 }
 
-/// Whether a variable is a word of the transaction itself, or of what somebody does during it.
+/// Whether a variable belongs to the transaction itself or to its attacker callback.
 fn is_of_call(variable: &Variable) -> bool {
     matches!(variable, Variable::Field(_) | Variable::CallBack(_) | Variable::Answer)
 }

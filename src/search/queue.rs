@@ -46,7 +46,7 @@ impl TargetDistance {
     }
 }
 
-/// The waiting time of an objective, in transactions.
+/// The backoff of an objective, in transactions.
 #[derive(Debug)]
 struct Wait {
     /// The transaction count from which it may be tried.
@@ -125,8 +125,8 @@ impl ObjectiveQueue {
         Self { tuning, open: Vec::new(), at: HashMap::default(), earliest: 0, is_near_target: false }
     }
 
-    /// Records the objectives that an entry missed. `written` tells whether the decision of an objective stands in the
-    /// source. Returns whether the entry is the first to get to the decision of a target.
+    /// Records the objectives that an entry missed. `written` says whether an objective's branch is in the source, as
+    /// opposed to compiler-generated. Returns whether the entry is the first to reach a branch that guards a target.
     pub(crate) fn add(
         &mut self,
         entry: &Arc<Entry>,
@@ -181,9 +181,9 @@ impl ObjectiveQueue {
         !self.open.is_empty() && self.earliest <= now
     }
 
-    /// The objective to try next, with an entry that missed it: one of the least tried among those that are due. None if
-    /// every objective is reached, or has to wait. `now` is the number of transactions so far. What does not fall to this machine
-    /// (`falls_here`) comes later, as if it had been tried before.
+    /// Picks one of the least tried objectives that are due, with an entry that missed it; `None` if none is due. `now`
+    /// is the transaction count. Objectives assigned to another machine (see `falls_here`) are ranked as if they had
+    /// been tried before.
     pub(crate) fn pick<R: Rng + ?Sized>(
         &mut self,
         coverage: &Coverage,
@@ -221,7 +221,7 @@ impl ObjectiveQueue {
         Some(pick)
     }
 
-    /// An entry that missed an open edge from which a target is known to be reachable; of a near edge more often.
+    /// An entry that missed an uncovered edge on a known path to a target. Nearer edges are chosen more often.
     pub(crate) fn entry_on_way<R: Rng + ?Sized>(&self, coverage: &Coverage, rng: &mut R) -> Option<Arc<Entry>> {
         let on_way = self.open.iter().filter(|open| open.is_on_way() && open.objective.is_open(coverage));
         let draw = |open: &&Queued| u32::from(rng.random::<u16>()) * ((open.distance.blocks() + 1).ilog2() + 1);
@@ -296,7 +296,7 @@ impl ObjectiveQueue {
 }
 
 impl Queued {
-    /// The lowest comes first.
+    /// The priority; the lowest comes first.
     fn turn(&self) -> (u32, u32) {
         (self.rank + self.distance.rank(), self.distance.blocks())
     }
@@ -312,7 +312,7 @@ impl Queued {
             && self.distance.blocks() < u32::MAX
     }
 
-    /// Whether it is near a target, was never tried, and was not marked as having little hope.
+    /// Whether it is near a target, untried, and has no rank penalty.
     fn is_near_target(&self, tuning: &Tuning) -> bool {
         let is_near = match self.distance {
             TargetDistance::Zero => true,
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_nearest_to_a_target_is_tried_first() {
+    fn objective_nearest_to_a_target_is_tried_first() {
         let distances = [
             TargetDistance::Unreachable,
             TargetDistance::Blocks(u32::MAX),
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_never_tried_near_a_target_cannot_wait() {
+    fn only_untried_objectives_near_a_target_are_urgent() {
         let (coverage, meter) = (coverage(), MemoryAccount::new());
         let root = sample::root(&meter);
         for (distance, came, is_near) in [
@@ -435,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn what_costs_much_in_vain_comes_after_what_costs_little() {
+    fn costly_failures_are_retried_less_often() {
         let (mut missed, coverage, meter) = (ObjectiveQueue::new(Arc::default()), coverage(), MemoryAccount::new());
         let entry = vec![(objective(1), U256::ONE), (objective(2), U256::ONE)];
         let entry = sample::entry(&sample::root(&meter), false, entry, &meter);
@@ -458,7 +458,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_like_none_before_stirs_what_read_its_slots() {
+    fn new_slot_value_reactivates_objectives_that_read_it() {
         let (mut missed, coverage, meter) = (ObjectiveQueue::new(Arc::default()), coverage(), MemoryAccount::new());
         let root = sample::root(&meter);
         let entry = vec![(objective(1), U256::ONE), (objective(2), U256::ONE)];
@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn what_falls_to_another_machine_comes_later() {
+    fn objectives_of_other_machines_come_later() {
         let (mut missed, coverage, meter) = (ObjectiveQueue::new(Arc::default()), coverage(), MemoryAccount::new());
         let goals: Vec<_> = (0..4).map(objective).collect();
         let entry = goals.iter().map(|objective| (*objective, U256::ONE)).collect();
@@ -497,7 +497,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_broken_off_need_not_wait() {
+    fn interrupted_attempt_is_due_at_once() {
         let (mut missed, coverage, meter) = (ObjectiveQueue::new(Arc::default()), coverage(), MemoryAccount::new());
         let entry = sample::entry(&sample::root(&meter), false, vec![(objective(1), U256::ONE)], &meter);
         missed.add(&entry, &coverage, |_| true, |_| TargetDistance::Unguided);
@@ -523,14 +523,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_never_reached_is_tried_ever_less() {
+    fn unreached_objective_backs_off() {
         assert!((10..40).contains(&tries(10_000)), "{}", tries(10_000));
         assert!(tries(100_000) < 2 * tries(10_000));
         assert!(tries(1_000_000) - tries(100_000) < 15);
     }
 
     #[test]
-    fn something_new_ends_a_wait() {
+    fn progress_resets_the_backoff() {
         let mut wait = Wait::new(&Tuning::default());
         let mut now = 0;
         for _ in 0..20 {

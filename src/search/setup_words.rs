@@ -1,5 +1,5 @@
-//! Words of the setup: arguments of constructors, ether for them, and the words of calls that connect and initialize. They are
-//! searched like any others. A goal that depends on one is reached from another world.
+//! Searches the setup's inputs: constructor arguments and values, and the arguments of wiring and initialization calls.
+//! An objective that depends on one is reached from a newly deployed world.
 
 use super::{
     constraint::PathConstraint,
@@ -21,7 +21,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         assignment: &Assignment,
         constraint: &PathConstraint,
     ) -> Result<bool, Reached> {
-        // A slot that is asked for is asked for in this world, and what is known in one context is known.
+        // A storage value is needed in this world, and an edge already covered in another context is not worth a new
+        // one.
         if matches!(self.objective, Objective::StorageValue { .. } | Objective::EdgeInContext { .. }) {
             return Ok(false);
         }
@@ -44,8 +45,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         Ok(moves)
     }
 
-    /// Whether the objective's operands are others in one of the worlds that are there. That is cheap to see, since their setups
-    /// were run.
+    /// Whether the objective's operands differ in another existing world. This is cheap, since those are already
+    /// deployed.
     fn depends_on_setup(
         &mut self,
         earlier: &[Transaction],
@@ -55,7 +56,7 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
         let mut roots = self.runner.roots().to_vec();
         roots.retain(|root| root.setup != self.state.setup);
         if roots.is_empty() {
-            // Where only calls of the setup have words, there is one world, and nothing to compare.
+            // If only setup calls have inputs, there is a single world and nothing to compare.
             return Ok(true);
         }
         roots.truncate(self.tuning.compared_roots);
@@ -89,8 +90,8 @@ impl<R: Runner> ObjectiveSearch<'_, R> {
     }
 }
 
-/// Whether a field of a step is a word that other numbers make sense for: ether where it is taken, and arguments but for
-/// lengths and contracts, which the world is made of.
+/// Whether a setup field is worth varying: the value of a payable call, or an argument other than a length or a
+/// contract address, which define the world's structure.
 fn is_number(calls: &CallTable, call: &Transaction, field: &Field) -> bool {
     let function = calls.function(call.call);
     match field {

@@ -1,6 +1,5 @@
-//! Words of storage: where no word of the transaction leads to the objective, a word of a slot may. If it does, the
-//! function needs a longer sequence, and the state is searched for with the transactions that write the slot (HARVEY §V,
-//! demand-driven sequences).
+//! Searches storage values when no input of the transaction reaches the objective. If another slot value would, the
+//! function needs a longer sequence, which is built from the slot's known writers (HARVEY §V, demand-driven sequences).
 
 use super::{
     constraint::PathConstraint,
@@ -13,12 +12,12 @@ use super::{
 use alloy_primitives::{Address, U256};
 use std::sync::Arc;
 
-/// Slots that are remembered as requested; chosen by hand. Later ones are searched for as well, but not remembered.
+/// The maximum number of slots remembered as requested. Further ones are still searched. Heuristic.
 const MAX_REQUESTED: usize = 1024;
 
 impl<R: Runner> ObjectiveSearch<'_, R> {
-    /// Tests whether another state would reach the objective, and if so searches for it. Returns which part of the state
-    /// moves anything.
+    /// Tests whether another state would reach the objective, and if so searches for it. Returns the storage variables
+    /// that affect any operand.
     pub(super) fn search_storage(
         &mut self,
         assignment: &Assignment,

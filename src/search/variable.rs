@@ -1,6 +1,6 @@
-//! A [`Variable`] is one word that a run depends on and that can be set: a field of the transaction, of what somebody does who is called
-//! during it, of an earlier one or of a step of the setup, or a part of a storage slot. It defines the numbers that the word can take and
-//! how to set it, so that a solution in numbers can be run.
+//! A [`Variable`] is an input word that the search can set: a field of the transaction, its attacker callback, an
+//! earlier transaction or a setup step, or part of a storage slot. It defines the word's numeric range and how to set
+//! it, so that a numeric solution can be run.
 
 use crate::{
     corpus::State,
@@ -17,9 +17,9 @@ pub(super) enum Variable {
     Field(Field),
     /// A field of an earlier transaction: 0 is the first of those in the assignment.
     Earlier { at: usize, field: Field },
-    /// A field of the call that somebody makes who is called during the transaction.
+    /// A field of the attacker's reentrant call.
     CallBack(Field),
-    /// The word that somebody answers with who is called during the transaction.
+    /// The attacker callback's return value.
     Answer,
     /// A field of a step of the setup.
     Setup { at: usize, field: Field },
@@ -46,7 +46,7 @@ impl Assignment {
         Self { setup, earlier, transaction: transaction.clone(), snapshot: state.snapshot.clone() }
     }
 
-    /// The words of the transaction, and of what somebody does who is called during it.
+    /// The words of the transaction and of its attacker callback.
     pub(super) fn words(&self, calls: &CallTable) -> Vec<(Variable, U256)> {
         let own = self.transaction.words(calls).into_iter().map(|(field, word)| (Variable::Field(field), word));
         let call_back = self.transaction.call_back().map(|call| call.words(calls)).unwrap_or_default().into_iter();
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_is_held_or_refused_at_the_edges_of_its_type() {
+    fn values_outside_the_type_range_are_rejected() {
         let calls = CallTable::sample(&["function f(uint256 a, int256 b, uint8 c, bytes4 d, bool e)"]);
         let generator = Generator::new(Arc::new(calls), vec![], vec![]);
         let power = |bits: usize| -> Integer { Integer::ONE << bits };
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn the_words_of_a_call_back_and_an_answer_are_set_like_others() {
+    fn callback_arguments_and_return_value_can_be_set() {
         let calls = CallTable::sample(&["function lend()", "function settle(uint256 code, bytes4 mark)"]);
         let generator = Generator::new(Arc::new(calls), vec![], vec![]);
         let [lend, settle] = [0, 1].map(|index| CallId::main(generator.calls.main().interface.functions[index].id));

@@ -13,7 +13,7 @@ use std::{
     sync::{Arc, Weak},
 };
 
-/// Slots whose writers are kept; chosen by hand. A mapping has one slot for each key.
+/// The maximum number of slots whose writers are kept, since a mapping has one per key. Heuristic.
 const MAX_SLOTS: usize = 16_384;
 
 /// Slots of one account that are kept as examples of what a function writes. Heuristic.

@@ -1,5 +1,5 @@
-//! A [`Mailbox`] is the part of an exchange within a process: what was published and is to be carried away, and what arrived and is to
-//! be polled. All of it has bounds, and no side waits for the other.
+//! A [`Mailbox`] is the in-process side of corpus sync: bounded queues of outgoing and received records. Publishing and
+//! polling never wait for the transport.
 
 use super::{
     interface::{Exchange, GoalPart},
@@ -16,64 +16,64 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Records that wait to be carried away; chosen by hand, as many as wait for a disk. Beyond that, sequences are dropped, the oldest
-/// first: it took the least work.
+/// The capacity of the outgoing queue. Heuristic: the same as the disk writer's. Beyond it the oldest sequences are
+/// dropped, since they were the cheapest to find.
 const MAX_OUTGOING: usize = 4096;
-/// Records that are polled at once; chosen by hand, so that reading them does not make a slice much longer.
+/// Records per poll. Heuristic: parsing them should not lengthen a time slice much.
 const BATCH: usize = 64;
-/// Ids that are known to have been shared; chosen by hand. Beyond that all are forgotten: what is sent twice then is known to the server.
+/// The number of ids kept for deduplication. Heuristic. When full, the set is cleared and the server deduplicates.
 const MAX_KNOWN: usize = 1 << 18;
-/// Bytes that wait to be polled, of all contracts together; chosen by hand.
+/// The maximum size of all inboxes together. Heuristic.
 const MAX_BYTES: u64 = 64 << 20;
-/// Hex digits that name a set of contracts; chosen by hand.
+/// Hex digits in the name of a contract set. Heuristic.
 const SET_NAME: usize = 16;
 
-/// How many records went which way.
+/// Corpus sync statistics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Counts {
-    /// Records that were carried away.
+    /// Records sent.
     pub sent: u64,
-    /// Of those, records that another machine had shared before.
+    /// Sent records that the store already had.
     pub sent_twice: u64,
-    /// Records that arrived.
+    /// Records received.
     pub received: u64,
-    /// Records that arrived and could not be used.
+    /// Received records that were rejected.
     pub refused: u64,
-    /// Records that were dropped since nobody carried them away in time.
+    /// Records dropped because the outgoing queue was full.
     pub dropped: u64,
 }
 
-/// What leaves and what arrives.
+/// The queues of outgoing and received records.
 #[derive(Debug)]
 pub struct Mailbox {
     state: Mutex<State>,
     changed: Condvar,
-    /// How long a subscription waits for what was shared before.
+    /// How long a subscription waits for existing records.
     patience: Duration,
 }
 
 #[derive(Debug, Default)]
 struct State {
     inboxes: BTreeMap<Topic, Inbox>,
-    /// The contracts that are fuzzed here, which machines that fuzz the same ones divide among them.
+    /// This machine's contract set, which it divides with its peers.
     fuzzed: BTreeSet<Topic>,
     bytes: u64,
     known: HashSet<u128>,
     outgoing: VecDeque<Record>,
-    /// The number of subscriptions, and of those the ones whose earlier records have arrived.
+    /// The number of subscriptions, and how many of them have received the existing records.
     subscriptions: u64,
     complete: u64,
     /// Whether the other machines cannot be reached now.
     alone: bool,
-    /// Whether nothing leaves.
+    /// Whether publishing is disabled.
     keeps_to_itself: bool,
-    /// The position of this machine among those that live and fuzz the same contracts, and how many these are.
+    /// This machine's rank among its live peers, and their number including itself.
     place: (usize, usize),
     counts: Counts,
     refusal: Option<String>,
 }
 
-/// Records on one contract.
+/// The received records of one contract.
 #[derive(Debug, Default)]
 struct Inbox {
     records: VecDeque<Arc<Record>>,
@@ -83,24 +83,24 @@ struct Inbox {
 }
 
 impl Mailbox {
-    /// An empty one, in which a subscription waits for at most this long.
+    /// An empty mailbox, in which a subscription waits at most `patience`.
     pub fn new(patience: Duration) -> Self {
         Self { state: Mutex::default(), changed: Condvar::new(), patience }
     }
 
-    /// The contracts that were asked for, and a number that grows with each subscription.
+    /// The subscribed contracts, and a counter that increases with each subscription.
     pub fn subscriptions(&self) -> (Vec<Topic>, u64) {
         let state = self.lock();
         (state.inboxes.keys().cloned().collect(), state.subscriptions)
     }
 
-    /// Whether a subscription waits for what was shared before it.
+    /// Whether a subscription is waiting for existing records.
     pub fn is_asked(&self) -> bool {
         let state = self.lock();
         state.complete < state.subscriptions
     }
 
-    /// Notes that all that was shared before the subscription of this number has arrived.
+    /// Marks the existing records as received for all subscriptions up to this one.
     pub fn complete(&self, subscription: u64) {
         let mut state = self.lock();
         state.complete = state.complete.max(subscription);
@@ -108,13 +108,13 @@ impl Mailbox {
         self.changed.notify_all();
     }
 
-    /// Notes whether the other machines can be reached. While they cannot, no subscription waits.
+    /// Sets whether the store is unreachable. While it is, subscriptions do not wait.
     pub fn set_alone(&self, alone: bool) {
         self.lock().alone = alone;
         self.changed.notify_all();
     }
 
-    /// Sets whether anything leaves. What waits to be carried away is dropped where nothing does.
+    /// Enables or disables publishing. Disabling drops the queued records.
     pub fn set_shares(&self, shares: bool) {
         let mut state = self.lock();
         state.keeps_to_itself = !shares;
@@ -123,33 +123,32 @@ impl Mailbox {
         }
     }
 
-    /// Forgets which contracts were fuzzed here: others follow. Their records stay.
+    /// Resets the contract set for the next project. Received records stay.
     pub fn begin_project(&self) {
         let mut state = self.lock();
         state.fuzzed.clear();
         state.place = (0, 1);
     }
 
-    /// The name of the set of contracts that are fuzzed here, the same wherever these are and records have this form; none before there
-    /// are any.
+    /// A hash of this machine's contract set and the record format; `None` while the set is empty.
     pub fn contract_set(&self) -> Option<String> {
         let state = self.lock();
         let names: Vec<&str> = std::iter::once(FORM).chain(state.fuzzed.iter().map(Topic::name)).collect();
         (!state.fuzzed.is_empty()).then(|| name_of(&names.join("\n"))[..SET_NAME].to_owned())
     }
 
-    /// Notes the position of this machine among those that live and fuzz the same set of contracts, and how many these are.
+    /// Sets this machine's rank among the live `machines` that fuzz the same contract set.
     pub fn set_place(&self, position: usize, machines: usize) {
         self.lock().place = (position, machines);
     }
 
-    /// Whether a record of this id would be of use: somebody asked for its contract, and it is not known.
+    /// Whether a record is worth fetching: its contract is subscribed and its id is new.
     pub fn wants(&self, topic: &Topic, id: &str) -> bool {
         let state = self.lock();
         state.inboxes.contains_key(topic) && number(id).is_some_and(|id| !state.known.contains(&id))
     }
 
-    /// Takes in a record that arrived. Does nothing if nobody asked for its contract, or if it is known.
+    /// Adds a received record, unless it is a duplicate or its contract is not subscribed.
     pub fn accept(&self, record: impl Into<Arc<Record>>) {
         let record = record.into();
         let mut state = self.lock();
@@ -159,47 +158,47 @@ impl Mailbox {
         }
     }
 
-    /// Counts a record that arrived and cannot be one. The first is described, for people.
+    /// Counts an invalid record. The first one's description is kept for a warning.
     pub fn refuse_content(&self, topic: &Topic, id: &str, why: &Refusal) {
         let mut state = self.lock();
-        // It is not asked for again.
+        // Remember the id, so that it is not fetched again.
         if state.know(id) {
             state.refuse(&format!("{}/{id} {why}", topic.name()));
         }
     }
 
-    /// Takes out records to be carried away, at most this many.
+    /// Dequeues up to `most` outgoing records.
     pub fn take_outgoing(&self, most: usize) -> Vec<Record> {
         let mut state = self.lock();
         let count = state.outgoing.len().min(most);
         state.outgoing.drain(..count).collect()
     }
 
-    /// Puts back records that could not be carried away.
+    /// Requeues records that could not be sent.
     pub fn put_back(&self, records: Vec<Record>) {
         let mut state = self.lock();
         records.into_iter().rev().for_each(|record| state.outgoing.push_front(record));
         state.bound_outgoing();
     }
 
-    /// Counts records that were carried away, and of those the ones that were known there.
+    /// Counts sent records, of which the store already had `known_there`.
     pub fn count_sent(&self, sent: u64, known_there: u64) {
         let counts = &mut self.lock().counts;
         counts.sent += sent;
         counts.sent_twice += known_there;
     }
 
-    /// How many records wait to be carried away.
+    /// The length of the outgoing queue.
     pub fn waiting(&self) -> usize {
         self.lock().outgoing.len()
     }
 
-    /// How many records went which way.
+    /// The statistics so far.
     pub fn counts(&self) -> Counts {
         self.lock().counts
     }
 
-    /// The first record that was refused, and why, once.
+    /// Takes the description of the first rejected record.
     pub fn take_refusal(&self) -> Option<String> {
         self.lock().refusal.take()
     }
@@ -256,7 +255,7 @@ impl Exchange for Mailbox {
         let state = self.lock();
         let (position, machines) = state.place;
         let teams = state.teams().max(1);
-        // The machines of a team are as many positions apart as there are teams.
+        // Machines are assigned to teams round-robin.
         let members = machines.saturating_sub(position % teams).div_ceil(teams);
         match state.falls_here(topic) && members > 1 {
             true => GoalPart { index: position / teams, parts: members },
@@ -270,20 +269,20 @@ impl Exchange for Mailbox {
 }
 
 impl State {
-    /// How many teams the machines form. Each has contracts of its own; where there are fewer contracts than machines, several machines are
-    /// in one team.
+    /// The number of teams, each with its own contracts. A team has several machines only if there are fewer contracts
+    /// than machines.
     fn teams(&self) -> usize {
         self.place.1.min(self.fuzzed.len())
     }
 
-    /// Whether this machine is in the team that a contract falls to.
+    /// Whether a contract is assigned to this machine's team.
     fn falls_here(&self, topic: &Topic) -> bool {
         let nth = self.fuzzed.iter().position(|other| other == topic);
         let teams = self.teams();
         teams < 2 || nth.is_none_or(|nth| nth % teams == self.place.0 % teams)
     }
 
-    /// Notes an id; false if it was known, or is none.
+    /// Remembers an id; false if it is a duplicate or invalid.
     fn know(&mut self, id: &str) -> bool {
         if self.known.len() >= MAX_KNOWN {
             self.known.clear();
@@ -322,7 +321,7 @@ impl State {
     }
 }
 
-/// An id as a number; none if it is none.
+/// Parses a record id.
 fn number(id: &str) -> Option<u128> {
     Record::is_id(id).then(|| u128::from_str_radix(id, 16).ok()).flatten()
 }
@@ -340,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_known_is_neither_sent_nor_taken_in_again() {
+    fn duplicates_are_neither_sent_nor_accepted() {
         let mailbox = Mailbox::new(Duration::ZERO);
         mailbox.accept(record(Kind::Entry, "nobody asked"));
         mailbox.subscribe(&[topic()]);
@@ -359,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_grows_without_end_and_findings_are_dropped_last() {
+    fn queues_are_bounded_and_findings_are_dropped_last() {
         let mailbox = Mailbox::new(Duration::ZERO);
         mailbox.subscribe(&[topic()]);
         mailbox.publish(record(Kind::Finding, "found"));
@@ -385,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_leaves_where_nothing_is_shared() {
+    fn nothing_is_sent_while_sharing_is_off() {
         let mailbox = Mailbox::new(Duration::ZERO);
         mailbox.publish(record(Kind::Entry, "a"));
         mailbox.set_shares(false);
@@ -397,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subscription_waits_for_what_was_shared_before_and_not_while_it_is_alone() {
+    fn subscription_waits_for_existing_records_unless_offline() {
         let mailbox = Arc::new(Mailbox::new(Duration::from_secs(600)));
         let inside = mailbox.clone();
         let thread = std::thread::spawn(move || {
@@ -419,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn each_contract_falls_to_a_machine_and_each_machine_has_one() {
+    fn contracts_are_assigned_round_robin() {
         let topics = ["A-0", "B-0", "C-0", "D-0", "E-0"].map(|name| Topic::named(name).unwrap());
         let fallen = |position, machines, topics: &[Topic]| {
             let mailbox = Mailbox::new(Duration::ZERO);
@@ -453,7 +452,7 @@ mod tests {
     }
 
     #[test]
-    fn a_set_of_contracts_has_one_name_and_the_next_project_is_another_set() {
+    fn contract_set_name_ignores_order_and_resets_per_project() {
         let [a, b, c] = ["A-0", "B-0", "C-0"].map(|name| Topic::named(name).unwrap());
         let set = |subscriptions: &[Vec<&Topic>]| {
             let mailbox = Mailbox::new(Duration::ZERO);
@@ -478,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn each_goal_of_a_contract_falls_to_one_of_the_machines_that_have_it() {
+    fn each_objective_is_assigned_to_one_team_member() {
         let topics = ["A-0", "B-0", "C-0"].map(|name| Topic::named(name).unwrap());
         for machines in 1..=9 {
             let mailboxes = (0..machines).map(|position| {
@@ -500,7 +499,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_refusal_is_told_once() {
+    fn first_rejection_is_reported_once() {
         let mailbox = Mailbox::new(Duration::ZERO);
         let why = Refusal::Foreign;
         mailbox.refuse_content(&topic(), &name_of("a"), &why);

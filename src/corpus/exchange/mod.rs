@@ -1,9 +1,9 @@
-//! An [`Exchange`] is where machines share what they found. What is shared is a [`Record`]: a sequence or a finding as the
-//! [corpus store](super::store) keeps it, named by the hash of its content. An exchange carries records and believes none of them:
-//! whoever receives one runs it before it counts. How records travel is decided outside of the engine.
+//! Corpus sync between machines, through an [`Exchange`]. The unit is a [`Record`]: a sequence or a finding in the
+//! format of the [corpus store](super::store), named by its content hash. Records are untrusted: the receiver replays
+//! each one before it counts. The transports live outside the engine.
 //!
-//! A [`Mailbox`] is the part of an exchange within a process: sessions publish to it and poll from it without waiting, and a thread
-//! that knows a protocol carries the records on.
+//! A [`Mailbox`] is the in-process side. Sessions publish and poll without blocking, and a transport thread sends and
+//! receives the records.
 
 mod interface;
 mod mailbox;

@@ -1,5 +1,5 @@
-//! A [`Record`] is one sequence or one finding as it is shared: readable text, whose hash is its name. It holds calls, and the names that
-//! are needed to make them again; nothing of the sources.
+//! A [`Record`] is a shared sequence or finding: JSON text named by its hash. It holds calls and the names needed to
+//! replay them, but no source code.
 
 use crate::{
     corpus::store::{
@@ -13,23 +13,23 @@ use crate::{
 };
 use serde_json::Value;
 
-/// Bytes of the largest record that is sent or received; chosen by hand. Of the 3,302 records of this repository's fixtures the largest has
+/// The maximum size of a record, in bytes. Heuristic: the largest of 3,302 records from this repository's fixtures has
 /// 11 kB.
 pub const MAX_RECORD: usize = 256 << 10;
-/// Characters of the longest name of a topic: a contract's name is cut before, and a hash follows.
+/// The maximum length of a topic, which is a truncated contract name and a hash.
 const MAX_TOPIC: usize = 64;
 
-/// What a record is about: one contract in one of its worlds, by the name of its folder in a corpus store.
+/// Identifies a contract in one of its worlds, by its folder name in a corpus store.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Topic(String);
 
 impl Topic {
-    /// Of a contract.
+    /// The topic of a contract.
     pub fn of(key: &Key) -> Self {
         Self(folder_name(key))
     }
 
-    /// By its name, if it can be one.
+    /// Parses a topic; `None` if the name is invalid.
     pub fn named(name: &str) -> Option<Self> {
         let is_one = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'$' | b'-');
         (!name.is_empty() && name.len() <= MAX_TOPIC && name.bytes().all(is_one)).then(|| Self(name.to_owned()))
@@ -41,7 +41,7 @@ impl Topic {
     }
 }
 
-/// Why a record is not used.
+/// Why a record is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// It is too large.
@@ -50,10 +50,10 @@ pub enum Refusal {
     /// Its name is not the hash of its content.
     #[error("is not named by the hash of its content")]
     WrongName,
-    /// It is no text.
+    /// It is not UTF-8.
     #[error("is not UTF-8")]
     NoText,
-    /// It is no sequence for this contract.
+    /// It is not a valid sequence for this contract.
     #[error("{0}")]
     Malformed(String),
     /// Nothing that it calls exists.
@@ -77,17 +77,17 @@ pub struct Record {
     pub text: String,
 }
 
-/// What a record says.
+/// The decoded content of a record.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Shared {
     /// The sequence, adapted to the contract's current interface.
     pub(crate) sequence: Sequence,
-    /// The id of the finding that it shows, and whether that is shrunk; none if it is no finding.
+    /// For a finding, its id and whether it is shrunk.
     pub(crate) finding: Option<(String, bool)>,
 }
 
 impl Record {
-    /// A sequence that is worth running; none if it is too large to be shared.
+    /// The record of a corpus entry; `None` if it is too large.
     pub(crate) fn of_entry(key: &Key, calls: &CallTable, sequence: &Sequence) -> Option<Self> {
         Self::new(Topic::of(key), Kind::Entry, entry(key, calls, sequence))
     }
@@ -102,11 +102,11 @@ impl Record {
         (text.len() <= MAX_RECORD).then(|| Self { topic, kind, id: name_of(&text), text })
     }
 
-    /// A record that somebody sent.
+    /// Validates a received record.
     ///
     /// # Errors
     ///
-    /// If it cannot be one.
+    /// If it is too large, not UTF-8, or not named by its hash.
     pub fn received(topic: &Topic, kind: Kind, id: &str, content: Vec<u8>) -> Result<Self, Refusal> {
         if content.len() > MAX_RECORD {
             return Err(Refusal::TooLarge(content.len() as u64));
@@ -118,12 +118,12 @@ impl Record {
         Ok(Self { topic: topic.clone(), kind, id: id.to_owned(), text })
     }
 
-    /// Whether a record may have this id.
+    /// Whether this is a valid record id.
     pub fn is_id(id: &str) -> bool {
         is_ours(id)
     }
 
-    /// What it says to a contract with these calls.
+    /// Decodes the record against a call table.
     pub(crate) fn read(&self, calls: &CallTable) -> Result<Shared, Refusal> {
         let sequence = match read_entry(&self.text, calls).map_err(Refusal::Malformed)? {
             Decoded::Whole(sequence) | Decoded::Adapted(sequence) => sequence,
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_of_a_topic_leads_nowhere_else() {
+    fn topic_names_reject_separators_and_wildcards() {
         let key = Key { file: "src/Vault.sol".to_owned(), name: "Vault".to_owned(), suite: None };
         let topic = Topic::of(&key);
         assert_eq!(Topic::named(topic.name()), Some(topic));
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_received_is_named_by_its_content_and_has_a_bound() {
+    fn received_records_are_checked_for_hash_encoding_and_size() {
         let topic = Topic::named("Vault-0").unwrap();
         let receive = |id: &str, content: &[u8]| Record::received(&topic, Kind::Entry, id, content.to_vec());
         let id = name_of("{}");

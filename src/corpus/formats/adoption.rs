@@ -1,5 +1,4 @@
-//! Sequences for a contract, of what another fuzzer did to it in a world of its own: there the people and the contract have other
-//! addresses.
+//! Imports another fuzzer's calls as sequences, mapping its sender and contract addresses to ours.
 
 use super::foreign_call::ForeignCall;
 use crate::{
@@ -11,37 +10,37 @@ use crate::{
 use alloy_primitives::Address;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How calls of another fuzzer's world become transactions of the world of one contract. Senders that are not in this world become
-/// people who are, always the same ones.
+/// Converts another fuzzer's calls to transactions in one contract's world. Unknown senders are mapped
+/// deterministically to the world's accounts.
 #[derive(Debug)]
 pub struct Adoption<'a> {
     harness: &'a Harness,
-    /// The address here of each address there.
+    /// Our address for each foreign sender.
     people: BTreeMap<Address, Address>,
 }
 
-/// A sequence, and how well it fits; of the contracts of a project, the one that it fits best is the one that it was made for.
+/// An imported sequence and its fit. It belongs to the contract of the project that it fits best.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Adopted {
     /// The sequence.
     pub sequence: Sequence,
-    /// The rank of its fit.
+    /// How well it fits.
     pub fit: Fit,
 }
 
-/// How well calls fit into a world, the best first.
+/// How well calls fit a world. Lower is better.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Fit {
-    /// Calls that no contract of the world takes.
+    /// Calls that no contract in the world accepts.
     pub left_out: usize,
-    /// Calls of an address where nobody is.
+    /// Calls to an address that has no instance.
     moved: usize,
-    /// Calls of other contracts than the main one.
+    /// Calls to contracts other than the main one.
     beside: usize,
 }
 
 impl<'a> Adoption<'a> {
-    /// The way from a world in which these people send to that of a harness.
+    /// Maps the foreign `senders` to the accounts of a harness.
     pub fn new(harness: &'a Harness, senders: &BTreeSet<Address>) -> Self {
         let here = harness.senders();
         let deployer =
@@ -57,11 +56,11 @@ impl<'a> Adoption<'a> {
         Self { harness, people: strangers.filter_map(person).collect() }
     }
 
-    /// The sequence of these calls; none if no contract of this world takes any of them.
+    /// Converts calls to a sequence; `None` if no contract in this world accepts any of them.
     pub fn adopt(&self, calls: &[ForeignCall]) -> Option<Adopted> {
         let mut fit = Fit::default();
         let mut transactions = Vec::new();
-        // Time that passes before a call that is left out passes before the next one.
+        // The delay of a dropped call carries over to the next one.
         let mut waited = (0_u64, 0_u64);
         for call in calls {
             waited = (waited.0.saturating_add(call.seconds), waited.1.saturating_add(call.blocks));
@@ -101,7 +100,7 @@ impl<'a> Adoption<'a> {
         Some(transaction)
     }
 
-    /// A step that a chain can take, of at most as much time as this world has.
+    /// A valid time and block step, clamped to this world's limits.
     fn step(&self, (mut seconds, mut blocks): (u64, u64)) -> EnvStep {
         if let Some(most) = self.harness.calls.rules().bare {
             (seconds, blocks) = (seconds.min(most.seconds), blocks.min(most.blocks));

@@ -1,5 +1,5 @@
-//! Echidna's files: a list of transactions. A call is a name with typed values, or raw calldata. What only lets time pass is added to the
-//! delay of the next call, and what creates a contract is left out: the world is made already.
+//! Echidna's format: a list of transactions, each a name with typed values or raw calldata. A `NoCall` adds its delay
+//! to the next call. Contract creations are skipped, since the world is already deployed.
 
 use super::{
     argument::Argument,
@@ -13,9 +13,9 @@ use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{B256, I256, keccak256};
 use serde_json::{Value as Json, json};
 
-/// The gas of a call, as Echidna sets it where its configuration does not say.
+/// Echidna's default gas limit for a call.
 const GAS: u64 = 12_500_000;
-/// Arrays and structures within each other that are read; chosen by hand.
+/// The maximum nesting of arrays and tuples. Heuristic.
 const MAX_NESTING: usize = 32;
 
 pub(super) fn read(calls: &[Json]) -> Result<Vec<ForeignCall>, String> {
@@ -61,7 +61,7 @@ fn calldata(contents: &Json) -> Result<Vec<u8>, String> {
     for (at, argument) in arguments.iter().enumerate() {
         let (ty, value) =
             typed(argument, 0).ok_or_else(|| format!("argument {at} of `{name}` is not a known value"))?;
-        // alloy writes a structure of one field as Rust does.
+        // alloy prints a one-field tuple with a trailing comma.
         types.push(ty.sol_type_name().replace(",)", ")"));
         values.push(value);
     }
@@ -158,7 +158,7 @@ fn type_of(json: &Json, depth: usize) -> Option<DynSolType> {
     })
 }
 
-/// The transaction of a call; none where an argument is one that Echidna does not have.
+/// A call as an Echidna transaction; `None` if an argument's type is unsupported.
 pub(super) fn write(call: &ForeignCall, name: &str, kind: FunctionKind, arguments: &[Argument<'_>]) -> Option<Json> {
     let ForeignCall { sender, target, calldata, value, seconds, blocks } = call;
     let called = if kind == FunctionKind::Function {

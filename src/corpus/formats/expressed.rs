@@ -1,4 +1,4 @@
-//! Sequences as other fuzzers keep them, in their worlds: there the people and the contract have other addresses.
+//! Exports sequences in other fuzzers' formats, mapping our sender and contract addresses to theirs.
 
 use super::{
     argument::Argument,
@@ -17,10 +17,10 @@ use serde_json::Value as Json;
 use std::{collections::BTreeMap, path::PathBuf};
 use thiserror::Error;
 
-/// Why a fuzzer cannot keep a sequence.
+/// Why a sequence cannot be exported to a fuzzer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Error)]
 pub enum Inexpressible {
-    /// forge knows calls in the world of a test contract alone.
+    /// forge has corpora only for test contracts.
     #[error("the contract is not a test contract, and forge's corpora are those of tests")]
     NoTest,
     /// Echidna and Medusa do not run `setUp()` as forge does.
@@ -29,44 +29,43 @@ pub enum Inexpressible {
     /// Echidna gives a constructor no arguments.
     #[error("the contract's constructor takes arguments, and Echidna gives it none")]
     Constructor,
-    /// Only calls of the contract itself can be said.
+    /// It calls a contract other than the fuzzed one.
     #[error("other contracts are called than the one that is fuzzed")]
     Elsewhere,
-    /// An account that is code.
+    /// It has an attacker callback.
     #[error("an account that is called reacts")]
     Reaction,
-    /// A block with other words.
+    /// It sets block values, such as the base fee.
     #[error("values of a block are set, such as its base fee")]
     Block,
-    /// A call with ether.
+    /// It sends ether.
     #[error("ether is sent, which forge's corpora cannot express")]
     Ether,
-    /// More people than there are.
+    /// It has more senders than the other fuzzer.
     #[error("there are more senders than the other fuzzer has")]
     People,
-    /// A value of a type that is not known there.
+    /// An argument has an unsupported type.
     #[error("an argument is a function, which Echidna cannot express")]
     Value,
-    /// No call is left of it.
+    /// It has no exportable call.
     #[error("there is no call that the other fuzzer makes")]
     Nothing,
 }
 
-/// A sequence as a fuzzer keeps it.
+/// An exported sequence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Expressed {
-    /// Where it is to be, below the folder of the fuzzer's corpus: with forge at every invariant that it is for.
+    /// Its paths, relative to the fuzzer's corpus folder. forge gets a copy for each invariant.
     pub files: Vec<PathBuf>,
     /// The content of the file.
     pub text: String,
 }
 
-/// Expresses a sequence of a harness as a file of a fuzzer's corpus. The file is named by its content, so that the same sequence has the
-/// same name every time.
+/// Exports a sequence as a file of a fuzzer's corpus. The file is named by its content, so the name is stable.
 ///
 /// # Errors
 ///
-/// Why the fuzzer cannot keep it.
+/// If the format cannot express the sequence.
 pub fn write(format: Format, harness: &Harness, sequence: &Sequence) -> Result<Expressed, Inexpressible> {
     let is_test = harness.kind() == HarnessKind::Test;
     match format {
@@ -97,7 +96,7 @@ pub fn write(format: Format, harness: &Harness, sequence: &Sequence) -> Result<E
 fn name(format: Format, text: &str) -> String {
     let hash = keccak256(text);
     let digits = hex::encode(hash);
-    // The version and the variant of a UUID that is chosen freely.
+    // Set the version and variant digits of a custom UUID.
     let uuid =
         format!("{}-{}-8{}-8{}-{}", &digits[..8], &digits[8..12], &digits[12..15], &digits[15..18], &digits[18..30]);
     match format {
@@ -107,14 +106,14 @@ fn name(format: Format, text: &str) -> String {
     }
 }
 
-/// The calls of a sequence that forge makes for one of its tests, and the folders of the tests: those of all invariants for calls of their
-/// targets, and that of one test for a call of it.
+/// The forge corpus folders and calls for a sequence: a fuzz test's call goes to that test's folder, and calls to
+/// invariant targets go to every invariant's.
 fn of_test<'a>(
     harness: &Harness,
     sequence: &'a Sequence,
 ) -> Result<(Vec<PathBuf>, Vec<&'a Transaction>), Inexpressible> {
     let calls = &harness.calls;
-    // forge reads this folder, and writes into that of a worker below it.
+    // forge reads this folder, and writes to a subfolder per worker.
     let folder = |name: &str| [&harness.compiled().name, name].iter().collect::<PathBuf>();
     let drawn = sequence.transactions.iter().find(|transaction| {
         let property = calls.property(transaction.call);
@@ -185,9 +184,9 @@ fn call(
     }
 }
 
-/// The people of a sequence in the world of another fuzzer.
+/// Maps our senders to another fuzzer's.
 struct People {
-    /// Whether everybody keeps the address that he has.
+    /// Whether addresses are left unchanged.
     as_here: bool,
     known: BTreeMap<Address, Address>,
 }
@@ -198,7 +197,7 @@ impl People {
         Self { as_here, known: BTreeMap::new() }
     }
 
-    /// The address of somebody who sends: the deployer is the deployer, others get the next address that is free.
+    /// Maps a sender: the deployer to the other fuzzer's deployer, and others to its next free sender.
     fn person(&mut self, here: Address) -> Result<Address, Inexpressible> {
         if self.as_here {
             return Ok(here);
@@ -213,7 +212,7 @@ impl People {
         Ok(there)
     }
 
-    /// Replaces the addresses in a value: those of people, and that of the contract.
+    /// Maps the sender and contract addresses inside a value.
     fn rename(&mut self, value: &mut Value, (main, target): (Address, Address)) -> Result<(), Inexpressible> {
         for address in addresses_mut(value) {
             if *address == main {

@@ -1,4 +1,4 @@
-//! A [`ForeignCall`] is a call as another fuzzer keeps it, in the world of that fuzzer.
+//! A [`ForeignCall`] is a call from another fuzzer's corpus, with that fuzzer's addresses.
 
 use alloy_primitives::{Address, U256};
 
@@ -13,7 +13,7 @@ pub enum Format {
     Medusa,
 }
 
-/// A call as another fuzzer keeps it.
+/// A call from another fuzzer's corpus.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForeignCall {
     /// The sender.

@@ -1,5 +1,5 @@
-//! forge's files: a list of calls, each with sender, target and calldata, and with the time before it where the campaign lets time pass.
-//! They cannot say how much ether a call sends. Failures that forge keeps name the target `addr`.
+//! forge's format: a list of calls with sender, target, calldata and an optional delay. It has no call value. Persisted
+//! failures name the target `addr`.
 
 use super::{
     foreign_call::ForeignCall,

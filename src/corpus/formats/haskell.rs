@@ -1,5 +1,5 @@
-//! Byte strings as Haskell shows them: in quotes, with names for control characters and decimal numbers for what is no ASCII. Echidna
-//! writes `bytes` and `string` in this way.
+//! Byte strings in the syntax of Haskell's `show`, which Echidna uses for `bytes` and `string`: quoted, with named
+//! escapes for control characters and decimal ones for non-ASCII bytes.
 
 /// The names of the control characters, by their code.
 const CONTROL: [&str; 32] = [
@@ -8,7 +8,7 @@ const CONTROL: [&str; 32] = [
 ];
 const DELETE: u8 = 127;
 
-/// The text of bytes.
+/// Formats bytes as a Haskell string literal.
 pub(super) fn show(bytes: &[u8]) -> String {
     let mut text = String::from("\"");
     for (at, byte) in bytes.iter().copied().enumerate() {
@@ -39,7 +39,7 @@ pub(super) fn show(bytes: &[u8]) -> String {
     text
 }
 
-/// The bytes of a text; none if it is not one of these.
+/// Parses a Haskell string literal; `None` if it is invalid.
 pub(super) fn read(text: &str) -> Option<Vec<u8>> {
     let mut left = text.strip_prefix('"')?.strip_suffix('"')?;
     let mut bytes = Vec::new();
@@ -56,7 +56,7 @@ pub(super) fn read(text: &str) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// The byte that an escape behind its `\` means, if it means one, and what comes behind it.
+/// Parses an escape after its backslash. Returns its byte, if it has one, and the remaining text.
 fn escaped(text: &str) -> Option<(Option<u8>, &str)> {
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
     if digits > 0 {
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_text_is_refused() {
+    fn invalid_literals_are_rejected() {
         for text in ["", "\"", "a", r#""\300""#, r#""\q""#, r#""é€""#, r#""a"b""#] {
             assert_eq!(read(text), None, "{text}");
         }
@@ -97,7 +97,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_shown_is_read(bytes in proptest::collection::vec(any::<u8>(), 0..64)) {
+        fn bytes_round_trip(bytes in proptest::collection::vec(any::<u8>(), 0..64)) {
             prop_assert_eq!(read(&show(&bytes)), Some(bytes));
         }
     }

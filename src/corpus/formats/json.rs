@@ -1,9 +1,9 @@
-//! Fields of JSON objects, and what is wrong with them.
+//! Reads JSON fields, with errors that name them.
 
 use alloy_primitives::{Address, U256, hex};
 use serde_json::Value;
 
-/// What `read` takes a field for, which has to be there.
+/// Parses a required field with `read`. `what` names the expected type.
 pub(super) fn field<'a, T>(
     json: &'a Value,
     name: &str,
@@ -31,7 +31,7 @@ pub(super) fn word(json: &Value) -> Option<U256> {
     }
 }
 
-/// A number of seconds or blocks: as much as there is, where it is more.
+/// A number of seconds or blocks, saturating at `u64::MAX`.
 pub(super) fn count(json: &Value) -> Option<u64> {
     word(json).map(|word| u64::try_from(word).unwrap_or(u64::MAX))
 }
@@ -49,7 +49,7 @@ pub(super) fn optional<T: Default>(
     }
 }
 
-/// Reads each call, and says which one is wrong.
+/// Parses each call. An error includes the call's index.
 pub(super) fn each<T>(calls: &[Value], read: impl Fn(&Value) -> Result<T, String>) -> Result<Vec<T>, String> {
     let each = calls.iter().enumerate();
     each.map(|(at, call)| read(call).map_err(|problem| format!("[{at}]: {problem}"))).collect()

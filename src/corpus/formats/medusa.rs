@@ -1,5 +1,5 @@
-//! Medusa's files: a list of elements, each a message with its calldata, and the blocks and seconds before it. The calldata is read; its
-//! arguments in readable form are there for people.
+//! Medusa's format: a list of messages, each with calldata and a block and time delay. Import reads the calldata and
+//! ignores the decoded arguments.
 
 use super::{
     argument::Argument,
@@ -24,7 +24,7 @@ pub(super) fn read(calls: &[Value]) -> Result<Vec<ForeignCall>, String> {
     })
 }
 
-/// The element of a call of a function with this signature, if that is one that is named.
+/// A call as a sequence element. `signature` is empty for `fallback` and `receive`.
 pub(super) fn write(call: &ForeignCall, signature: &str, arguments: &[Argument<'_>]) -> Value {
     let ForeignCall { sender, target, calldata, value, seconds, blocks } = call;
     let inputs: Vec<Value> = arguments.iter().map(|argument| readable(argument.value, argument.ty)).collect();

@@ -1,6 +1,6 @@
-//! The corpora of other fuzzers: forge, Echidna and Medusa. Their files are lists of calls: who calls what, with which calldata and how
-//! much ether, after how long. [`read`] takes such a file, [`Adoption`] makes sequences for a contract of it, and [`write()`] expresses a
-//! sequence as one of these fuzzers keeps it, as far as it can. Files and folders are the caller's business, and nothing is executed.
+//! The corpus formats of forge, Echidna and Medusa. Each file is a list of calls: sender, target, calldata, value and
+//! delay. [`read`] parses a file, [`Adoption`] converts its calls to a sequence, and [`write()`] exports a sequence if
+//! the format can express it. This module does no I/O and executes nothing.
 
 mod adoption;
 mod argument;
@@ -16,14 +16,14 @@ pub use adoption::{Adopted, Adoption};
 pub use expressed::{Expressed, Inexpressible, write};
 pub use foreign_call::{ForeignCall, Format};
 
-/// Reads a file of a corpus. The fuzzer is told by the fields of the first call.
+/// Parses a corpus file, detecting the format from the fields of its first call.
 ///
 /// # Errors
 ///
-/// What is wrong, with the place in the file.
+/// If the file is invalid. The message gives the position.
 pub fn read(text: &str) -> Result<(Format, Vec<ForeignCall>), String> {
     let json: serde_json::Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
-    // forge keeps what failed within an object.
+    // forge wraps a persisted failure in an object.
     let calls = json.get("call_sequence").unwrap_or(&json);
     let calls = calls.as_array().ok_or("no list of calls")?;
     let first = calls.first().ok_or("an empty list of calls")?;

@@ -63,13 +63,13 @@ fn a_file_of_echidna_is_read() {
         Value::Tuple(vec![Value::Bool(true)]),
     ];
     assert_eq!(set.arguments, expected);
-    // Nothing is called while time passes; the next call comes later.
+    // The delay of the `NoCall` carries over to the next call.
     assert_eq!(calls[1], call(crate::project::crytic::HARNESS_ADDRESS, &hex!("e393d86b"), (11, 4)));
     assert_eq!(calls.len(), 2);
 }
 
 #[test]
-fn what_is_no_call_is_told_with_its_place() {
+fn invalid_calls_are_reported_with_their_index() {
     let tuple = json!({ "tag": "SolCall", "contents": ["set", [{ "tag": "AbiWord", "contents": 1 }]] });
     let cases = [
         ("{}".to_owned(), "no list of calls"),
@@ -91,7 +91,7 @@ fn what_is_no_call_is_told_with_its_place() {
 }
 
 proptest::proptest! {
-    /// What is written for Echidna means the same calldata when it is read again.
+    /// A call exported for Echidna imports as the same calldata.
     #[test]
     fn calls_written_for_echidna_are_read_back(seed: u64) {
         use rand::SeedableRng;

@@ -17,14 +17,14 @@ pub type Warn = Box<dyn Fn(&str) + Send + Sync>;
 
 /// The version of the file format, raised when the meaning of a file changes.
 pub const FORM: &str = "1";
-/// Sequences kept of a contract, and their bytes; chosen by hand. More would soon be found again.
+/// The maximum number and total size of a contract's stored sequences. Heuristic: the excess is soon rediscovered.
 pub(in crate::corpus) const MAX_ENTRIES: usize = 1024;
 pub(in crate::corpus) const MAX_ENTRY_BYTES: u64 = 8 << 20;
-/// Bytes of the largest file that is written or read; chosen by hand.
+/// The maximum file size, in bytes. Heuristic.
 const MAX_FILE: u64 = 1 << 20;
-/// Bytes kept of one project; chosen by hand. Beyond that, the least recently used files are removed.
+/// The maximum size of a project's store, beyond which the least recently used files are removed. Heuristic.
 const MAX_BYTES: u64 = 128 << 20;
-/// Characters of a contract's name that its folder's name begins with; chosen by hand.
+/// The maximum length of the contract name in a folder name. Heuristic.
 const MAX_NAME: usize = 40;
 
 /// The kind of a file.
@@ -217,11 +217,11 @@ impl Store {
         let path = self.path(key, kind, &name);
         let slot = (kind, slot.unwrap_or_else(|| name.clone()));
         let known = self.known.entry(key.clone()).or_default();
-        // A sequence that is there as another machine shared it is the same one.
+        // An entry in this slot is the same sequence, even if another machine serialized it differently.
         let is_kept = |record: &&mut Record| kind == Kind::Entry || record.name == name;
         if let Some(record) = known.get_mut(&slot).filter(is_kept) {
             record.prunes = false;
-            // A file in use counts as young.
+            // Mark the file as recently used.
             let kept = record.name.clone();
             if touch(&self.path(key, kind, &kept)) {
                 return;
@@ -285,7 +285,7 @@ impl Store {
                 None => drop(known.insert(slot, record)),
                 // The file was written by this process in the meantime.
                 Some(there) if there.name == record.name => {}
-                // Two machines described one finding, or what one sequence reaches, differently, and one file is enough.
+                // Two machines serialized the same finding or sequence differently. Keep one file.
                 Some(_) if is_ours(&record.name) => remove(&self.path(key, kind, &record.name)),
                 Some(_) => {}
             }

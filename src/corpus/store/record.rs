@@ -37,7 +37,7 @@ pub(in crate::corpus) fn entry(key: &Key, table: &CallTable, sequence: &Sequence
     format!("{{\n  \"contract\": {contract},\n  \"file\": {file},\n  \"sequence\": [\n{}\n  ]\n}}\n", calls.join(",\n"))
 }
 
-/// The calls of a sequence, without what is read from elsewhere.
+/// The calls of a sequence as JSON, without redundant fields.
 fn calls_of(table: &CallTable, sequence: &Sequence) -> Value {
     let mut calls = sequence.to_json(table);
     for call in calls.as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {
@@ -55,8 +55,8 @@ pub(super) fn finding(finding: &Finding, project: &str) -> String {
     format!("{:#}\n", finding.to_json(project))
 }
 
-/// Fields of a finding that are shared with other machines: what replays it, and where it was. The rest tells of the sources, and is made
-/// again by the replay.
+/// The fields of a finding that are shared with other machines: its location and the data needed to replay it. The
+/// others reveal source code, and the replay regenerates them.
 const SHARED: [&str; 12] = [
     "id",
     "oracle",
@@ -105,7 +105,7 @@ pub(in crate::corpus) fn read_finding(text: &str, table: &CallTable) -> Result<K
     Ok(KeptFinding { saved, sequence })
 }
 
-/// Bytes of the longest signature that is read; chosen by hand. No compiler writes longer or more deeply nested ones.
+/// The maximum length and nesting of a stored signature. Heuristic: beyond any that a compiler emits.
 const MAX_SIGNATURE: usize = 4096;
 const MAX_NESTING: usize = 64;
 

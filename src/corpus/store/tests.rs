@@ -81,7 +81,7 @@ fn texts(sequences: &[Sequence]) -> BTreeSet<String> {
 }
 
 #[test]
-fn what_is_kept_is_there_after_the_end_in_an_order_of_its_own() {
+fn sequences_persist_and_load_shortest_first() {
     let folder = TempDir::new().unwrap();
     let kept = fill(folder.path(), 0..100);
     let found = sequences(folder.path());
@@ -97,7 +97,7 @@ fn what_is_kept_is_there_after_the_end_in_an_order_of_its_own() {
 }
 
 #[test]
-fn a_file_is_for_people() {
+fn entry_file_has_one_call_per_line() {
     let folder = TempDir::new().unwrap();
     let interface = CallTable::sample(&["constructor()", "function put(uint8 x, string name) payable"]);
     let calls = serde_json::json!([
@@ -122,7 +122,7 @@ fn a_file_is_for_people() {
 }
 
 #[test]
-fn what_is_released_goes_and_what_is_not_kept_again_goes_when_it_is_settled() {
+fn released_and_unrenewed_entries_are_deleted() {
     let folder = TempDir::new().unwrap();
     let interface = interface();
     let kept = fill(folder.path(), 0..4);
@@ -143,7 +143,7 @@ fn what_is_released_goes_and_what_is_not_kept_again_goes_when_it_is_settled() {
 }
 
 #[test]
-fn of_too_many_the_first_go() {
+fn oldest_entries_are_evicted() {
     let folder = TempDir::new().unwrap();
     let kept = fill(folder.path(), 0..1_100);
     let left = texts(&sequences(folder.path()));
@@ -152,7 +152,7 @@ fn of_too_many_the_first_go() {
 }
 
 #[test]
-fn another_interface_gets_what_fits_and_takes_nothing_away() {
+fn entries_adapt_to_a_changed_interface_and_stay_on_disk() {
     let folder = TempDir::new().unwrap();
     let kept = fill(folder.path(), 0..50);
     let before = names(&corpus(folder.path()));
@@ -186,7 +186,7 @@ fn another_interface_gets_what_fits_and_takes_nothing_away() {
 }
 
 #[test]
-fn what_is_damaged_or_not_ours_is_skipped_said_once_and_left() {
+fn damaged_files_are_skipped_with_one_warning() {
     let folder = TempDir::new().unwrap();
     let kept = fill(folder.path(), 0..3);
     let place = corpus(folder.path());
@@ -227,7 +227,7 @@ fn what_is_damaged_or_not_ours_is_skipped_said_once_and_left() {
 }
 
 #[test]
-fn what_somebody_put_there_is_read_and_never_removed() {
+fn user_files_are_read_and_never_removed() {
     let folder = TempDir::new().unwrap();
     let kept = fill(folder.path(), [5]);
     let place = corpus(folder.path());
@@ -242,7 +242,7 @@ fn what_somebody_put_there_is_read_and_never_removed() {
 }
 
 #[test]
-fn where_nothing_can_be_written_that_is_said_once() {
+fn unwritable_folder_warns_once() {
     let folder = TempDir::new().unwrap();
     fs::write(folder.path().join("file"), "").unwrap();
     // There is a file where the folder should be: nobody can write there, not even root.
@@ -264,7 +264,7 @@ fn where_nothing_can_be_written_that_is_said_once() {
 }
 
 #[test]
-fn two_at_once_keep_and_lose_nothing() {
+fn concurrent_stores_lose_nothing() {
     let folder = TempDir::new().unwrap();
     let path = folder.path();
     let kept: Vec<Sequence> = std::thread::scope(|scope| {
@@ -296,7 +296,7 @@ fn two_at_once_keep_and_lose_nothing() {
 }
 
 #[test]
-fn it_moves_with_all_that_is_known() {
+fn moving_the_store_copies_known_files() {
     let (one, other) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     let root = Path::new("/p/vault");
     let archive = CorpusStore::in_cache(one.path(), root, Box::new(|words| panic!("{words}"))).unwrap();
@@ -313,7 +313,7 @@ fn it_moves_with_all_that_is_known() {
 }
 
 #[test]
-fn in_the_cache_what_nobody_uses_goes_with_age() {
+fn unused_cache_files_expire() {
     let folder = TempDir::new().unwrap();
     let root = Path::new("/p/vault");
     let place = in_cache(folder.path(), root);
@@ -331,7 +331,7 @@ fn in_the_cache_what_nobody_uses_goes_with_age() {
     date(&elsewhere.join("corpus"));
     date(&corpus(&place));
 
-    // In a folder that the user named, it does not.
+    // Files in a user-specified folder do not expire.
     let (archive, _) = open(&place);
     let known = archive.load(&key(), &interface).sequences;
     known.iter().for_each(|sequence| archive.keep(&key(), &interface, sequence));

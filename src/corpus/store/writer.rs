@@ -8,9 +8,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Requests that arrive within this time after the first are written together; chosen by hand.
+/// Requests that arrive within this time after the first are written together. Heuristic.
 const BATCH: Duration = Duration::from_millis(500);
-/// Sequences that may wait for a disk that does not answer; chosen by hand. Findings are few, and are never dropped.
+/// The queue length beyond which sequences are dropped, as with a stalled disk. Heuristic. Findings are few, and are
+/// never dropped.
 const MAX_WAITING: usize = 4096;
 
 /// The handle of the thread.

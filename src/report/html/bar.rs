@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-/// A share of `things` in percent that is 100 only for all of them, with a bar: `81 % (13 of 16 branches)`.
+/// A percentage, rounded down, with a bar: `81 % (13 of 16 branches)`.
 pub(super) fn bar(reached: usize, all: usize, things: &str) -> Markup {
     html! {
         span.share {

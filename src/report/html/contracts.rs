@@ -1,4 +1,4 @@
-//! The contracts on the page, those that were not fuzzed first with the reason, and everything else that is wrong.
+//! The contracts and problems sections of the HTML report. Unfuzzed contracts come first, with the reason.
 
 use super::{
     super::{ContractResult, Problem, ProblemKind, Report, count::counted, path::path},
@@ -52,7 +52,7 @@ fn contract(report: &Report, contract: &ContractResult) -> Markup {
     }
 }
 
-/// The lines that were to be reached.
+/// The target lines and their outcomes.
 fn targets(contract: &ContractResult) -> Markup {
     html! {
         @for target in &contract.targets {
@@ -69,12 +69,12 @@ fn targets(contract: &ContractResult) -> Markup {
     }
 }
 
-/// Whether there is anything else that is wrong, or to be said.
+/// Whether there are notes, or problems other than unfuzzed contracts.
 pub(super) fn has_problems(report: &Report) -> bool {
     !report.notes.is_empty() || report.errors.iter().any(|problem| problem.kind != ProblemKind::NotFuzzed)
 }
 
-/// The section of it.
+/// The problems section.
 pub(super) fn problems(report: &Report) -> Markup {
     html! {
         @if has_problems(report) {

@@ -1,4 +1,4 @@
-//! The findings on the page, each with its calls unfolded.
+//! The findings section of the HTML report.
 
 use super::{
     super::{Report, ReportedFinding, count::counted, path::path},
@@ -11,12 +11,12 @@ use crate::{
 };
 use maud::{Markup, html};
 
-/// The most findings that are unfolded from the start; chosen by hand: with more, a list says more.
+/// The maximum number of findings that start expanded. Heuristic: beyond it a list is easier to scan.
 const MAX_OPEN: usize = 8;
-/// Lines of the source before and after a finding's; chosen by hand.
+/// Lines of context around a finding. Heuristic.
 const AROUND: u32 = 2;
 
-/// The section.
+/// Renders the findings section.
 pub(super) fn findings(report: &Report) -> Markup {
     let known: Vec<_> = report.findings.iter().filter(|reported| reported.known.is_some()).collect();
     html! {

@@ -1,4 +1,4 @@
-//! The sources on the page, with what was reached of each line, and the findings in their places.
+//! The sources section of the HTML report, with line coverage and inline findings.
 
 use super::{
     super::{FileCoverage, Report, ReportedFinding, path::path},
@@ -11,10 +11,10 @@ use std::{
     sync::Arc,
 };
 
-/// The most sources that are unfolded from the start, those with findings; chosen by hand.
+/// The maximum number of files with findings that start expanded. Heuristic.
 const MAX_OPEN: usize = 3;
 
-/// What is shown beside a line: a class, a sign, and the words for it.
+/// A gutter mark: CSS class, symbol and description.
 type Mark = (&'static str, &'static str, &'static str);
 
 const REACHED: Mark = ("hit", "+", "reached");
@@ -24,12 +24,12 @@ const OPEN: Mark = ("miss", "−", "not reached");
 const UNREACHABLE: Mark = ("never", "∅", "cannot be reached: that is proved");
 const NO_CODE: Mark = ("none", "", "");
 
-/// Whether there are any.
+/// Whether the report has source coverage.
 pub(super) fn has_sources(report: &Report) -> bool {
     !report.coverage.is_empty()
 }
 
-/// The section.
+/// Renders the sources section.
 pub(super) fn sources(report: &Report) -> Markup {
     let sum = |things: &str, counts: fn(&FileCoverage) -> (usize, usize)| {
         let all = report.coverage.iter().map(counts);

@@ -23,7 +23,7 @@ fn is_deceiving(letter: char) -> bool {
     turns || hides || letter.is_control()
 }
 
-/// Markdown's code in backquotes as HTML's, all else escaped.
+/// Renders backquoted spans as code elements, and escapes everything.
 pub(super) fn with_code(text: &str) -> Markup {
     if !text.matches('`').count().is_multiple_of(2) {
         return html! { (text) };
@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn code_in_words_is_code() {
+    fn backquotes_become_code_elements() {
         assert_eq!(with_code("`a<b` is `c`").0, "<code>a&lt;b</code> is <code>c</code>");
         assert_eq!(with_code("one ` alone").0, "one ` alone");
     }

@@ -1,4 +1,4 @@
-//! Places in SARIF: files by URIs, ranges in lines and columns from 1, columns in Unicode scalars.
+//! SARIF locations. Lines and columns are 1-based, and columns count Unicode scalars.
 
 use super::super::path::{is_absolute_uri, uri};
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
 };
 use serde_json::{Value, json};
 
-/// The name of what relative URIs are relative to.
+/// The `uriBaseId` of relative URIs.
 pub(super) const BASE: &str = "%SRCROOT%";
 
 /// A file.
@@ -16,7 +16,7 @@ pub(super) fn artifact(project: &str, file: &str) -> Value {
     if is_absolute_uri(&uri) { json!({ "uri": uri }) } else { json!({ "uri": uri, "uriBaseId": BASE }) }
 }
 
-/// A file, or a line of it where that is known: from 1, and 0 if it is not.
+/// The location of a 1-based line, or of the whole file if `line` is 0.
 pub(crate) fn of_line(project: &str, file: &str, line: u32) -> Value {
     let mut physical = json!({ "artifactLocation": artifact(project, file) });
     if line > 0 {
@@ -25,7 +25,7 @@ pub(crate) fn of_line(project: &str, file: &str, line: u32) -> Value {
     json!({ "physicalLocation": physical })
 }
 
-/// The place of a finding, with the function or contract that it is in.
+/// The location of a finding, with its enclosing function or contract.
 pub(super) fn of_finding(project: &str, finding: &Finding) -> Value {
     let lines = finding.lines;
     let build = &finding.harness.build;

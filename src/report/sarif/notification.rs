@@ -1,4 +1,4 @@
-//! What kept something from being fuzzed, and other remarks, as notifications of SARIF.
+//! Problems and notes as SARIF notifications.
 
 use super::{
     super::{Problem, ProblemKind, Report},
@@ -79,7 +79,7 @@ pub(super) fn notifications(report: &Report) -> Vec<Value> {
             ));
         }
     }
-    // The reason stands beside the contract already.
+    // Unfuzzed contracts were reported above.
     let problems = report.errors.iter().filter(|problem| problem.kind != ProblemKind::NotFuzzed);
     notifications.extend(problems.map(of_problem));
     notifications.extend(report.notes.iter().map(|note| notification(NOTE, "note", note, None)));

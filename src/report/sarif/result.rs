@@ -13,10 +13,10 @@ use crate::{
 };
 use serde_json::{Value, json};
 
-/// The key of a finding's id among the fingerprints. The number is to be changed if ids are ever made otherwise.
+/// The fingerprint key for a finding's id. Increase the version if the way ids are computed changes.
 const FINGERPRINT: &str = "bellwetherFinding/v1";
 
-/// The results of a report: its findings, and as suppressed ones those that are ignored.
+/// The findings of a report as results. Ignored ones carry a suppression.
 pub(super) fn results(report: &Report) -> Vec<Value> {
     report.findings.iter().chain(&report.ignored).map(|reported| result(report, reported)).collect()
 }
@@ -50,13 +50,13 @@ fn result(report: &Report, reported: &ReportedFinding) -> Value {
     result
 }
 
-/// What is wrong, with the calls, the values that were compared, and why it is a defect.
+/// The plain message: the failure and its calls, the compared values and the explanation.
 fn message(finding: &Finding) -> String {
     let compared = finding.comparison.told().map(|told| format!("{}. ", told.replace('`', ""))).unwrap_or_default();
     format!("{}. {compared}{}", finding.message, finding.because)
 }
 
-/// The same with each call and what it changed.
+/// The Markdown message, which also lists each call's state changes.
 fn markdown(finding: &Finding) -> String {
     let compared = finding.comparison.told().map(|told| format!("{}.\n\n", escape_markdown(&told))).unwrap_or_default();
     format!(
@@ -98,7 +98,7 @@ fn flow_location(project: &str, finding: &Finding, index: usize, step: &Step, ou
     location
 }
 
-/// Where a property began to be false, and the same code in other contracts.
+/// Related locations: the write that broke a property, other causes, and copies in other contracts.
 fn related(reported: &ReportedFinding) -> Vec<Value> {
     let ReportedFinding { project, finding, copies, .. } = reported;
     let turning_point = finding.turning_point.as_ref().and_then(|point| {
@@ -123,7 +123,7 @@ fn related(reported: &ReportedFinding) -> Vec<Value> {
     related
 }
 
-/// Who says that a finding is meant, and why.
+/// The suppression of an ignored finding, with its location and justification.
 fn suppression(project: &str, finding: &Finding) -> Option<Value> {
     let ignored = finding.ignored.as_ref()?;
     let (kind, place) = match &ignored.by {

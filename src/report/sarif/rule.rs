@@ -24,7 +24,7 @@ pub(super) fn rule(oracle: &OracleMeta) -> Value {
     rule
 }
 
-/// A level in the words of SARIF, which knows three.
+/// Maps a level to SARIF's.
 pub(super) fn level_of(level: Level) -> &'static str {
     match level {
         Level::Error => "error",
@@ -43,13 +43,13 @@ fn name(id: &str) -> String {
     id.split('-').map(word).collect()
 }
 
-/// Markdown without its links, which lead to other pages of ours and nowhere from elsewhere.
+/// Strips the links to our other pages, which would not resolve in a SARIF viewer.
 fn without_links(page: &str) -> String {
     let mut text = String::new();
     let mut rest = page;
     while let Some(middle) = rest.find("](") {
         let (before, after) = (&rest[..middle], &rest[middle + 2..]);
-        // Code may call what an index gives: `handlers[i](x)`.
+        // Code such as `handlers[i](x)` is not a link.
         let is_page = |end: &usize| after[..*end].contains(".md");
         match (before.rfind('['), after.find(')').filter(is_page)) {
             (Some(start), Some(end)) => {
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_pages_are_as_viewers_show_them() {
+    fn names_are_pascal_case_and_help_has_no_relative_links() {
         assert_eq!(name("compiler-check"), "CompilerCheck");
         assert_eq!(without_links("see [one](a.md) and [two `x`](../b.md#c), f[0](1"), "see one and two `x`, f[0](1");
         for oracle in OracleMeta::all() {
