@@ -1,0 +1,235 @@
+//! Applies the events of a project's builder and campaign to its results.
+
+use super::{
+    FuzzedProject, FuzzingTime,
+    build::{BuildFailure, Built, Compiled, Success},
+    build_queue::BACKGROUND,
+    event::ProjectEvent,
+    results::NotFuzzed,
+    targets::TargetLines,
+};
+use crate::lsp::client::log::TOLD;
+use bellwether::{compile::CompilerEvent, diff::DiffReport, finding::Finding, fuzz::Event as Fuzzed, project::Level};
+use std::{sync::Arc, time::Instant};
+
+impl FuzzedProject {
+    /// Handles an event of its threads. Returns whether the shown results may have changed.
+    pub(in crate::lsp) fn handle(&mut self, event: ProjectEvent, now: Instant) -> bool {
+        match event {
+            ProjectEvent::Built(built) => self.built(*built, now),
+            ProjectEvent::Replayed { generation, findings, harnesses } => {
+                if generation == self.generation {
+                    self.results_mut().set_fuzzed(harnesses);
+                }
+                self.replayed(generation, findings, now);
+                // Run the shared records that arrived during the rebase.
+                self.receive();
+            }
+            ProjectEvent::Compiler(event) => {
+                match event {
+                    CompilerEvent::Compiling(files) => self.compiling = Some(files),
+                    _ => self.queue.ask(BACKGROUND, now),
+                }
+                return false;
+            }
+            ProjectEvent::Comparing { build, baseline } => {
+                if self.results.compiled.as_ref().is_some_and(|compiled| compiled.build.id == build) {
+                    self.results_mut().behaviour = baseline.map(|name| Arc::new((name, DiffReport::default())));
+                    self.update_behaviour();
+                }
+            }
+            ProjectEvent::BehaviourChanged => self.update_behaviour(),
+            ProjectEvent::FilesChanged => {
+                self.queue.ask("a file changed on disk", now);
+                self.results_mut().set_stale(true);
+            }
+            ProjectEvent::BuilderIdle => self.builder_idle(now),
+            ProjectEvent::Fuzzed(event) => return self.fuzzed(event, now),
+        }
+        true
+    }
+
+    fn built(&mut self, built: Built, now: Instant) {
+        self.queue.built();
+        (self.compiling, self.in_background) = (None, None);
+        let place = self.extent.path().display();
+        match built.outcome {
+            Ok(success) => {
+                let (contracts, generation) = (success.compiled.build.contracts.len(), built.generation);
+                let later = success.compiled.build.later.len();
+                tracing::info!(project = %place, generation, contracts, later, changed = success.rebases, took = ?built.took, "compiled");
+                self.succeeded(success, generation, now);
+            }
+            Err(failure) => {
+                match &failure {
+                    BuildFailure::Superseded => return tracing::debug!(project = %place, "superseded"),
+                    BuildFailure::Project(error) => tracing::warn!("{error}"),
+                    BuildFailure::Panic(words) => {
+                        tracing::error!("internal error: compiling {place} panicked: {words}");
+                    }
+                }
+                self.results_mut().failed(failure);
+            }
+        }
+    }
+
+    fn succeeded(&mut self, success: Success, generation: u64, now: Instant) {
+        let Success { compiled, campaign, rebases, in_background } = success;
+        self.in_background = in_background;
+        let results = Arc::make_mut(&mut self.results);
+        log_notes(self.extent.path().display(), results.compiled.as_deref(), &compiled);
+        if campaign.is_none() {
+            results.forget_campaign();
+            self.is_turning = false;
+            self.pace = None;
+            (self.targets, self.targets_version) = (TargetLines::default(), None);
+        }
+        if rebases {
+            self.generation = generation;
+            (self.quiet, self.is_turning) = (false, true);
+            results.turn();
+            self.budget = FuzzingTime::Unlimited;
+        } else if results.compiled.as_ref().is_some_and(|before| budget(before) != budget(&compiled)) {
+            self.budget = FuzzingTime::of(budget(&compiled), now);
+        }
+        results.built(Arc::new(compiled));
+        self.campaign = campaign;
+        (self.halted, self.focus) = (None, None);
+        if !rebases && self.quiet {
+            self.update_remarks();
+        }
+    }
+
+    fn replayed(&mut self, generation: u64, findings: Vec<Arc<Finding>>, now: Instant) {
+        if generation == self.generation {
+            self.results_mut().replayed(findings);
+            self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
+            self.pace = None;
+            (self.targets_version, self.is_turning) = (None, false);
+            self.measure(now);
+            self.mark_current();
+        }
+    }
+
+    fn builder_idle(&mut self, now: Instant) {
+        self.queue.done();
+        self.mark_current();
+        self.confirm_findings(now);
+        if self.quiet {
+            self.measure(now);
+        }
+    }
+
+    /// Ends the stale state of the results, unless another build is to come.
+    fn mark_current(&mut self) {
+        let is_current = !self.queue.has_edit() && !self.is_turning && self.results.failure.is_none();
+        if is_current && self.results.measured().1 {
+            self.results_mut().set_stale(false);
+        }
+    }
+
+    fn fuzzed(&mut self, event: Fuzzed, now: Instant) -> bool {
+        let place = self.extent.path().display();
+        match event {
+            Fuzzed::Found { generation, finding } if generation == self.generation => {
+                tracing::info!(id = finding.id, "{}:{}: {}", finding.file, finding.lines.line, finding.message);
+                self.results_mut().found(finding);
+                self.confirm_findings(now);
+                return true;
+            }
+            Fuzzed::Shrunk { generation, finding } if generation == self.generation => {
+                tracing::info!(id = finding.id, "shrunk: {}", finding.message);
+                self.results_mut().shrunk(finding);
+                return true;
+            }
+            Fuzzed::Fixed { generation, id } if generation == self.generation => {
+                tracing::info!(id, "no longer fails");
+                return self.results_mut().fixed(&id);
+            }
+            Fuzzed::Undeployable { generation, harness, why } if generation == self.generation => {
+                self.leave_out(NotFuzzed { build: harness.build.clone(), contract: harness.contract, why });
+                return true;
+            }
+            Fuzzed::Worldless { generation, build, contract, why } if generation == self.generation => {
+                self.leave_out(NotFuzzed { build, contract, why });
+                return true;
+            }
+            Fuzzed::Oversized { generation, harness, what } if generation == self.generation => {
+                let contract = &harness.compiled().name;
+                tracing::info!(target: TOLD, "{contract} is fuzzed, but cannot be deployed on a chain: {what}");
+            }
+            Fuzzed::Panicked { contract, report, .. } => {
+                tracing::error!("internal error: fuzzing {contract} of {place} panicked: {report}");
+            }
+            Fuzzed::Quiet { generation } if generation == self.generation => {
+                tracing::info!(project = %place, "quiet");
+                self.quiet = true;
+                // The results are final. A campaign cannot be queried while it is being rebased.
+                let mut changed = self.shows_targets;
+                if !self.queue.busy() {
+                    self.measure(now);
+                    changed |= self.update_remarks();
+                }
+                return changed;
+            }
+            // Events from an older generation.
+            Fuzzed::Found { .. }
+            | Fuzzed::Shrunk { .. }
+            | Fuzzed::Fixed { .. }
+            | Fuzzed::Undeployable { .. }
+            | Fuzzed::Worldless { .. }
+            | Fuzzed::Oversized { .. }
+            | Fuzzed::Quiet { .. } => {}
+        }
+        false
+    }
+
+    /// Updates the unused suppressions, notes and hints. Returns whether they changed.
+    fn update_remarks(&mut self) -> bool {
+        let idle = self.campaign.as_ref().map(|campaign| campaign.idle_ignores()).unwrap_or_default();
+        let remarks = Vec::from_iter(self.campaign.iter().flat_map(|campaign| {
+            let hints = campaign.hints().into_iter().map(|hint| (hint, Level::Hint));
+            campaign.remarks().into_iter().map(|remark| (remark, Level::Information)).chain(hints)
+        }));
+        let are_others = self.results_mut().set_remarks(remarks);
+        self.results_mut().set_idle_ignores(idle) || are_others
+    }
+
+    /// Requests a build if a finding needs a via-IR build that was not ordered yet.
+    fn confirm_findings(&mut self, now: Instant) {
+        if self.in_background.is_none()
+            && !self.queue.busy()
+            && !self.results.awaiting_via_ir().is_subset(&self.to_confirm)
+        {
+            self.queue.ask(BACKGROUND, now);
+        }
+    }
+
+    /// Records and logs that a contract is not fuzzed.
+    fn leave_out(&mut self, left_out: NotFuzzed) {
+        tracing::info!(target: TOLD, "{left_out}");
+        self.results_mut().leave_out(left_out);
+    }
+}
+
+/// Seconds of fuzzing after a save, 0 for no limit.
+fn budget(compiled: &Compiled) -> u64 {
+    compiled.project.config.budget_seconds.unwrap_or(0)
+}
+
+/// Logs the files that a build leaves out, and its notes, unless the previous build had the same.
+fn log_notes(place: std::path::Display<'_>, before: Option<&Compiled>, compiled: &Compiled) {
+    let (reasons, notes) = (&compiled.build.left_out, &compiled.build.notes);
+    if before.is_some_and(|before| (&before.build.left_out, &before.build.notes) == (reasons, notes)) {
+        return;
+    }
+    for reason in reasons {
+        // A reason with a place is shown there as a diagnostic; one without is shown nowhere else.
+        if reason.file == compiled.project.root {
+            tracing::error!("{place}: {}", reason.message);
+        } else {
+            tracing::info!("{place}: {}", reason.message);
+        }
+    }
+    notes.iter().for_each(|note| tracing::info!("{place}: {note}"));
+}
