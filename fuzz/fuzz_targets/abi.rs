@@ -3,7 +3,7 @@
 
 #![no_main]
 
-use bellwether::input::{Parameter, ValuePart, Type, Value, encode, set_word, words};
+use bellwether::input::{Parameter, Type, Value, ValuePart, encode, set_word, words};
 use libfuzzer_sys::fuzz_target;
 
 /// The maximum nesting of types.

@@ -56,13 +56,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     match &arguments.command {
         Command::Sync { one, other } => {
             let (sent, fetched) = sync(one, other)?;
-            tell(one, other, &sent);
-            tell(other, one, &fetched);
+            print_copied(one, other, &sent);
+            print_copied(other, one, &fetched);
         }
         Command::Merge { places } => {
             let Some((into, from)) = places.split_last() else { bail!("no locations; give two or more") };
             for from in from {
-                tell(from, into, &copy(from, into)?);
+                print_copied(from, into, &copy(from, into)?);
             }
         }
         Command::Minimise(arguments) => minimise::run(arguments)?,
@@ -72,8 +72,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn tell(from: &Address, into: &Address, copied: &Copied) {
+fn print_copied(from: &Address, into: &Address, copied: &Copied) {
     let Copied { read, new, .. } = copied;
     output::line(&format!("{from}: {}, {new} of them new in {into}", counted(*read, "record")));
-    left_out::tell(from, copied);
+    left_out::warn(from, copied);
 }

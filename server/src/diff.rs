@@ -6,7 +6,7 @@ use crate::{
     fork_arguments::ForkArguments,
     output,
     roots::{given_file, project_name},
-    seed::any_seed,
+    seed::random_seed,
     trust, user_file,
 };
 use anyhow::{Context, Result, bail};
@@ -95,7 +95,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let oracles = OracleMeta::ids().map(|id| (id.to_owned(), Level::Off)).collect();
     arguments.fork.configure(&mut project);
     project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
-    trust::tell_warnings(&project);
+    trust::print_warnings(&project);
     let configured = || DiffSettings::default().over_file(&project.root.join(CONFIG_FILE)).base;
     let base = arguments.base.clone().or_else(configured).unwrap_or_else(|| "HEAD".to_owned());
     let commit = baseline::commit(&project, &base, arguments.trust)?;
@@ -106,7 +106,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let file = given_file(&arguments.path, &project)?;
     let edited = baseline.edited(&project).chain(file.clone()).collect();
     let build = Arc::new(compiler().only(file.clone()).comparing(edited).build(&project));
-    let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.seed.unwrap_or_else(any_seed));
+    let (before, seed) = (baseline.build_for(&project, &build, compiler)?, arguments.seed.unwrap_or_else(random_seed));
     let mut report = match &before {
         Some(before) => compare(arguments, &project, [before, &build], file.as_deref(), seed, &interrupted)?,
         None if build.failed.is_empty() => DiffReport::default(),

@@ -149,11 +149,11 @@ fn curve(fleet: &Fleet) -> Option<String> {
 }
 
 /// The fleet's progress on each contract, keyed by file, name and code hash.
-type Contracts<'a> = BTreeMap<(&'a str, &'a str, &'a str), Together>;
+type Contracts<'a> = BTreeMap<(&'a str, &'a str, &'a str), ContractTotals>;
 
 /// The combined progress of several machines on one contract.
 #[derive(Debug, Default)]
-struct Together {
+struct ContractTotals {
     /// Their numbers.
     machines: BTreeSet<u32>,
     executions: u64,
@@ -165,7 +165,7 @@ struct Together {
     blocks: u32,
 }
 
-impl Together {
+impl ContractTotals {
     /// The number of covered blocks.
     fn reached(&self) -> u32 {
         self.reached.count().min(self.blocks)
@@ -178,13 +178,13 @@ fn contracts(fleet: &Fleet) -> Contracts<'_> {
         fleet.machines.iter().flat_map(|(number, it)| it.contracts.iter().map(move |contract| (number, contract)));
     for (number, contract) in all {
         let name = (contract.file.as_str(), contract.name.as_str(), contract.code.as_str());
-        let together = contracts.entry(name).or_default();
-        together.machines.insert(*number);
-        together.executions = together.executions.saturating_add(contract.executions);
-        together.covered = together.covered.max(contract.covered);
-        together.known = together.known.max(contract.known);
-        together.reached.add(&contract.reached);
-        together.blocks = together.blocks.max(contract.blocks);
+        let totals = contracts.entry(name).or_default();
+        totals.machines.insert(*number);
+        totals.executions = totals.executions.saturating_add(contract.executions);
+        totals.covered = totals.covered.max(contract.covered);
+        totals.known = totals.known.max(contract.known);
+        totals.reached.add(&contract.reached);
+        totals.blocks = totals.blocks.max(contract.blocks);
     }
     contracts
 }
@@ -260,13 +260,13 @@ fn text(address: &Address, fleet: &Fleet) -> String {
             counted(machine.findings.len() as u64, "finding"),
         ));
     }
-    for ((file, name, _), together) in contracts(fleet) {
-        let Together { machines, executions, covered, known, blocks, .. } = &together;
+    for ((file, name, _), totals) in contracts(fleet) {
+        let ContractTotals { machines, executions, covered, known, blocks, .. } = &totals;
         lines.push(format!(
             "  {}:{} · {covered}/{known} branches · {}/{blocks} blocks · {} · {}",
             shown(file),
             shown(name),
-            together.reached(),
+            totals.reached(),
             counted(*executions, "transaction"),
             counted(machines.len() as u64, "machine"),
         ));
@@ -303,12 +303,12 @@ fn json(fleet: &Fleet) -> Value {
         json["executions_per_second"] = json!(per_second(machine));
         json
     };
-    let contract = |((file, name, code), together): ((&str, &str, &str), Together)| {
-        let Together { machines, executions, covered, known, blocks, .. } = &together;
+    let contract = |((file, name, code), totals): ((&str, &str, &str), ContractTotals)| {
+        let ContractTotals { machines, executions, covered, known, blocks, .. } = &totals;
         json!({
             "file": file, "name": name, "code": code, "machines": machines.len(), "executions": executions,
             "branches": { "covered": covered, "known": known },
-            "blocks": { "covered": together.reached(), "known": blocks },
+            "blocks": { "covered": totals.reached(), "known": blocks },
         })
     };
     let finding = |(finding, machines): (&SharedFinding, &BTreeSet<u32>)| {

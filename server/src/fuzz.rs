@@ -16,9 +16,9 @@ pub(crate) use arguments::Arguments;
 
 use crate::{
     baseline::OldFindings,
-    exchange::{Account, Joined, Machine, News},
+    exchange::{Account, Joined, Machine, SyncEvent},
     output,
-    seed::any_seed,
+    seed::random_seed,
     user_file,
 };
 use anyhow::{Context, Result, bail};
@@ -43,7 +43,7 @@ use std::{
 };
 
 /// How long a contract waits for the fleet's corpus before fuzzing starts. Heuristic.
-const PATIENCE: Duration = Duration::from_secs(10);
+const CORPUS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A flag that Ctrl-C and SIGTERM set. They also stop the compilers.
 pub(crate) fn on_interrupt(toolchain: &Toolchain) -> Result<Arc<AtomicBool>> {
@@ -67,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let interrupted = on_interrupt(&toolchain)?;
 
     let baseline = Baseline::read(arguments)?;
-    let seed = arguments.seed.unwrap_or_else(any_seed);
+    let seed = arguments.seed.unwrap_or_else(random_seed);
     let mut joined = join(arguments, seed, start)?;
     // Offset the seed, or all machines would run the same sequences.
     let seed = seed.wrapping_add(joined.as_ref().map_or(0, |joined| u64::from(joined.number())));
@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         bail!("{places}: no contract to fuzz: {why}");
     }
     check_contracts(arguments, &prepared)?;
-    let mut news = news::News::new(seed);
+    let mut news = news::FleetStatus::new(seed);
     let mut budget = Budget { executions: arguments.executions, time: arguments.time(start.elapsed()) };
     for (prepared, old) in prepared.iter_mut().zip(&old).filter(|(prepared, _)| prepared.contracts > 0) {
         let known = |finding: &Finding| known(baseline.as_ref(), old.as_ref(), finding);
@@ -150,18 +150,18 @@ fn check_contracts(arguments: &Arguments, projects: &[Prepared]) -> Result<()> {
 fn join(arguments: &Arguments, seed: u64, start: Instant) -> Result<Option<Joined>> {
     let Some(address) = &arguments.join else { return Ok(None) };
     let machine = Machine {
-        id: format!("{:012x}", any_seed()),
+        id: format!("{:012x}", random_seed()),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         seed,
         workers: arguments.workers(),
         ..Machine::default()
     };
-    let tell = Box::new(|news: &News| match news {
-        News::Trouble(words) | News::Reached(words) => output::note(&format!("warning: --join {words}")),
-        News::Arrived => {}
+    let listener = Box::new(|event: &SyncEvent| match event {
+        SyncEvent::Trouble(words) | SyncEvent::Reached(words) => output::note(&format!("warning: --join {words}")),
+        SyncEvent::Arrived => {}
     });
     let account = arguments.max_cost.map(|limit| Account::new(machine.id.clone(), limit.price, start));
-    Joined::join(address, PATIENCE, machine, account, tell).map(Some).map_err(|error| error.context("--join"))
+    Joined::join(address, CORPUS_TIMEOUT, machine, account, listener).map(Some).map_err(|error| error.context("--join"))
 }
 
 /// Writes the report and the other requested outputs.

@@ -1,6 +1,6 @@
 //! `bellwether replay` and `bellwether test`: replay a saved finding, or write its regression test.
 
-use crate::{baseline::Committed, fork_arguments::ForkArguments, output, trust, user_file};
+use crate::{baseline::LayoutBaseline, fork_arguments::ForkArguments, output, trust, user_file};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether::{
     code::{Programs, predecessor},
@@ -107,7 +107,7 @@ impl Replayed {
     }
 
     fn on(project: Project, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
-        trust::tell_warnings(&project);
+        trust::print_warnings(&project);
         let cache = cache_folder(&project);
         let build = Arc::new(Compiler::new(&cache, &project.root, trusted).build(&project));
         if build.failed.contains(&saved.contract_file) {
@@ -169,7 +169,7 @@ fn read(file: &Path) -> Result<Saved> {
 fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: bool) -> Result<Option<Finding>> {
     let (cache, root) = (cache_folder(project), project.root.clone());
     let compiler = move || Compiler::new(&cache, &root, trusted);
-    let committed = Committed::default()
+    let committed = LayoutBaseline::default()
         .of(project, &harness.build, trusted, compiler, |compile| compile())
         .with_context(|| {
             format!(

@@ -5,7 +5,7 @@ use crate::{
     fork_arguments::ForkArguments,
     output::{self, Format},
     roots::given_file,
-    seed::any_seed,
+    seed::random_seed,
     suggestion_search::SuggestionSearch,
     trust,
 };
@@ -64,7 +64,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let toolchain = Toolchain::waiting(Timeouts::default());
     let interrupted = crate::fuzz::on_interrupt(&toolchain)?;
-    let seed = arguments.seed.unwrap_or_else(any_seed);
+    let seed = arguments.seed.unwrap_or_else(random_seed);
     let found = find(arguments, &toolchain, seed, &interrupted);
     if interrupted.load(Ordering::SeqCst) {
         output::note("interrupted: candidates that were not fuzzed to the end are not suggested");
@@ -96,7 +96,7 @@ fn find(arguments: &Arguments, toolchain: &Toolchain, seed: u64, interrupted: &A
     let mut project = trust::open(&arguments.path, arguments.trust)?;
     arguments.fork.configure(&mut project);
     project.configure(Config { solc: arguments.solc.clone(), ..Config::default() });
-    trust::tell_warnings(&project);
+    trust::print_warnings(&project);
     let file = given_file(&arguments.path, &project)?;
     let files = file.clone().map_or_else(|| project.files_and_tests(), |file| vec![file]);
     let mut search = SuggestionSearch {

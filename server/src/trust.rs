@@ -31,8 +31,8 @@ pub(crate) fn open(path: &Path, trusted: bool) -> Result<Project> {
 }
 
 /// Warns of mistakes in a project's configuration, of settings that are not followed, and of a cache that cannot be written.
-pub(crate) fn tell_warnings(project: &Project) {
-    project.warnings.iter().for_each(tell_warning);
+pub(crate) fn print_warnings(project: &Project) {
+    project.warnings.iter().for_each(print_warning);
     let cache = project_folder(&cache_folder(project), &project.root);
     if let Err(error) = CorpusStore::check_folder(&cache) {
         output::note(&format!(
@@ -43,6 +43,6 @@ pub(crate) fn tell_warnings(project: &Project) {
 }
 
 /// Prints a configuration warning.
-pub(crate) fn tell_warning(warning: &ProjectWarning) {
+pub(crate) fn print_warning(warning: &ProjectWarning) {
     output::note(&format!("warning: {warning}"));
 }

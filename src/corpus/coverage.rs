@@ -34,7 +34,7 @@ pub struct Coverage {
     programs: Arc<Programs>,
     reached: Reaches,
     /// Pairs of edges by hash: the first is the last edge in the source before the second.
-    turns: Arc<Bits>,
+    edge_pairs: Arc<Bits>,
     /// The parts of the contract's deployed code that earlier builds reached.
     earlier: Option<Arc<Reached>>,
     meter: Arc<MemoryAccount>,
@@ -124,14 +124,14 @@ impl Coverage {
     pub fn new(programs: Arc<Programs>, meter: Arc<MemoryAccount>) -> Self {
         let reached = Reaches::new(programs.len());
         meter.charge_fixed(CONTEXTS as u64 / 8);
-        Self { programs, reached, turns: Arc::new(Bits::new(CONTEXTS)), earlier: None, meter }
+        Self { programs, reached, edge_pairs: Arc::new(Bits::new(CONTEXTS)), earlier: None, meter }
     }
 
     /// The coverage for the next build, which runs the same code: anything reached on one of them is reached on both.
     pub(crate) fn migrate_to(&self, programs: Arc<Programs>) -> Self {
         let reached = self.reached.for_programs(programs.len());
-        let (turns, earlier, meter) = (self.turns.clone(), self.earlier.clone(), self.meter.clone());
-        Self { programs, reached, turns, earlier, meter }
+        let (edge_pairs, earlier, meter) = (self.edge_pairs.clone(), self.earlier.clone(), self.meter.clone());
+        Self { programs, reached, edge_pairs, earlier, meter }
     }
 
     /// Adds the coverage of an earlier build, where the deployed code of the contract is still the same.
@@ -172,7 +172,7 @@ impl Coverage {
             is_new |= self.of(program).sides.set(side(pc, taken));
             let side = Edge::of(branch);
             if let Some(before) = before {
-                self.turns.set(turn(before, side));
+                self.edge_pairs.set(edge_pair(before, side));
             }
             if branch.in_source {
                 before = Some(side);
@@ -196,7 +196,7 @@ impl Coverage {
 
     /// Whether `side` was taken when `before` was the last edge in the source before it.
     pub(crate) fn has_edge_in_context(&self, before: Edge, side: Edge) -> bool {
-        self.turns.has(turn(before, side))
+        self.edge_pairs.has(edge_pair(before, side))
     }
 
     /// Whether the SSTORE at `pc` wrote to the sentinel slot, and so can write to any slot.
@@ -299,6 +299,6 @@ fn side(pc: u32, taken: bool) -> usize {
 }
 
 /// The bit index of a pair of edges.
-fn turn(before: Edge, side: Edge) -> usize {
+fn edge_pair(before: Edge, side: Edge) -> usize {
     (spread(before.number().wrapping_mul(3) ^ side.number()) as usize) % CONTEXTS
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 /// The maximum number of keys per transaction. Heuristic.
 const MAX_WORDS: usize = 8;
 /// The number of distinct argument words in one hash that make it a composite key.
-const SEVERAL: usize = 2;
+const MIN_COMPOSITE_WORDS: usize = 2;
 
 /// The identifiers that a transaction produced.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl Keys {
         let hashes_several = |preimage: &Preimage| {
             let hashed = preimage.bytes.chunks_exact(32).map(U256::from_be_slice);
             let hashed: BTreeSet<U256> = hashed.filter(|word| of_arguments.contains(word)).collect();
-            hashed.len() >= SEVERAL
+            hashed.len() >= MIN_COMPOSITE_WORDS
         };
         Self { words, hashes_arguments: preimages.iter().any(hashes_several) }
     }

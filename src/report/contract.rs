@@ -78,7 +78,7 @@ impl ContractResult {
     }
 
     /// Its branch coverage, as text.
-    pub(super) fn told_branches(&self) -> String {
+    pub(super) fn branch_summary(&self) -> String {
         let share = (self.branches.covered * 100).checked_div(self.branches.known);
         share.map_or_else(|| "no branches".to_owned(), |percent| format!("{percent} % of branches"))
     }

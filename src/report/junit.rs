@@ -31,7 +31,7 @@ fn of_contract(report: &Report, contract: &ContractResult) -> TestSuite {
         (Some(reason), _) => skipped("fuzzed", format!("not fuzzed: {reason}")),
         (None, Some(why)) => skipped("fuzzed", format!("partly fuzzed: {why}")),
         (None, None) => {
-            passed("fuzzed", format!("{}, {}", contract.told_branches(), counted(contract.executions, "transaction")))
+            passed("fuzzed", format!("{}, {}", contract.branch_summary(), counted(contract.executions, "transaction")))
         }
     };
     let fuzzed = located(fuzzed, &path(&contract.project, &contract.file), contract.line);

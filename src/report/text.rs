@@ -145,7 +145,7 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
     match &contract.not_fuzzed {
         Some(reason) => parts.push(format!("not fuzzed: {reason}")),
         None => {
-            parts.push(contract.told_branches());
+            parts.push(contract.branch_summary());
             parts.push(counted(contract.executions, "transaction"));
             parts.extend(
                 contract.suite.as_ref().map(|suite| format!("also in the world that setUp() of {suite} makes")),

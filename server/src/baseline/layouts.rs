@@ -1,4 +1,4 @@
-//! [`Committed`] compiles a project's upgradeable contracts at the base revision, for storage layout comparison.
+//! [`LayoutBaseline`] compiles a project's upgradeable contracts at the base revision, for storage layout comparison.
 //! Nothing is compiled if they are unchanged.
 
 use super::revision::{Baseline, commit};
@@ -18,7 +18,7 @@ type Pending = Arc<OnceLock<Arc<Build>>>;
 
 /// The base revision of a project, read and compiled on demand.
 #[derive(Debug, Default)]
-pub(crate) struct Committed {
+pub(crate) struct LayoutBaseline {
     /// The revision; `HEAD` if none is set.
     pub(crate) revision: Option<String>,
     /// The commit id and its sources.
@@ -29,7 +29,7 @@ pub(crate) struct Committed {
     was_early: bool,
 }
 
-impl Committed {
+impl LayoutBaseline {
     pub(crate) fn at(revision: Option<String>) -> Self {
         Self { revision, ..Self::default() }
     }

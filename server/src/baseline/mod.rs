@@ -7,5 +7,5 @@ mod revision;
 mod settings;
 
 pub(crate) use findings::OldFindings;
-pub(crate) use layouts::Committed;
+pub(crate) use layouts::LayoutBaseline;
 pub(crate) use revision::{Baseline, Texts, commit, first_error, without_via_ir};

@@ -57,21 +57,21 @@ pub(super) fn run(Arguments { from, corpus, subject }: &Arguments) -> Result<()>
             adoption: Adoption::new(harness, &senders),
         }));
     }
-    let mut told = Told::default();
+    let mut summary = ImportSummary::default();
     for calls in &sequences {
         let adopted = candidates.iter().filter_map(|candidate| Some((candidate, candidate.adoption.adopt(calls)?)));
         let adopted: Vec<(&Candidate<'_>, Adopted)> = adopted.collect();
         let best = adopted.iter().map(|(_, adopted)| adopted.fit).min();
-        told.nobodys += usize::from(best.is_none());
+        summary.unmatched += usize::from(best.is_none());
         for (candidate, Adopted { sequence, fit }) in adopted.iter().filter(|(_, it)| Some(it.fit) == best) {
             let Candidate { store, harness, .. } = candidate;
             store.keep(&harness.key(), &harness.calls, sequence);
-            *told.kept.entry(harness.key().name).or_default() += 1;
-            told.left_out += fit.left_out;
+            *summary.kept.entry(harness.key().name).or_default() += 1;
+            summary.left_out += fit.left_out;
         }
     }
     candidates.iter().for_each(|candidate| candidate.store.flush());
-    told.say(from, corpus);
+    summary.print(from, corpus);
     Ok(())
 }
 
@@ -85,23 +85,23 @@ struct Candidate<'a> {
 
 /// The totals of an import.
 #[derive(Default)]
-struct Told {
+struct ImportSummary {
     /// Sequences, by contract.
     kept: BTreeMap<String, u64>,
     /// Sequences that match no contract.
-    nobodys: usize,
+    unmatched: usize,
     /// Calls dropped from imported sequences because they match no contract.
     left_out: usize,
 }
 
-impl Told {
-    fn say(&self, from: &Path, corpus: &Path) {
+impl ImportSummary {
+    fn print(&self, from: &Path, corpus: &Path) {
         for (contract, kept) in &self.kept {
             output::line(&format!("{}: {} for {contract}", corpus.display(), counted(*kept, "sequence")));
         }
         let warn = |words: String| output::note(&format!("warning: {}: {words}", from.display()));
-        if self.nobodys > 0 {
-            let sequences = counted(self.nobodys as u64, "sequence");
+        if self.unmatched > 0 {
+            let sequences = counted(self.unmatched as u64, "sequence");
             warn(format!("{sequences} skipped: they call no function of this project; name the project's folder"));
         }
         if self.left_out > 0 {

@@ -7,7 +7,7 @@ use crate::{
 use bellwether::report::counted;
 
 /// Prints which records were skipped, and why.
-pub(super) fn tell(from: &Address, Copied { refused, of_other_version, .. }: &Copied) {
+pub(super) fn warn(from: &Address, Copied { refused, of_other_version, .. }: &Copied) {
     if *refused > 0 {
         output::note(&format!(
             "warning: {from}: {} left out: damaged, or not written by Bellwether",

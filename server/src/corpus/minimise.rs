@@ -39,7 +39,7 @@ pub(super) fn run(Arguments { corpus, project, trust }: &Arguments) -> Result<()
         return minimise_all(folder, project, *trust, &folder.display().to_string()).map(drop);
     }
     let fetched = tempfile::tempdir().context("a temporary folder for a copy cannot be made")?;
-    left_out::tell(corpus, &copy(corpus, &Address::Folder(fetched.path().to_owned()))?);
+    left_out::warn(corpus, &copy(corpus, &Address::Folder(fetched.path().to_owned()))?);
     let gone = minimise_all(fetched.path(), project, *trust, &corpus.to_string())?;
     remove(corpus, &gone)
 }

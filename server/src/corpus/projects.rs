@@ -36,7 +36,7 @@ impl CorpusProject {
 
     fn open(root: &Path, alone: bool, trusted: bool) -> Result<Self> {
         let project = trust::open(root, trusted)?;
-        trust::tell_warnings(&project);
+        trust::print_warnings(&project);
         let name = project_name(root, &project);
         let folder = folder_in_corpus(&project, &name);
         Ok(Self { project, name, folder, alone })

@@ -9,7 +9,7 @@ pub(super) fn checks(project: &Project, checks: &mut Vec<Check>) {
     let folder = cache_folder(project);
     let shown = folder.display();
     let check = match try_to_write(&folder) {
-        Ok(()) => Check::ok("cache", format!("{shown}, {}", told(size_of(&folder)))),
+        Ok(()) => Check::ok("cache", format!("{shown}, {}", format_size(size_of(&folder)))),
         Err(error) => Check::problem(
             "cache",
             format!("{shown} cannot be written ({error}): compilers, corpus and findings will not be saved"),
@@ -41,7 +41,7 @@ fn size_of(folder: &Path) -> u64 {
 }
 
 /// Formats a size, such as `12 KiB` or `3.4 MiB`.
-fn told(bytes: u64) -> String {
+fn format_size(bytes: u64) -> String {
     match bytes {
         0..0x10_0000 => format!("{} KiB", bytes.div_ceil(0x400)),
         0x10_0000..0x4000_0000 => format!("{:.1} MiB", bytes as f64 / f64::from(0x10_0000)),
@@ -55,6 +55,6 @@ mod tests {
 
     #[test]
     fn sizes_have_few_digits() {
-        assert_eq!([0, 1, 0x10_0000, 3 << 30].map(told), ["0 KiB", "1 KiB", "1.0 MiB", "3.0 GiB"]);
+        assert_eq!([0, 1, 0x10_0000, 3 << 30].map(format_size), ["0 KiB", "1 KiB", "1.0 MiB", "3.0 GiB"]);
     }
 }

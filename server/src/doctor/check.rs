@@ -23,26 +23,26 @@ pub(super) struct Check {
     pub(super) about: &'static str,
     pub(super) state: State,
     /// The message, printed after the name.
-    pub(super) said: String,
+    pub(super) message: String,
     /// What to do; empty where nothing is to be done.
     pub(super) remedy: String,
 }
 
 impl Check {
-    pub(super) fn ok(about: &'static str, said: impl Into<String>) -> Self {
-        Self { about, state: State::Ok, said: said.into(), remedy: String::new() }
+    pub(super) fn ok(about: &'static str, message: impl Into<String>) -> Self {
+        Self { about, state: State::Ok, message: message.into(), remedy: String::new() }
     }
 
-    pub(super) fn note(about: &'static str, said: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { about, state: State::Note, said: said.into(), remedy: remedy.into() }
+    pub(super) fn note(about: &'static str, message: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { about, state: State::Note, message: message.into(), remedy: remedy.into() }
     }
 
-    pub(super) fn warning(about: &'static str, said: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { about, state: State::Warning, said: said.into(), remedy: remedy.into() }
+    pub(super) fn warning(about: &'static str, message: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { about, state: State::Warning, message: message.into(), remedy: remedy.into() }
     }
 
-    pub(super) fn problem(about: &'static str, said: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { about, state: State::Problem, said: said.into(), remedy: remedy.into() }
+    pub(super) fn problem(about: &'static str, message: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { about, state: State::Problem, message: message.into(), remedy: remedy.into() }
     }
 
     /// One line for the result, and one for the remedy if there is one.
@@ -55,7 +55,7 @@ impl Check {
         };
         let mark = if colored { format!("\x1b[{color}m{mark}\x1b[0m") } else { mark.to_owned() };
         let remedy = if self.remedy.is_empty() { String::new() } else { format!("  → {}\n", self.remedy) };
-        mark + &escape_terminal(&format!(" {}: {}\n{remedy}", self.about, self.said))
+        mark + &escape_terminal(&format!(" {}: {}\n{remedy}", self.about, self.message))
     }
 
     pub(super) fn to_json(&self) -> Value {
@@ -66,6 +66,6 @@ impl Check {
             State::Problem => "problem",
         };
         let remedy = (!self.remedy.is_empty()).then_some(&self.remedy);
-        json!({ "about": self.about, "state": state, "message": self.said, "remedy": remedy })
+        json!({ "about": self.about, "state": state, "message": self.message, "remedy": remedy })
     }
 }

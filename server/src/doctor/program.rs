@@ -10,7 +10,7 @@ use std::{
 };
 
 /// The timeout for `--version`. Heuristic: VS Code takes a second.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The programs on PATH.
 #[derive(Debug)]
@@ -47,7 +47,7 @@ fn output_of(mut child: Child) -> Result<String, String> {
         let result = output.read_to_end(&mut bytes).map(|_| String::from_utf8_lossy(&bytes).into_owned());
         let _ = send.send(result.map_err(|error| error.to_string()));
     });
-    let said = receive.recv_timeout(PATIENCE).unwrap_or_else(|_| Err("it gave no answer".to_owned()));
+    let said = receive.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err("it gave no answer".to_owned()));
     // The child may have exited already.
     let _ = child.kill();
     let _ = child.wait();

@@ -58,8 +58,8 @@ fn trust(project: &mut Project, trusted: bool, checks: &mut Vec<Check>) {
         checks.push(Check::warning("trust", warning.to_string().trim_end().to_owned(), REMEDY));
     }
     for program in programs {
-        let said = format!("{} is on PATH and in the project, so it is not run", program.display());
-        checks.push(Check::warning("trust", said, REMEDY));
+        let message = format!("{} is on PATH and in the project, so it is not run", program.display());
+        checks.push(Check::warning("trust", message, REMEDY));
     }
     match remembered_trust(&project.root) {
         Some(true) => checks.push(Check::note("trust", "this folder is trusted in editors", "")),

@@ -22,7 +22,7 @@ pub(crate) enum Address {
 
 impl Address {
     /// Checks that a folder address exists. Only readers need this: writers create the folder.
-    pub(super) fn check_is_there(&self) -> Result<()> {
+    pub(super) fn check_exists(&self) -> Result<()> {
         match self {
             Self::Folder(folder) if !folder.is_dir() => {
                 bail!("{self}: no such folder; give a fleet's shared folder or a corpus folder")

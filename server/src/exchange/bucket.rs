@@ -8,7 +8,7 @@ use object_store::{
 use std::{collections::BTreeMap, env, fmt, sync::Arc, time::Duration};
 
 /// The timeout for one request, and for its retries.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The provider whose API the store implements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,8 +52,8 @@ impl Provider {
     fn client_options(self, variables: &BTreeMap<String, String>) -> ClientOptions {
         let endpoint = self.endpoints().iter().find_map(|name| variables.get(*name));
         let ours = ClientOptions::new()
-            .with_timeout(PATIENCE)
-            .with_connect_timeout(PATIENCE / 2)
+            .with_timeout(TIMEOUT)
+            .with_connect_timeout(TIMEOUT / 2)
             .with_allow_http(endpoint.is_some_and(|url| url.starts_with("http://")));
         let prefix = match self {
             Self::Amazon => "AWS_",
@@ -96,7 +96,7 @@ impl Bucket {
         let variables =
             env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
         let client = self.provider.client_options(&variables.collect());
-        let retry = RetryConfig { max_retries: 2, retry_timeout: PATIENCE, ..RetryConfig::default() };
+        let retry = RetryConfig { max_retries: 2, retry_timeout: TIMEOUT, ..RetryConfig::default() };
         let (name, folder) = self.path.split_once('/').unwrap_or((&self.path, ""));
         let bucket: Arc<dyn ObjectStore> = match self.provider {
             Provider::Amazon => {

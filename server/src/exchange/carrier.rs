@@ -1,12 +1,12 @@
-//! A [`Carrier`] syncs records between a mailbox and the shared store, on its own thread. A lost connection and its
+//! A [`Transport`] syncs records between a mailbox and the shared store, on its own thread. A lost connection and its
 //! recovery are each reported once; outgoing records are queued in between.
 
 use super::{
     account::Account,
     address::Address,
     link::Link,
-    machine::{Machine, Place},
-    unusable::{TRY_AGAIN, Unusable},
+    machine::{Machine, MachineRank},
+    unusable::{StoreError, TRY_AGAIN},
 };
 use bellwether::corpus::exchange::Mailbox;
 use std::{
@@ -16,18 +16,18 @@ use std::{
 use tokio::sync::watch;
 
 /// The timeout for the final flush at shutdown.
-const CLOSE: Duration = Duration::from_secs(5);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How often to poll for outgoing records, and the delay after a failure.
-const LOOK: Duration = Duration::from_millis(100);
-const AGAIN: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The delay before retrying a link that failed to open. Heuristic.
-const REOPEN: Duration = Duration::from_secs(10);
+const REOPEN_DELAY: Duration = Duration::from_secs(10);
 /// Records sent per batch. Heuristic.
 const BATCH: usize = 256;
 
 /// An event of the sync thread. The strings are user-facing messages.
 #[derive(Debug)]
-pub(crate) enum News {
+pub(crate) enum SyncEvent {
     /// The store is unreachable, or some of its records are unusable.
     Trouble(String),
     /// The connection was established or restored.
@@ -37,41 +37,51 @@ pub(crate) enum News {
 }
 
 /// A callback for sync events.
-pub(crate) type Tell = Box<dyn Fn(&News) + Send>;
+pub(crate) type SyncListener = Box<dyn Fn(&SyncEvent) + Send>;
 
 /// The state of the sync thread.
-pub(super) struct Carrier {
+pub(super) struct Transport {
     mailbox: Arc<Mailbox>,
     address: Address,
     /// The status to publish, if this process is a fleet member.
     machine: Option<Arc<Mutex<Machine>>>,
     /// The fleet's cost, if this machine has a cost limit.
     account: Option<Arc<Mutex<Account>>>,
-    tell: Tell,
+    listener: SyncListener,
     /// Whether the last sync failed.
     alone: bool,
     /// The times of the last poll and of the last heartbeat.
-    looked: Option<Instant>,
-    said: Option<Instant>,
+    last_poll: Option<Instant>,
+    last_heartbeat: Option<Instant>,
     /// The contract set announced in the last heartbeat.
     set: Option<String>,
 }
 
-impl Carrier {
+impl Transport {
     pub(super) fn new(
         mailbox: Arc<Mailbox>,
         address: Address,
         machine: Option<Arc<Mutex<Machine>>>,
         account: Option<Arc<Mutex<Account>>>,
-        tell: Tell,
+        listener: SyncListener,
     ) -> Self {
-        Self { mailbox, address, machine, account, tell, alone: false, looked: None, said: None, set: None }
+        Self {
+            mailbox,
+            address,
+            machine,
+            account,
+            listener,
+            alone: false,
+            last_poll: None,
+            last_heartbeat: None,
+            set: None,
+        }
     }
 
     /// Opens the link and leases a machine number.
-    pub(super) async fn begin(&self) -> Result<(Link, Place), Unusable> {
+    pub(super) async fn begin(&self) -> Result<(Link, MachineRank), StoreError> {
         let mut link = Link::open(&self.address).await?;
-        let place = self.claim(&mut link).await.map_err(|what| Unusable { what, remedy: TRY_AGAIN })?;
+        let place = self.heartbeat(&mut link).await.map_err(|what| StoreError { what, remedy: TRY_AGAIN })?;
         Ok((link, place))
     }
 
@@ -81,12 +91,15 @@ impl Carrier {
             let opened = if shares { Link::open(&self.address).await } else { Link::visit(&self.address).await };
             match opened {
                 Ok(link) => {
-                    (self.tell)(&News::Reached(format!("{}: following what other machines find", self.address)));
+                    (self.listener)(&SyncEvent::Reached(format!(
+                        "{}: following what other machines find",
+                        self.address
+                    )));
                     return Some(link);
                 }
-                Err(Unusable { what, .. }) => self.stand(Err(what)),
+                Err(StoreError { what, .. }) => self.set_connection_state(Err(what)),
             }
-            if let Ok(Err(_)) = tokio::time::timeout(REOPEN, closes.changed()).await {
+            if let Ok(Err(_)) = tokio::time::timeout(REOPEN_DELAY, closes.changed()).await {
                 return None;
             }
         }
@@ -97,15 +110,15 @@ impl Carrier {
     pub(super) async fn run(mut self, mut link: Link, mut closes: watch::Receiver<bool>) {
         while !*closes.borrow() {
             let carried = self.carry(&mut link).await;
-            let pause = if carried.is_ok() { LOOK } else { AGAIN };
-            self.stand(carried);
+            let pause = if carried.is_ok() { POLL_INTERVAL } else { RETRY_DELAY };
+            self.set_connection_state(carried);
             // An error means that the sender was dropped.
             if let Ok(Err(_)) = tokio::time::timeout(pause, closes.changed()).await {
                 break;
             }
         }
         // A fuzzer may have rejected a record since the last poll.
-        self.tell_refused();
+        self.report_rejected();
         let rest = async {
             if self.alone {
                 // If this fails, so does sending.
@@ -117,12 +130,12 @@ impl Carrier {
             link.release().await;
             sent
         };
-        let why = match tokio::time::timeout(CLOSE, rest).await {
+        let why = match tokio::time::timeout(FLUSH_TIMEOUT, rest).await {
             Ok(Ok(())) => return,
             Ok(Err(why)) => why,
             Err(_) => "no answer".to_owned(),
         };
-        (self.tell)(&News::Trouble(format!("{}: {why}; the latest results were not shared", self.address)));
+        (self.listener)(&SyncEvent::Trouble(format!("{}: {why}; the latest results were not shared", self.address)));
     }
 
     /// Runs one round: sends, then renews the lease and polls if they are due.
@@ -130,19 +143,19 @@ impl Carrier {
         if self.alone {
             link.recover().await?;
             // The lease may be gone too.
-            self.said = None;
+            self.last_heartbeat = None;
         }
         self.send(link).await?;
         let is_due = |at: Option<Instant>, interval: Duration| at.is_none_or(|at| at.elapsed() >= interval);
         let set = self.mailbox.contract_set();
         // Renew first, so that the peers are known by the time a subscription completes.
-        if self.machine.is_some() && (is_due(self.said, link.news()) || self.set != set) {
-            self.claim(link).await?;
-            (self.said, self.set) = (Some(Instant::now()), set);
+        if self.machine.is_some() && (is_due(self.last_heartbeat, link.news()) || self.set != set) {
+            self.heartbeat(link).await?;
+            (self.last_heartbeat, self.set) = (Some(Instant::now()), set);
         }
-        if is_due(self.looked, link.interval()) || self.mailbox.is_asked() {
+        if is_due(self.last_poll, link.interval()) || self.mailbox.is_asked() {
             self.receive(link).await?;
-            self.looked = Some(Instant::now());
+            self.last_poll = Some(Instant::now());
         }
         Ok(())
     }
@@ -172,27 +185,27 @@ impl Carrier {
         link.receive(&self.mailbox).await?;
         self.mailbox.complete(subscription);
         if self.mailbox.counts().received > before {
-            (self.tell)(&News::Arrived);
+            (self.listener)(&SyncEvent::Arrived);
         }
-        self.tell_refused();
-        if let Some(Unusable { what, remedy }) = link.take_other_form() {
-            (self.tell)(&News::Trouble(format!("{}: {what}; {remedy}", self.address)));
+        self.report_rejected();
+        if let Some(StoreError { what, remedy }) = link.take_format_warning() {
+            (self.listener)(&SyncEvent::Trouble(format!("{}: {what}; {remedy}", self.address)));
         }
         Ok(())
     }
 
     /// Reports rejected records.
-    fn tell_refused(&self) {
+    fn report_rejected(&self) {
         if let Some(refused) = self.mailbox.take_refusal() {
             let words = format!("{}: {refused}; skipping this record and others like it", self.address);
-            (self.tell)(&News::Trouble(words));
+            (self.listener)(&SyncEvent::Trouble(words));
         }
     }
 
     /// Sends a heartbeat, which renews the lease.
-    async fn claim(&self, link: &mut Link) -> Result<Place, String> {
+    async fn heartbeat(&self, link: &mut Link) -> Result<MachineRank, String> {
         let set = self.mailbox.contract_set();
-        let place = link.claim(&self.machine().unwrap_or_default(), set.as_deref()).await?;
+        let place = link.heartbeat(&self.machine().unwrap_or_default(), set.as_deref()).await?;
         self.mailbox.set_place(place.position, place.peers);
         self.settle(link, place.machines).await?;
         Ok(place)
@@ -209,19 +222,19 @@ impl Carrier {
     }
 
     fn machine(&self) -> Option<Machine> {
-        let said = |machine: &Arc<Mutex<Machine>>| machine.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        self.machine.as_ref().map(said)
+        let status = |machine: &Arc<Mutex<Machine>>| machine.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        self.machine.as_ref().map(status)
     }
 
     /// Updates the connection state, and reports a change.
-    fn stand(&mut self, carried: Result<(), String>) {
+    fn set_connection_state(&mut self, carried: Result<(), String>) {
         let alone = carried.is_err();
         match carried {
             Err(why) if !self.alone => {
                 let words = format!("{}: {why}; fuzzing continues alone, and joins again when it can", self.address);
-                (self.tell)(&News::Trouble(words));
+                (self.listener)(&SyncEvent::Trouble(words));
             }
-            Ok(()) if self.alone => (self.tell)(&News::Reached(format!("{}: joined again", self.address))),
+            Ok(()) if self.alone => (self.listener)(&SyncEvent::Reached(format!("{}: joined again", self.address))),
             _ => {}
         }
         if self.alone != alone {

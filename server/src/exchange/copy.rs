@@ -1,6 +1,6 @@
 //! Copies records between stores, for example to save a campaign as a corpus or to seed a campaign from one.
 
-use super::{address::Address, link::Link, record_name::RecordName, unusable::Unusable};
+use super::{address::Address, link::Link, record_name::RecordName, unusable::StoreError};
 use anyhow::{Context, Result, anyhow};
 use bellwether::corpus::exchange::{Exchange, Mailbox, Topic};
 use std::{path::PathBuf, time::Duration};
@@ -27,7 +27,7 @@ pub(crate) struct Copied {
 ///
 /// If either store is unusable.
 pub(crate) fn copy(from: &Address, into: &Address) -> Result<Copied> {
-    from.check_is_there()?;
+    from.check_exists()?;
     block_on(async {
         let mut source = Link::visit(from).await.map_err(|why| unusable(from, &why))?;
         let mut target = Link::open(into).await.map_err(|why| unusable(into, &why))?;
@@ -41,7 +41,7 @@ pub(crate) fn copy(from: &Address, into: &Address) -> Result<Copied> {
 ///
 /// If either store is unusable.
 pub(crate) fn sync(one: &Address, other: &Address) -> Result<(Copied, Copied)> {
-    one.check_is_there()?;
+    one.check_exists()?;
     block_on(async {
         let mut here = Link::open(one).await.map_err(|why| unusable(one, &why))?;
         let mut there = Link::open(other).await.map_err(|why| unusable(other, &why))?;
@@ -94,15 +94,16 @@ async fn copy_all((from, source): (&Address, &mut Link), (into, target): (&Addre
         for topic in topics {
             copy_one(&mailbox, topic, target, &mut copied).await.map_err(|why| failed(into, &why))?;
         }
-        source.begin_again();
+        source.rewind();
     }
-    copied.of_other_version = source.take_other_form().map(|Unusable { what, remedy }| format!("{what}; {remedy}"));
+    copied.of_other_version =
+        source.take_format_warning().map(|StoreError { what, remedy }| format!("{what}; {remedy}"));
     Ok(copied)
 }
 
 /// Copies the records of one contract.
 async fn copy_one(mailbox: &Mailbox, topic: &Topic, target: &mut Link, copied: &mut Copied) -> Result<(), String> {
-    let there = target.taken_again(topic).await?;
+    let there = target.stored_ids(topic).await?;
     let mut since = 0;
     loop {
         let (records, next) = mailbox.poll(topic, since);
@@ -120,7 +121,7 @@ async fn copy_one(mailbox: &Mailbox, topic: &Topic, target: &mut Link, copied: &
     }
 }
 
-fn unusable(address: &Address, why: &Unusable) -> anyhow::Error {
+fn unusable(address: &Address, why: &StoreError) -> anyhow::Error {
     anyhow!("{address}: {}; {}", why.what, why.remedy)
 }
 

@@ -3,7 +3,7 @@
 
 use super::{
     address::Address,
-    carrier::{Carrier, Tell},
+    carrier::{SyncListener, Transport},
 };
 use bellwether::corpus::exchange::Mailbox;
 use std::{sync::Arc, thread::JoinHandle};
@@ -22,10 +22,15 @@ impl Follower {
     /// # Errors
     ///
     /// If the thread cannot be spawned.
-    pub(crate) fn start(mailbox: Arc<Mailbox>, address: Address, shares: bool, tell: Tell) -> std::io::Result<Self> {
+    pub(crate) fn start(
+        mailbox: Arc<Mailbox>,
+        address: Address,
+        shares: bool,
+        listener: SyncListener,
+    ) -> std::io::Result<Self> {
         let (closing, mut closes) = watch::channel(false);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let mut carrier = Carrier::new(mailbox, address, None, None, tell);
+        let mut carrier = Transport::new(mailbox, address, None, None, listener);
         let work = move || {
             runtime.block_on(async {
                 if let Some(link) = carrier.reach(shares, &mut closes).await {

@@ -4,9 +4,9 @@
 use super::{
     account::Account,
     address::Address,
-    carrier::{Carrier, Tell},
-    machine::{Machine, Place},
-    unusable::{TRY_AGAIN, Unusable},
+    carrier::{SyncListener, Transport},
+    machine::{Machine, MachineRank},
+    unusable::{StoreError, TRY_AGAIN},
 };
 use anyhow::{Context, Result, anyhow};
 use bellwether::corpus::exchange::{Counts, Exchange, Mailbox};
@@ -18,7 +18,7 @@ use std::{
 use tokio::sync::watch;
 
 /// How long joining may take.
-const JOIN: Duration = Duration::from_secs(20);
+const JOIN_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A fleet membership. Dropping it flushes outgoing records, for a few seconds at most.
 #[derive(Debug)]
@@ -26,7 +26,7 @@ pub(crate) struct Joined {
     mailbox: Arc<Mailbox>,
     machine: Arc<Mutex<Machine>>,
     account: Option<Arc<Mutex<Account>>>,
-    place: Place,
+    place: MachineRank,
     closing: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
 }
@@ -43,20 +43,21 @@ impl Joined {
         patience: Duration,
         machine: Machine,
         account: Option<Account>,
-        tell: Tell,
+        listener: SyncListener,
     ) -> Result<Self> {
         let mailbox = Arc::new(Mailbox::new(patience));
         let (closing, closes) = watch::channel(false);
         let (opened, answer) = mpsc::channel();
         let machine = Arc::new(Mutex::new(machine));
         let account = account.map(|account| Arc::new(Mutex::new(account)));
-        let carrier = Carrier::new(mailbox.clone(), address.clone(), Some(machine.clone()), account.clone(), tell);
+        let carrier =
+            Transport::new(mailbox.clone(), address.clone(), Some(machine.clone()), account.clone(), listener);
         let work = move || {
             let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => runtime,
                 Err(error) => return drop(opened.send(Err(unusable(error.to_string())))),
             };
-            let begun = runtime.block_on(async { tokio::time::timeout(JOIN, carrier.begin()).await });
+            let begun = runtime.block_on(async { tokio::time::timeout(JOIN_TIMEOUT, carrier.begin()).await });
             match begun.unwrap_or_else(|_| Err(unusable("no answer".to_owned()))) {
                 Ok((link, place)) => {
                     if opened.send(Ok(place)).is_ok() {
@@ -73,7 +74,7 @@ impl Joined {
         let place = answer
             .recv()
             .unwrap_or_else(|_| Err(unusable("internal error".to_owned())))
-            .map_err(|Unusable { what, remedy }| anyhow!("{address}: {what}; {remedy}"))?;
+            .map_err(|StoreError { what, remedy }| anyhow!("{address}: {what}; {remedy}"))?;
         Ok(Self { mailbox, machine, account, place, closing, thread: Some(thread) })
     }
 
@@ -89,7 +90,7 @@ impl Joined {
     }
 
     /// Updates the status that this machine publishes.
-    pub(crate) fn say(&self, change: impl FnOnce(&mut Machine)) {
+    pub(crate) fn update_status(&self, change: impl FnOnce(&mut Machine)) {
         change(&mut self.machine.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
@@ -119,6 +120,6 @@ impl Drop for Joined {
     }
 }
 
-fn unusable(what: String) -> Unusable {
-    Unusable { what, remedy: TRY_AGAIN }
+fn unusable(what: String) -> StoreError {
+    StoreError { what, remedy: TRY_AGAIN }
 }

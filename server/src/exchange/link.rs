@@ -3,12 +3,12 @@
 use super::{
     address::Address,
     bill::Bill,
-    machine::{Machine, Place},
+    machine::{Machine, MachineRank},
     nats::Nats,
     objects::Objects,
     record_name::RecordName,
     sent::{Sent, Stored},
-    unusable::Unusable,
+    unusable::StoreError,
 };
 use bellwether::corpus::exchange::{Mailbox, Record, Topic};
 use std::{collections::BTreeSet, time::Duration};
@@ -22,7 +22,7 @@ pub(super) enum Link {
 
 impl Link {
     /// Opens and checks the connection, creating the store if it is missing.
-    pub(super) async fn open(address: &Address) -> Result<Self, Unusable> {
+    pub(super) async fn open(address: &Address) -> Result<Self, StoreError> {
         install_cryptography();
         match address {
             Address::Folder(folder) => Objects::folder(folder).map(Self::Objects),
@@ -34,7 +34,7 @@ impl Link {
     }
 
     /// Opens an existing store without creating anything.
-    pub(super) async fn visit(address: &Address) -> Result<Self, Unusable> {
+    pub(super) async fn visit(address: &Address) -> Result<Self, StoreError> {
         install_cryptography();
         match address {
             Address::Folder(folder) => Objects::visit_folder(folder).map(Self::Objects),
@@ -63,7 +63,7 @@ impl Link {
     }
 
     /// The ids of a contract's stored records that the backend would duplicate if they were sent again.
-    pub(super) async fn taken_again(&mut self, topic: &Topic) -> Result<BTreeSet<String>, String> {
+    pub(super) async fn stored_ids(&mut self, topic: &Topic) -> Result<BTreeSet<String>, String> {
         match self {
             // Objects are unique by name.
             Self::Objects(_) => Ok(BTreeSet::new()),
@@ -104,57 +104,57 @@ impl Link {
     }
 
     /// Resets the read position, for use with a new mailbox.
-    pub(super) fn begin_again(&mut self) {
+    pub(super) fn rewind(&mut self) {
         if let Self::Nats(nats) = self {
-            nats.begin_again();
+            nats.rewind();
         }
     }
 
     /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
-    pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
+    pub(super) async fn heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, String> {
         match self {
-            Self::Objects(objects) => objects.claim(machine, set).await,
-            Self::Nats(nats) => nats.claim(machine, set).await,
+            Self::Objects(objects) => objects.heartbeat(machine, set).await,
+            Self::Nats(nats) => nats.heartbeat(machine, set).await,
         }
     }
 
     /// The heartbeat interval.
     pub(super) fn news(&self) -> Duration {
         match self {
-            Self::Objects(objects) => objects.places.interval(),
-            Self::Nats(nats) => nats.places.interval(),
+            Self::Objects(objects) => objects.leases.interval(),
+            Self::Nats(nats) => nats.leases.interval(),
         }
     }
 
     /// Merges `bill` into the shared bill and returns the result.
     pub(super) async fn settle(&self, bill: Bill) -> Result<Bill, String> {
         match self {
-            Self::Objects(objects) => objects.places.settle(bill).await,
-            Self::Nats(nats) => nats.places.settle(bill).await,
+            Self::Objects(objects) => objects.leases.settle(bill).await,
+            Self::Nats(nats) => nats.leases.settle(bill).await,
         }
     }
 
     /// The shared bill, if any machine has a cost limit.
     pub(super) async fn bill(&self) -> Result<Option<Bill>, String> {
         match self {
-            Self::Objects(objects) => objects.places.bill().await,
-            Self::Nats(nats) => nats.places.bill().await,
+            Self::Objects(objects) => objects.leases.bill().await,
+            Self::Nats(nats) => nats.leases.bill().await,
         }
     }
 
     /// Releases this machine's lease.
     pub(super) async fn release(&mut self) {
         match self {
-            Self::Objects(objects) => objects.places.release().await,
-            Self::Nats(nats) => nats.places.release().await,
+            Self::Objects(objects) => objects.leases.release().await,
+            Self::Nats(nats) => nats.leases.release().await,
         }
     }
 
     /// The number and status of each live machine.
     pub(super) async fn machines(&self) -> Result<Vec<(u32, Machine)>, String> {
         match self {
-            Self::Objects(objects) => objects.places.said().await,
-            Self::Nats(nats) => nats.places.said().await,
+            Self::Objects(objects) => objects.leases.statuses().await,
+            Self::Nats(nats) => nats.leases.statuses().await,
         }
     }
 
@@ -183,10 +183,10 @@ impl Link {
     }
 
     /// Takes the warning about records in another version's format, which is given once.
-    pub(super) fn take_other_form(&mut self) -> Option<Unusable> {
+    pub(super) fn take_format_warning(&mut self) -> Option<StoreError> {
         match self {
-            Self::Objects(objects) => objects.take_other_form(),
-            Self::Nats(nats) => nats.take_other_form(),
+            Self::Objects(objects) => objects.take_format_warning(),
+            Self::Nats(nats) => nats.take_format_warning(),
         }
     }
 }

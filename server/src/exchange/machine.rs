@@ -72,7 +72,7 @@ pub(crate) struct MachineContract {
 
 /// A machine's number and its rank among the live machines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct MachineRank {
     /// Unique among live machines. It is freed when the machine leaves or its lease expires.
     pub(crate) number: u32,
     /// The number of peers with a lower number.
@@ -86,7 +86,7 @@ pub(crate) struct Place {
 /// A marker whose name holds a machine's number and contract set. Machines find their peers by listing these names,
 /// without reading every status.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Note {
+pub(super) struct SetMarker {
     pub(super) number: u32,
     pub(super) set: String,
 }
@@ -130,12 +130,12 @@ pub(super) fn numbers_to_try(taken: &[u32], id: &str) -> impl Iterator<Item = u3
 /// The error when no number is free.
 pub(super) const ALL_TAKEN: &str = "all machine numbers are taken";
 
-impl Place {
+impl MachineRank {
     /// Ranks machine `number` among the live machines that fuzz `set`. Without a set it has no peers.
-    pub(super) fn among(number: u32, living: &[u32], notes: &[Note], set: Option<&str>) -> Self {
+    pub(super) fn among(number: u32, living: &[u32], markers: &[SetMarker], set: Option<&str>) -> Self {
         let others = || living.iter().filter(|other| **other != number);
-        let has_noted = |other: u32| notes.iter().any(|note| note.number == other && set == Some(&note.set));
-        let peers = || others().filter(|other| has_noted(**other));
+        let has_marker = |other: u32| markers.iter().any(|marker| marker.number == other && set == Some(&marker.set));
+        let peers = || others().filter(|other| has_marker(**other));
         Self {
             number,
             position: peers().filter(|other| **other < number).count(),
@@ -145,7 +145,7 @@ impl Place {
     }
 }
 
-impl Note {
+impl SetMarker {
     /// `NUMBER.SET`.
     pub(super) fn name(&self) -> String {
         format!("{}.{}", self.number, self.set)
@@ -188,10 +188,10 @@ mod tests {
     #[test]
     fn rank_counts_live_machines_with_the_same_contracts() {
         let (here, elsewhere) = ("00000000000000aa", "00000000000000bb");
-        let note = |number, set: &str| Note { number, set: set.to_owned() };
-        let notes = [note(2, here), note(4, elsewhere), note(5, here), note(7, here), note(9, here)];
+        let marker = |number, set: &str| SetMarker { number, set: set.to_owned() };
+        let markers = [marker(2, here), marker(4, elsewhere), marker(5, here), marker(7, here), marker(9, here)];
         let place = |number, living: &[u32], set| {
-            let Place { position, peers, machines, .. } = Place::among(number, living, &notes, set);
+            let MachineRank { position, peers, machines, .. } = MachineRank::among(number, living, &markers, set);
             (position, peers, machines)
         };
         assert_eq!(place(7, &[2, 4, 7, 9], Some(here)), (1, 3, 4), "the one that is dead does not count");
@@ -203,10 +203,10 @@ mod tests {
 
     #[test]
     fn marker_name_round_trips() {
-        let note = Note { number: 12, set: "29a30643673cf355".to_owned() };
-        assert_eq!(Note::named(&note.name()), Some(note));
+        let marker = SetMarker { number: 12, set: "29a30643673cf355".to_owned() };
+        assert_eq!(SetMarker::named(&marker.name()), Some(marker));
         for other in ["12", "12.json", "bill", "now-1-2", "4096.29a30643673cf355", "1.29a30643673cf35x", "1.2.3"] {
-            assert_eq!(Note::named(other), None, "{other}");
+            assert_eq!(SetMarker::named(other), None, "{other}");
         }
     }
 

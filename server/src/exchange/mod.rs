@@ -33,7 +33,7 @@ mod words;
 pub(crate) use account::Account;
 pub(crate) use address::Address;
 pub(crate) use blocks::Blocks;
-pub(crate) use carrier::News;
+pub(crate) use carrier::SyncEvent;
 pub(crate) use copy::{Copied, copy, remove, sync};
 pub(crate) use follower::Follower;
 pub(crate) use joined::Joined;

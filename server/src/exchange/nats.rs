@@ -3,14 +3,14 @@
 //! reading the payload.
 
 use super::{
-    machine::{Machine, Place},
+    machine::{Machine, MachineRank},
     nats_history::History,
-    nats_places::NatsPlaces,
+    nats_places::NatsLeases,
     nats_stream,
-    record_name::{OtherForms, RecordName},
+    record_name::{OtherFormats, RecordName},
     sent::{Sent, Stored},
     subjects::subjects,
-    unusable::Unusable,
+    unusable::StoreError,
 };
 use async_nats::{
     Client, ConnectError, ConnectErrorKind, ConnectOptions, Event, ServerAddr,
@@ -42,7 +42,7 @@ use std::{
 const INTERVAL: Duration = Duration::from_millis(100);
 const INTERVAL_PER_MACHINE: Duration = Duration::from_millis(1);
 /// How long one request may take.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// Messages per fetch, and the maximum number of unacknowledged publishes. Heuristic.
 const BATCH: usize = 256;
 const AT_ONCE: usize = 64;
@@ -52,12 +52,12 @@ const MAX_BYTES: i64 = 1 << 30;
 /// The allowance for a message's headers, in bytes.
 const HEADERS: usize = 1 << 10;
 /// The server's deduplication window. After it, receivers drop duplicates, and a copy lists the stored ids first.
-const KNOWN_FOR: Duration = Duration::from_secs(60 * 60);
+const DUPLICATE_WINDOW: Duration = Duration::from_secs(60 * 60);
 /// The server removes a consumer that is inactive for this long.
-const ABANDONED: Duration = Duration::from_secs(60);
+const CONSUMER_TTL: Duration = Duration::from_secs(60);
 /// After this many empty fetches in a row the consumer is recreated, since the server may have lost it. Heuristic: ten
 /// seconds.
-const EMPTY: u32 = 100;
+const MAX_EMPTY_FETCHES: u32 = 100;
 /// The error code for a missing stream.
 const NOT_FOUND: usize = 404;
 
@@ -69,8 +69,8 @@ pub(super) struct Nats {
     stream: Stream,
     campaign: String,
     subject: String,
-    pub(super) places: NatsPlaces,
-    objection: Objection,
+    pub(super) leases: NatsLeases,
+    server_error: LastServerError,
     /// `None` for a read-only connection.
     history: Option<History>,
     reader: Option<Consumer<pull::Config>>,
@@ -80,41 +80,41 @@ pub(super) struct Nats {
     next: u64,
     /// Consecutive empty fetches.
     empty: u32,
-    other_forms: OtherForms,
+    other_formats: OtherFormats,
 }
 
 impl Nats {
     /// Connects, and creates the campaign's stream if it is missing.
-    pub(super) async fn connect(server: &str, campaign: &str) -> Result<Self, Unusable> {
-        let (client, context, objection) = reach(server).await?;
-        let (stream, places) = create(&context, campaign, &objection).await?;
+    pub(super) async fn connect(server: &str, campaign: &str) -> Result<Self, StoreError> {
+        let (client, context, server_error) = reach(server).await?;
+        let (stream, leases) = create(&context, campaign, &server_error).await?;
         let history = Some(History::default());
-        Ok(Self { history, ..Self::of((client, context, objection), campaign, stream, places) })
+        Ok(Self { history, ..Self::of((client, context, server_error), campaign, stream, leases) })
     }
 
     /// Connects to an existing campaign's stream.
-    pub(super) async fn visit(server: &str, campaign: &str) -> Result<Self, Unusable> {
-        let (client, context, objection) = reach(server).await?;
+    pub(super) async fn visit(server: &str, campaign: &str) -> Result<Self, StoreError> {
+        let (client, context, server_error) = reach(server).await?;
         let stream = context.get_stream(stream_name(campaign)).await.map_err(|error| match error.kind() {
-            GetStreamErrorKind::JetStream(error) if error.code() == NOT_FOUND => Unusable::unused(),
-            _ => Unusable {
-                what: objection.because(format!("the stream cannot be read: {error}")),
+            GetStreamErrorKind::JetStream(error) if error.code() == NOT_FOUND => StoreError::unused(),
+            _ => StoreError {
+                what: server_error.because(format!("the stream cannot be read: {error}")),
                 remedy: "start the server with JetStream (`nats-server -js`), and grant read permission",
             },
         })?;
-        let places = NatsPlaces::visit(&context, campaign).await.map_err(|error| Unusable {
-            what: objection.because(format!("the bucket of machines cannot be read: {error}")),
+        let leases = NatsLeases::visit(&context, campaign).await.map_err(|error| StoreError {
+            what: server_error.because(format!("the bucket of machines cannot be read: {error}")),
             remedy: "grant read permission, or try again",
         })?;
-        Ok(Self::of((client, context, objection), campaign, stream, places))
+        Ok(Self::of((client, context, server_error), campaign, stream, leases))
     }
 
     /// A connection that is positioned at the start of the stream.
     fn of(
-        (client, context, objection): (Client, Context, Objection),
+        (client, context, server_error): (Client, Context, LastServerError),
         campaign: &str,
         stream: Stream,
-        places: NatsPlaces,
+        leases: NatsLeases,
     ) -> Self {
         Self {
             client,
@@ -122,14 +122,14 @@ impl Nats {
             stream,
             campaign: campaign.to_owned(),
             subject: subject(campaign),
-            places,
-            objection,
+            leases,
+            server_error,
             history: None,
             reader: None,
             subscription: 0,
             next: 1,
             empty: 0,
-            other_forms: OtherForms::default(),
+            other_formats: OtherFormats::default(),
         }
     }
 
@@ -138,7 +138,7 @@ impl Nats {
     pub(super) async fn recover(&mut self) -> Result<(), String> {
         self.check()?;
         let stream = match self.history {
-            Some(_) => create(&self.context, &self.campaign, &self.objection).await.map_err(|why| why.what)?.0,
+            Some(_) => create(&self.context, &self.campaign, &self.server_error).await.map_err(|why| why.what)?.0,
             None => self.context.get_stream(stream_name(&self.campaign)).await.map_err(|error| error.to_string())?,
         };
         if stream.cached_info().created == self.stream.cached_info().created {
@@ -155,8 +155,8 @@ impl Nats {
     }
 
     /// Takes the warning about records in another version's format, which is given once.
-    pub(super) fn take_other_form(&mut self) -> Option<Unusable> {
-        self.other_forms.take()
+    pub(super) fn take_format_warning(&mut self) -> Option<StoreError> {
+        self.other_formats.take()
     }
 
     /// The subject of a record.
@@ -167,13 +167,13 @@ impl Nats {
     /// Parses a record's subject. Records in another format are remembered for a warning.
     fn named(&mut self, subject: &str) -> Option<RecordName> {
         let [_, _, form, topic, folder, id] = subject.split('.').collect::<Vec<_>>().try_into().ok()?;
-        self.other_forms.see(form);
+        self.other_formats.see(form);
         RecordName::read(topic, folder, id).filter(|_| form == FORM)
     }
 
     /// The polling interval.
     pub(super) fn interval(&self) -> Duration {
-        (INTERVAL_PER_MACHINE * self.places.machines() as u32).max(INTERVAL)
+        (INTERVAL_PER_MACHINE * self.leases.machines() as u32).max(INTERVAL)
     }
 
     /// Publishes records. Returns those that were not acknowledged, and the first reason.
@@ -208,15 +208,15 @@ impl Nats {
                     sent.count(acknowledgement.duplicate);
                     arrived.push(record);
                 }
-                Err(error) => sent.fail(record, self.objection.because(error.to_string())),
+                Err(error) => sent.fail(record, self.server_error.because(error.to_string())),
             }
         }
         (sent, arrived)
     }
 
     /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
-    pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
-        self.places.claim(machine, set).await.map_err(|what| self.objection.because(what))
+    pub(super) async fn heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, String> {
+        self.leases.heartbeat(machine, set).await.map_err(|what| self.server_error.because(what))
     }
 
     /// Fetches new messages, or the whole stream if the subscriptions have changed.
@@ -227,7 +227,7 @@ impl Nats {
             (self.reader, self.subscription, self.next) = (None, subscription, 1);
         }
         let fetched = self.fetch(mailbox).await;
-        if fetched.is_err() || self.empty > EMPTY {
+        if fetched.is_err() || self.empty > MAX_EMPTY_FETCHES {
             (self.reader, self.empty) = (None, 0);
         }
         fetched
@@ -239,7 +239,7 @@ impl Nats {
             None => self.begin().await?,
         };
         loop {
-            let pending = tokio::time::timeout(PATIENCE, self.batch(&reader, mailbox)).await;
+            let pending = tokio::time::timeout(TIMEOUT, self.batch(&reader, mailbox)).await;
             if pending.unwrap_or_else(|_| Err("no answer".to_owned()))? == 0 {
                 self.reader = Some(reader);
                 return Ok(());
@@ -303,11 +303,11 @@ impl Nats {
     /// Removes a record, if it is there.
     pub(super) async fn remove(&self, name: &RecordName) -> Result<(), String> {
         let removed = self.stream.purge().filter(self.subject_of(name)).await;
-        removed.map(drop).map_err(|error| self.objection.because(error.to_string()))
+        removed.map(drop).map_err(|error| self.server_error.because(error.to_string()))
     }
 
     /// Resets the read position.
-    pub(super) fn begin_again(&mut self) {
+    pub(super) fn rewind(&mut self) {
         (self.reader, self.subscription, self.next) = (None, 0, 1);
     }
 
@@ -362,7 +362,11 @@ impl Nats {
 }
 
 /// The stream and the bucket of a campaign, which are created if they are missing.
-async fn create(context: &Context, campaign: &str, objection: &Objection) -> Result<(Stream, NatsPlaces), Unusable> {
+async fn create(
+    context: &Context,
+    campaign: &str,
+    server_error: &LastServerError,
+) -> Result<(Stream, NatsLeases), StoreError> {
     let config = Config {
         name: stream_name(campaign),
         description: Some("sequences and findings of bellwether".to_owned()),
@@ -370,45 +374,45 @@ async fn create(context: &Context, campaign: &str, objection: &Objection) -> Res
         max_messages: MAX_MESSAGES,
         max_bytes: MAX_BYTES,
         max_message_size: (MAX_RECORD + HEADERS) as i32,
-        duplicate_window: KNOWN_FOR,
+        duplicate_window: DUPLICATE_WINDOW,
         discard: DiscardPolicy::Old,
         ..Config::default()
     };
-    let stream = nats_stream::open(context, config).await.map_err(|error| Unusable {
-        what: objection.because(format!("cannot create the stream: {error}")),
+    let stream = nats_stream::open(context, config).await.map_err(|error| StoreError {
+        what: server_error.because(format!("cannot create the stream: {error}")),
         remedy: "start the server with JetStream (`nats-server -js`), and with room for 1 GiB",
     })?;
-    let places = NatsPlaces::open(context, campaign).await.map_err(|error| Unusable {
-        what: objection.because(format!("cannot create the key-value bucket: {error}")),
+    let leases = NatsLeases::open(context, campaign).await.map_err(|error| StoreError {
+        what: server_error.because(format!("cannot create the key-value bucket: {error}")),
         remedy: "allow key-value buckets, or leave the option out",
     })?;
-    Ok((stream, places))
+    Ok((stream, leases))
 }
 
 /// The configuration of an ephemeral, in-memory consumer.
 fn reading() -> pull::Config {
     pull::Config {
         ack_policy: AckPolicy::None,
-        inactive_threshold: ABANDONED,
+        inactive_threshold: CONSUMER_TTL,
         memory_storage: true,
         ..pull::Config::default()
     }
 }
 
 /// Explains a connection error.
-fn unusable(error: &ConnectError) -> Unusable {
+fn unusable(error: &ConnectError) -> StoreError {
     match error.kind() {
-        ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation => Unusable {
+        ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation => StoreError {
             what: "the server rejected the credentials".to_owned(),
             remedy: "give nats://USER:PASSWORD@HOST or nats://TOKEN@HOST, or name a credentials file in NATS_CREDS",
         },
         _ => match certificates(error) {
-            Some(why) => Unusable {
+            Some(why) => StoreError {
                 what: why.to_string(),
                 remedy: "check the certificates: NATS_CA names the CA file, NATS_CERT and NATS_KEY the client certificate and key",
             },
             None => {
-                Unusable { what: error.to_string(), remedy: "start it with `nats-server -js`, or check the address" }
+                StoreError { what: error.to_string(), remedy: "start it with `nats-server -js`, or check the address" }
             }
         },
     }
@@ -426,9 +430,9 @@ fn certificates(error: &ConnectError) -> Option<&rustls::Error> {
 
 /// The server's last error. NATS sends errors out of band and leaves the offending request unanswered.
 #[derive(Debug, Default, Clone)]
-struct Objection(Arc<Mutex<Option<String>>>);
+struct LastServerError(Arc<Mutex<Option<String>>>);
 
-impl Objection {
+impl LastServerError {
     /// Registers the callback that records server errors.
     fn listen(&self, options: ConnectOptions) -> ConnectOptions {
         let last = self.0.clone();
@@ -443,20 +447,20 @@ impl Objection {
     /// Appends the pending server error, if any, to a message.
     fn because(&self, what: String) -> String {
         match self.0.lock().unwrap_or_else(PoisonError::into_inner).take() {
-            Some(objection) => format!("{what}: {objection}"),
+            Some(server_error) => format!("{what}: {server_error}"),
             None => what,
         }
     }
 }
 
 /// The connection options, with credentials and certificates from the same environment variables as the NATS tools.
-async fn options(server: &str) -> Result<ConnectOptions, Unusable> {
-    let address: ServerAddr = server.parse().map_err(|error: std::io::Error| Unusable {
+async fn options(server: &str) -> Result<ConnectOptions, StoreError> {
+    let address: ServerAddr = server.parse().map_err(|error: std::io::Error| StoreError {
         what: error.to_string(),
         remedy: "give nats://HOST:PORT/CAMPAIGN",
     })?;
-    let mut options = ConnectOptions::new().name("bellwether").connection_timeout(PATIENCE);
-    options = options.request_timeout(Some(PATIENCE)).reconnect_delay_callback(|attempts| {
+    let mut options = ConnectOptions::new().name("bellwether").connection_timeout(TIMEOUT);
+    options = options.request_timeout(Some(TIMEOUT)).reconnect_delay_callback(|attempts| {
         // From a tenth of a second to two seconds.
         Duration::from_millis(100 * (attempts as u64).clamp(1, 20))
     });
@@ -467,7 +471,7 @@ async fn options(server: &str) -> Result<ConnectOptions, Unusable> {
         (None, _) => options,
     };
     if let Some(file) = std::env::var_os("NATS_CREDS") {
-        options = options.credentials_file(&file).await.map_err(|error| Unusable {
+        options = options.credentials_file(&file).await.map_err(|error| StoreError {
             what: format!("NATS_CREDS {}: {error}", file.display()),
             remedy: "name a credentials file, or unset NATS_CREDS",
         })?;
@@ -479,25 +483,25 @@ async fn options(server: &str) -> Result<ConnectOptions, Unusable> {
     match (readable("NATS_CERT", remedy)?, readable("NATS_KEY", remedy)?) {
         (Some(certificate), Some(key)) => options = options.add_client_certificate(certificate, key),
         (None, None) => {}
-        _ => return Err(Unusable { what: "NATS_CERT and NATS_KEY must be set together".to_owned(), remedy }),
+        _ => return Err(StoreError { what: "NATS_CERT and NATS_KEY must be set together".to_owned(), remedy }),
     }
     Ok(options)
 }
 
 /// The file named by an environment variable, if it is set. Fails if the file is unreadable.
-fn readable(variable: &str, remedy: &'static str) -> Result<Option<PathBuf>, Unusable> {
+fn readable(variable: &str, remedy: &'static str) -> Result<Option<PathBuf>, StoreError> {
     let Some(file) = std::env::var_os(variable) else { return Ok(None) };
     std::fs::File::open(&file)
-        .map_err(|error| Unusable { what: format!("{variable} {}: {error}", file.display()), remedy })?;
+        .map_err(|error| StoreError { what: format!("{variable} {}: {error}", file.display()), remedy })?;
     Ok(Some(file.into()))
 }
 
 /// Connects to a server. The last value records its later errors.
-async fn reach(server: &str) -> Result<(Client, Context, Objection), Unusable> {
-    let objection = Objection::default();
-    let options = objection.listen(options(server).await?);
+async fn reach(server: &str) -> Result<(Client, Context, LastServerError), StoreError> {
+    let server_error = LastServerError::default();
+    let options = server_error.listen(options(server).await?);
     let client = options.connect(server).await.map_err(|error| unusable(&error))?;
-    Ok((client.clone(), jetstream::new(client), objection))
+    Ok((client.clone(), jetstream::new(client), server_error))
 }
 
 fn stream_name(campaign: &str) -> String {

@@ -3,7 +3,7 @@
 
 use super::{
     bill::Bill,
-    machine::{ALL_TAKEN, MAX_BYTES, Machine, Note, Place, numbers_to_try},
+    machine::{ALL_TAKEN, MAX_BYTES, Machine, MachineRank, SetMarker, numbers_to_try},
     nats_stream,
     subjects::subjects,
 };
@@ -16,24 +16,24 @@ use std::time::{Duration, Instant};
 
 /// The heartbeat interval, and the TTL of a lease. Heuristic.
 const INTERVAL: Duration = Duration::from_secs(5);
-const DEAD: Duration = Duration::from_secs(30);
+const LEASE_TTL: Duration = Duration::from_secs(30);
 /// The interval between membership listings, per live machine. Heuristic: a thousand machines make fifty requests a
 /// second.
-const LOOK_PER_MACHINE: Duration = Duration::from_millis(20);
+const LIST_INTERVAL_PER_MACHINE: Duration = Duration::from_millis(20);
 /// The key of the shared bill. It expires when no live machine has a cost limit.
 const BILL: &str = "bill";
 
 /// The leases of one campaign.
 #[derive(Debug)]
-pub(super) struct NatsPlaces {
+pub(super) struct NatsLeases {
     bucket: Store,
     /// The number of this machine, and the revision of its key.
     own: Option<(u32, u64)>,
     /// This machine's contract set marker, and the revision of its key.
-    noted: Option<(Note, u64)>,
+    own_marker: Option<(SetMarker, u64)>,
     /// The last membership listing, and its time.
     living: Living,
-    looked: Option<Instant>,
+    last_poll: Option<Instant>,
 }
 
 /// The live machines.
@@ -41,10 +41,10 @@ pub(super) struct NatsPlaces {
 struct Living {
     /// Their numbers.
     numbers: Vec<u32>,
-    notes: Vec<Note>,
+    markers: Vec<SetMarker>,
 }
 
-impl NatsPlaces {
+impl NatsLeases {
     /// Opens a campaign's bucket, creating it if it is missing.
     pub(super) async fn open(context: &Context, campaign: &str) -> Result<Self, String> {
         let name = bucket_name(campaign);
@@ -55,7 +55,7 @@ impl NatsPlaces {
             description: Some("machines of bellwether that live".to_owned()),
             subjects: vec![format!("$KV.{name}.>")],
             max_messages_per_subject: 1,
-            max_age: DEAD,
+            max_age: LEASE_TTL,
             max_message_size: 2 * MAX_BYTES as i32,
             discard: DiscardPolicy::New,
             allow_rollup: true,
@@ -69,7 +69,7 @@ impl NatsPlaces {
     /// Opens a campaign's existing bucket.
     pub(super) async fn visit(context: &Context, campaign: &str) -> Result<Self, String> {
         let bucket = context.get_key_value(bucket_name(campaign)).await.map_err(|error| error.to_string())?;
-        Ok(Self { bucket, own: None, noted: None, living: Living::default(), looked: None })
+        Ok(Self { bucket, own: None, own_marker: None, living: Living::default(), last_poll: None })
     }
 
     pub(super) fn interval(&self) -> Duration {
@@ -77,7 +77,7 @@ impl NatsPlaces {
     }
 
     /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
-    pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
+    pub(super) async fn heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, String> {
         let kept = match self.own {
             Some((number, revision)) => {
                 match self.bucket.update(number.to_string(), machine.to_text().into(), revision).await {
@@ -94,30 +94,30 @@ impl NatsPlaces {
             None => self.take(machine).await?,
         };
         self.own = Some((number, revision));
-        self.note(set.map(|set| Note { number, set: set.to_owned() })).await?;
-        let pause = (LOOK_PER_MACHINE * self.machines() as u32).max(INTERVAL);
-        if self.looked.is_none_or(|looked| looked.elapsed() >= pause) {
-            (self.living, self.looked) = (self.living().await?, Some(Instant::now()));
+        self.marker(set.map(|set| SetMarker { number, set: set.to_owned() })).await?;
+        let pause = (LIST_INTERVAL_PER_MACHINE * self.machines() as u32).max(INTERVAL);
+        if self.last_poll.is_none_or(|last_poll| last_poll.elapsed() >= pause) {
+            (self.living, self.last_poll) = (self.living().await?, Some(Instant::now()));
         }
-        Ok(Place::among(number, &self.living.numbers, &self.living.notes, set))
+        Ok(MachineRank::among(number, &self.living.numbers, &self.living.markers, set))
     }
 
     /// Writes this machine's contract set marker, replacing the previous one.
-    async fn note(&mut self, note: Option<Note>) -> Result<(), String> {
-        if self.noted.as_ref().map(|(noted, _)| noted) != note.as_ref() {
-            self.take_note_back().await;
+    async fn marker(&mut self, marker: Option<SetMarker>) -> Result<(), String> {
+        if self.own_marker.as_ref().map(|(own_marker, _)| own_marker) != marker.as_ref() {
+            self.remove_marker().await;
             // The peers may have changed.
-            self.looked = None;
+            self.last_poll = None;
         }
-        if let Some(note) = note {
-            let written = self.bucket.put(note.name(), Vec::new().into()).await;
-            self.noted = Some((note, written.map_err(|error| error.to_string())?));
+        if let Some(marker) = marker {
+            let written = self.bucket.put(marker.name(), Vec::new().into()).await;
+            self.own_marker = Some((marker, written.map_err(|error| error.to_string())?));
         }
         Ok(())
     }
 
-    async fn take_note_back(&mut self) {
-        if let Some((_, revision)) = self.noted.take() {
+    async fn remove_marker(&mut self) {
+        if let Some((_, revision)) = self.own_marker.take() {
             // If this fails, the key expires.
             let _ = self.bucket.stream.delete_message(revision).await;
         }
@@ -143,7 +143,7 @@ impl NatsPlaces {
 
     /// Releases the lease.
     pub(super) async fn release(&mut self) {
-        self.take_note_back().await;
+        self.remove_marker().await;
         if let Some((_, revision)) = self.own.take() {
             // If this fails, the lease expires.
             let _ = self.bucket.stream.delete_message(revision).await;
@@ -169,7 +169,7 @@ impl NatsPlaces {
     }
 
     /// The number and status of each live machine.
-    pub(super) async fn said(&self) -> Result<Vec<(u32, Machine)>, String> {
+    pub(super) async fn statuses(&self) -> Result<Vec<(u32, Machine)>, String> {
         let mut machines = Vec::new();
         for number in self.living().await?.numbers {
             let said = self.bucket.get(number.to_string()).await.map_err(|error| error.to_string())?;
@@ -185,7 +185,7 @@ impl NatsPlaces {
         let mut living = Living::default();
         for key in subjects.iter().filter_map(|subject| subject.strip_prefix(&self.bucket.prefix)) {
             living.numbers.extend(key.parse::<u32>().ok());
-            living.notes.extend(Note::named(key));
+            living.markers.extend(SetMarker::named(key));
         }
         living.numbers.sort_unstable();
         Ok(living)

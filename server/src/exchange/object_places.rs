@@ -14,7 +14,7 @@
 
 use super::{
     bill::{self, Bill},
-    machine::{ALL_TAKEN, MAX_BYTES, MAX_MACHINES, Machine, Note, Place, numbers_to_try},
+    machine::{ALL_TAKEN, MAX_BYTES, MAX_MACHINES, Machine, MachineRank, SetMarker, numbers_to_try},
     words::words,
 };
 use futures_util::TryStreamExt;
@@ -28,43 +28,43 @@ use std::{
 
 const FOLDER: &str = "machines";
 /// A lease expires after this many missed heartbeats. Heuristic.
-const MISSED: u32 = 6;
+const MAX_MISSED_HEARTBEATS: u32 = 6;
 
 /// The leases in one store.
 #[derive(Debug)]
-pub(super) struct ObjectPlaces {
+pub(super) struct ObjectLeases {
     store: Arc<dyn ObjectStore>,
     interval: Duration,
-    own: Option<Claim>,
+    own: Option<Lease>,
     /// The store's timestamp of this machine's last heartbeat.
-    heard: Option<i64>,
+    last_heartbeat: Option<i64>,
 }
 
 /// A lease on a machine number. Its generation counts the earlier leases on that number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Claim {
+struct Lease {
     number: u32,
-    before: u64,
+    generation: u64,
 }
 
 /// A listing of the `machines` folder.
 #[derive(Debug, Default)]
 struct Listed {
-    claims: BTreeMap<Claim, ObjectMeta>,
-    notes: Vec<Note>,
+    leases: BTreeMap<Lease, ObjectMeta>,
+    markers: Vec<SetMarker>,
 }
 
-impl Claim {
+impl Lease {
     /// Parses an object name.
     fn named(name: &str) -> Option<Self> {
-        let (number, before) = name.strip_suffix(".json")?.split_once('-')?;
-        let claim = Self { number: number.parse().ok()?, before: before.parse().ok()? };
+        let (number, generation) = name.strip_suffix(".json")?.split_once('-')?;
+        let lease = Self { number: number.parse().ok()?, generation: generation.parse().ok()? };
         // Accept only the canonical spelling, so that each lease has one name.
-        (claim.number < MAX_MACHINES && claim.name() == name).then_some(claim)
+        (lease.number < MAX_MACHINES && lease.name() == name).then_some(lease)
     }
 
     fn name(self) -> String {
-        format!("{}-{}.json", self.number, self.before)
+        format!("{}-{}.json", self.number, self.generation)
     }
 
     fn location(self) -> Path {
@@ -74,30 +74,31 @@ impl Claim {
 
 impl Listed {
     /// The latest lease of each number, with its object. Earlier generations are void.
-    fn last(&self) -> impl Iterator<Item = (Claim, &ObjectMeta)> {
-        let following = self.claims.keys().skip(1).map(|claim| Some(claim.number)).chain([None]);
-        let with_following = self.claims.iter().zip(following);
-        let last = with_following.filter(|((claim, _), following)| *following != Some(claim.number));
-        last.map(|((claim, meta), _)| (*claim, meta))
+    fn last(&self) -> impl Iterator<Item = (Lease, &ObjectMeta)> {
+        let following = self.leases.keys().skip(1).map(|lease| Some(lease.number)).chain([None]);
+        let with_following = self.leases.iter().zip(following);
+        let last = with_following.filter(|((lease, _), following)| *following != Some(lease.number));
+        last.map(|((lease, meta), _)| (*lease, meta))
     }
 
     /// The leases of a number.
-    fn of_number(&self, number: u32) -> impl DoubleEndedIterator<Item = (Claim, &ObjectMeta)> {
-        let claims = self.claims.range(Claim { number, before: 0 }..=Claim { number, before: u64::MAX });
-        claims.map(|(claim, meta)| (*claim, meta))
+    fn of_number(&self, number: u32) -> impl DoubleEndedIterator<Item = (Lease, &ObjectMeta)> {
+        let leases = self.leases.range(Lease { number, generation: 0 }..=Lease { number, generation: u64::MAX });
+        leases.map(|(lease, meta)| (*lease, meta))
     }
 
     /// The next generation's lease on a number; `None` if the generation would overflow.
-    fn next(&self, number: u32) -> Option<Claim> {
-        let before = self.of_number(number).next_back().map_or(Some(0), |(last, _)| last.before.checked_add(1))?;
-        Some(Claim { number, before })
+    fn next(&self, number: u32) -> Option<Lease> {
+        let generation =
+            self.of_number(number).next_back().map_or(Some(0), |(last, _)| last.generation.checked_add(1))?;
+        Some(Lease { number, generation })
     }
 }
 
-impl ObjectPlaces {
+impl ObjectLeases {
     /// The leases in `store`, with this heartbeat interval.
     pub(super) fn new(store: Arc<dyn ObjectStore>, interval: Duration) -> Self {
-        Self { store, interval, own: None, heard: None }
+        Self { store, interval, own: None, last_heartbeat: None }
     }
 
     pub(super) fn interval(&self) -> Duration {
@@ -105,11 +106,11 @@ impl ObjectPlaces {
     }
 
     /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
-    pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
-        self.try_to_claim(machine, set).await.map_err(|error| words(&error))
+    pub(super) async fn heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, String> {
+        self.try_heartbeat(machine, set).await.map_err(|error| words(&error))
     }
 
-    async fn try_to_claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, Error> {
+    async fn try_heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, Error> {
         let kept = match self.own {
             Some(own) => self.renew(own, machine).await?.map(|listed| (own, listed)),
             None => None,
@@ -122,31 +123,31 @@ impl ObjectPlaces {
             }
         };
         self.own = Some(own);
-        self.heard = listed.claims.get(&own).map(time);
+        self.last_heartbeat = listed.leases.get(&own).map(time);
         let number = own.number;
-        for (before, _) in listed.of_number(number).filter(|(claim, _)| *claim < own) {
+        for (before, _) in listed.of_number(number).filter(|(lease, _)| *lease < own) {
             self.delete(&before.location()).await?;
         }
-        let living = self.living(&listed, self.heard);
-        let note = set.map(|set| Note { number, set: set.to_owned() });
-        let is_of_living = |it: &&Note| match it.number == number {
-            true => Some(*it) == note.as_ref(),
+        let living = self.living(&listed, self.last_heartbeat);
+        let marker = set.map(|set| SetMarker { number, set: set.to_owned() });
+        let is_of_living = |it: &&SetMarker| match it.number == number {
+            true => Some(*it) == marker.as_ref(),
             false => living.contains(&it.number),
         };
-        for old in listed.notes.iter().filter(|it| !is_of_living(it)) {
-            self.delete(&note_location(old)).await?;
+        for old in listed.markers.iter().filter(|it| !is_of_living(it)) {
+            self.delete(&marker_location(old)).await?;
         }
-        if let Some(note) = note.as_ref().filter(|note| !listed.notes.contains(note)) {
-            self.store.put(&note_location(note), Vec::new().into()).await?;
+        if let Some(marker) = marker.as_ref().filter(|marker| !listed.markers.contains(marker)) {
+            self.store.put(&marker_location(marker), Vec::new().into()).await?;
         }
-        Ok(Place::among(number, &living, &listed.notes, set))
+        Ok(MachineRank::among(number, &living, &listed.markers, set))
     }
 
     /// Renews a lease and returns a fresh listing; `None` if it expired and another machine took the number.
-    async fn renew(&self, own: Claim, machine: &Machine) -> Result<Option<Listed>, Error> {
+    async fn renew(&self, own: Lease, machine: &Machine) -> Result<Option<Listed>, Error> {
         self.write(own, machine, PutMode::Overwrite).await?;
         let listed = self.listed().await?;
-        if listed.of_number(own.number).all(|(claim, _)| claim <= own) {
+        if listed.of_number(own.number).all(|(lease, _)| lease <= own) {
             return Ok(Some(listed));
         }
         self.delete(&own.location()).await?;
@@ -154,29 +155,29 @@ impl ObjectPlaces {
     }
 
     /// Leases a number that was free in `listed` at store time `now`. Also returns a fresh listing.
-    async fn take(&self, machine: &Machine, listed: &Listed, now: i64) -> Result<(Claim, Listed), Error> {
+    async fn take(&self, machine: &Machine, listed: &Listed, now: i64) -> Result<(Lease, Listed), Error> {
         let taken = self.living(listed, Some(now));
-        for claim in numbers_to_try(&taken, &machine.id).filter_map(|number| listed.next(number)) {
-            match self.write(claim, machine, PutMode::Create).await {
+        for lease in numbers_to_try(&taken, &machine.id).filter_map(|number| listed.next(number)) {
+            match self.write(lease, machine, PutMode::Create).await {
                 Ok(()) => {}
                 Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) => continue,
                 Err(error) => return Err(error),
             }
             let after = self.listed().await?;
-            let now = after.claims.get(&claim).map_or(now, time).max(now);
-            let is_heard = |(other, meta): (Claim, &ObjectMeta)| other != claim && self.is_heard(meta, now);
-            if !after.of_number(claim.number).any(is_heard) {
-                return Ok((claim, after));
+            let now = after.leases.get(&lease).map_or(now, time).max(now);
+            let is_live = |(other, meta): (Lease, &ObjectMeta)| other != lease && self.is_live(meta, now);
+            if !after.of_number(lease.number).any(is_live) {
+                return Ok((lease, after));
             }
             // The previous holder is still alive. Both machines give up this number and take another.
-            self.free(claim).await?;
+            self.free(lease).await?;
         }
         Err(Error::Generic { store: "machines", source: ALL_TAKEN.into() })
     }
 
     /// Releases a lease by emptying its object, which stays so that its name is not reused.
-    async fn free(&self, claim: Claim) -> Result<(), Error> {
-        self.store.put(&claim.location(), Vec::new().into()).await.map(drop)
+    async fn free(&self, lease: Lease) -> Result<(), Error> {
+        self.store.put(&lease.location(), Vec::new().into()).await.map(drop)
     }
 
     /// Deletes an object, if it is there.
@@ -192,15 +193,15 @@ impl ObjectPlaces {
         let Some(own) = self.own.take() else { return };
         let Ok(listed) = self.listed().await else { return };
         // A later generation belongs to another machine.
-        if listed.of_number(own.number).all(|(claim, _)| claim <= own) {
+        if listed.of_number(own.number).all(|(lease, _)| lease <= own) {
             // If this fails, the lease expires.
             let _ = self.free(own).await;
-            for note in listed.notes.iter().filter(|note| note.number == own.number) {
-                let _ = self.store.delete(&note_location(note)).await;
+            for marker in listed.markers.iter().filter(|marker| marker.number == own.number) {
+                let _ = self.store.delete(&marker_location(marker)).await;
             }
         }
         // The next fleet starts a new bill.
-        if self.living(&listed, self.heard).iter().all(|number| *number == own.number) {
+        if self.living(&listed, self.last_heartbeat).iter().all(|number| *number == own.number) {
             let _ = self.store.delete(&bill_location()).await;
         }
     }
@@ -209,7 +210,7 @@ impl ObjectPlaces {
     /// the next write.
     pub(super) async fn settle(&self, mut bill: Bill) -> Result<Bill, String> {
         let settled = async {
-            bill.merge(&self.read_bill(self.heard).await?.unwrap_or_default());
+            bill.merge(&self.read_bill(self.last_heartbeat).await?.unwrap_or_default());
             self.store.put(&bill_location(), bill.to_text().into()).await?;
             Ok(bill)
         };
@@ -233,7 +234,7 @@ impl ObjectPlaces {
         match self.store.get(&bill_location()).await {
             Ok(object)
                 if object.meta.size <= bill::MAX_BYTES as u64
-                    && now.is_none_or(|now| self.is_heard(&object.meta, now)) =>
+                    && now.is_none_or(|now| self.is_live(&object.meta, now)) =>
             {
                 Ok(Bill::read(&object.bytes().await?))
             }
@@ -243,7 +244,7 @@ impl ObjectPlaces {
     }
 
     /// The number and status of each live machine.
-    pub(super) async fn said(&self) -> Result<Vec<(u32, Machine)>, String> {
+    pub(super) async fn statuses(&self) -> Result<Vec<(u32, Machine)>, String> {
         let listed = self.listed().await.map_err(|error| words(&error))?;
         if listed.last().all(|(_, meta)| meta.size == 0) {
             return Ok(Vec::new());
@@ -251,9 +252,9 @@ impl ObjectPlaces {
         // A read-only client cannot get the store's time, and uses the latest heartbeat instead.
         let living = self.living(&listed, self.now().await.ok());
         let mut machines = Vec::new();
-        for (claim, _) in listed.last().filter(|(claim, _)| living.contains(&claim.number)) {
-            let machine = self.read(claim).await.map_err(|error| words(&error))?;
-            machines.extend(machine.map(|machine| (claim.number, machine)));
+        for (lease, _) in listed.last().filter(|(lease, _)| living.contains(&lease.number)) {
+            let machine = self.read(lease).await.map_err(|error| words(&error))?;
+            machines.extend(machine.map(|machine| (lease.number, machine)));
         }
         Ok(machines)
     }
@@ -269,9 +270,9 @@ impl ObjectPlaces {
         let mut objects = self.store.list(Some(&Path::from(FOLDER)));
         while let Some(meta) = objects.try_next().await? {
             let name = meta.location.filename().unwrap_or_default();
-            listed.notes.extend(Note::named(name));
-            if let Some(claim) = Claim::named(name) {
-                listed.claims.insert(claim, meta);
+            listed.markers.extend(SetMarker::named(name));
+            if let Some(lease) = Lease::named(name) {
+                listed.leases.insert(lease, meta);
             }
         }
         Ok(listed)
@@ -289,26 +290,26 @@ impl ObjectPlaces {
 
     /// The numbers of the machines that are live at `now`.
     fn living(&self, listed: &Listed, now: Option<i64>) -> Vec<u32> {
-        let Some(now) = now.or_else(|| listed.claims.values().map(time).max()) else { return Vec::new() };
-        listed.last().filter(|(_, meta)| self.is_heard(meta, now)).map(|(claim, _)| claim.number).collect()
+        let Some(now) = now.or_else(|| listed.leases.values().map(time).max()) else { return Vec::new() };
+        listed.last().filter(|(_, meta)| self.is_live(meta, now)).map(|(lease, _)| lease.number).collect()
     }
 
     /// Whether an object is non-empty and has not expired by `now`.
-    fn is_heard(&self, meta: &ObjectMeta, now: i64) -> bool {
-        meta.size > 0 && now.saturating_sub(time(meta)) <= (self.interval * MISSED).as_secs() as i64
+    fn is_live(&self, meta: &ObjectMeta, now: i64) -> bool {
+        meta.size > 0 && now.saturating_sub(time(meta)) <= (self.interval * MAX_MISSED_HEARTBEATS).as_secs() as i64
     }
 
-    async fn read(&self, claim: Claim) -> Result<Option<Machine>, Error> {
-        match self.store.get(&claim.location()).await {
+    async fn read(&self, lease: Lease) -> Result<Option<Machine>, Error> {
+        match self.store.get(&lease.location()).await {
             Ok(object) if object.meta.size <= MAX_BYTES as u64 => Ok(Machine::read(&object.bytes().await?)),
             Ok(_) | Err(Error::NotFound { .. }) => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    async fn write(&self, claim: Claim, machine: &Machine, mode: PutMode) -> Result<(), Error> {
+    async fn write(&self, lease: Lease, machine: &Machine, mode: PutMode) -> Result<(), Error> {
         let options = PutOptions { mode, ..PutOptions::default() };
-        self.store.put_opts(&claim.location(), machine.to_text().into(), options).await.map(drop)
+        self.store.put_opts(&lease.location(), machine.to_text().into(), options).await.map(drop)
     }
 }
 
@@ -321,8 +322,8 @@ fn bill_location() -> Path {
     Path::from_iter([FOLDER, "bill.json"])
 }
 
-fn note_location(note: &Note) -> Path {
-    Path::from_iter([FOLDER, &note.name()])
+fn marker_location(marker: &SetMarker) -> Path {
+    Path::from_iter([FOLDER, &marker.name()])
 }
 
 #[cfg(test)]

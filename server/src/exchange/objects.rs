@@ -3,11 +3,11 @@
 
 use super::{
     bucket::Bucket,
-    machine::{Machine, Place},
-    object_places::ObjectPlaces,
-    record_name::{OtherForms, RecordName},
+    machine::{Machine, MachineRank},
+    object_places::ObjectLeases,
+    record_name::{OtherFormats, RecordName},
     sent::{Sent, Stored},
-    unusable::Unusable,
+    unusable::StoreError,
     words::words,
 };
 use bellwether::corpus::{
@@ -29,14 +29,14 @@ use std::{
 const FOLDER_INTERVAL: Duration = Duration::from_millis(500);
 const BUCKET_INTERVAL: Duration = Duration::from_secs(5);
 /// The heartbeat intervals.
-const FOLDER_NEWS: Duration = Duration::from_secs(5);
-const BUCKET_NEWS: Duration = Duration::from_secs(15);
+const FOLDER_HEARTBEAT: Duration = Duration::from_secs(5);
+const BUCKET_HEARTBEAT: Duration = Duration::from_secs(15);
 /// The maximum number of findings to list.
 const MAX_LISTED: usize = 200_000;
 /// The maximum number of objects to fetch per contract; the latest win. Heuristic: as many as a corpus folder keeps.
 const MAX_FETCHED: usize = 1024;
 /// How often to check for records in other formats, which costs an extra request. Heuristic.
-const FORMS_INTERVAL: Duration = Duration::from_secs(60);
+const FORMAT_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// The number of concurrent requests. Heuristic.
 const AT_ONCE: usize = 16;
 
@@ -45,26 +45,26 @@ const AT_ONCE: usize = 16;
 pub(super) struct Objects {
     store: Arc<dyn ObjectStore>,
     interval: Duration,
-    pub(super) places: ObjectPlaces,
+    pub(super) leases: ObjectLeases,
     /// The path, if the store is a folder.
     folder: Option<PathBuf>,
-    other_forms: OtherForms,
+    other_formats: OtherFormats,
     /// The time of the last check for other formats.
-    looked: Option<Instant>,
+    last_poll: Option<Instant>,
 }
 
 impl Objects {
     /// Opens a folder, creating it if it is missing.
-    pub(super) fn folder(folder: &std::path::Path) -> Result<Self, Unusable> {
-        CorpusStore::check_folder(folder).map_err(|error| Unusable {
+    pub(super) fn folder(folder: &std::path::Path) -> Result<Self, StoreError> {
+        CorpusStore::check_folder(folder).map_err(|error| StoreError {
             what: error.to_string(),
             remedy: "give a folder that can be written or created",
         })?;
-        try_hard_link(folder).map_err(|error| Unusable {
+        try_hard_link(folder).map_err(|error| StoreError {
             what: format!("it does not support hard links: {error}"),
             remedy: "give a folder on another file system, a bucket or a NATS server",
         })?;
-        let store = LocalFileSystem::new_with_prefix(folder).map_err(|error| Unusable {
+        let store = LocalFileSystem::new_with_prefix(folder).map_err(|error| StoreError {
             what: error.to_string(),
             remedy: "give a folder that can be written or created",
         })?;
@@ -72,33 +72,33 @@ impl Objects {
     }
 
     /// Opens an existing folder for reading.
-    pub(super) fn visit_folder(folder: &std::path::Path) -> Result<Self, Unusable> {
+    pub(super) fn visit_folder(folder: &std::path::Path) -> Result<Self, StoreError> {
         if !folder.is_dir() {
-            return Err(Unusable { what: "no such folder".to_owned(), remedy: "give a fleet's shared folder" });
+            return Err(StoreError { what: "no such folder".to_owned(), remedy: "give a fleet's shared folder" });
         }
         let store = LocalFileSystem::new_with_prefix(folder)
-            .map_err(|error| Unusable { what: error.to_string(), remedy: "give a folder that can be read" })?;
+            .map_err(|error| StoreError { what: error.to_string(), remedy: "give a folder that can be read" })?;
         Ok(Self::of_folder(store, folder))
     }
 
     fn of_folder(store: LocalFileSystem, folder: &std::path::Path) -> Self {
         let folder = Some(folder.to_owned());
-        Self { folder, ..Self::new(Arc::new(store), FOLDER_INTERVAL, FOLDER_NEWS) }
+        Self { folder, ..Self::new(Arc::new(store), FOLDER_INTERVAL, FOLDER_HEARTBEAT) }
     }
 
     /// Opens a bucket and checks that it responds.
-    pub(super) async fn bucket(bucket: &Bucket) -> Result<Self, Unusable> {
-        let unusable = |error: Error| Unusable { what: words(&error), remedy: bucket.provider.remedy() };
+    pub(super) async fn bucket(bucket: &Bucket) -> Result<Self, StoreError> {
+        let unusable = |error: Error| StoreError { what: words(&error), remedy: bucket.provider.remedy() };
         let store = bucket.open().map_err(unusable)?;
         if let Some(first) = store.list(Some(&Path::from(FORM))).next().await {
             first.map_err(unusable)?;
         }
-        Ok(Self::new(store, BUCKET_INTERVAL, BUCKET_NEWS))
+        Ok(Self::new(store, BUCKET_INTERVAL, BUCKET_HEARTBEAT))
     }
 
     fn new(store: Arc<dyn ObjectStore>, interval: Duration, news: Duration) -> Self {
-        let (places, other_forms) = (ObjectPlaces::new(store.clone(), news), OtherForms::default());
-        Self { store, interval, places, folder: None, other_forms, looked: None }
+        let (leases, other_formats) = (ObjectLeases::new(store.clone(), news), OtherFormats::default());
+        Self { store, interval, leases, folder: None, other_formats, last_poll: None }
     }
 
     /// Fails if the folder is gone. A write would otherwise create a new one that the other machines do not see.
@@ -110,21 +110,21 @@ impl Objects {
     }
 
     /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
-    pub(super) async fn claim(&mut self, machine: &Machine, set: Option<&str>) -> Result<Place, String> {
+    pub(super) async fn heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, String> {
         self.check()?;
-        self.places.claim(machine, set).await
+        self.leases.heartbeat(machine, set).await
     }
 
     /// Takes the warning about records in another version's format, which is given once.
-    pub(super) fn take_other_form(&mut self) -> Option<Unusable> {
-        self.other_forms.take()
+    pub(super) fn take_format_warning(&mut self) -> Option<StoreError> {
+        self.other_formats.take()
     }
 
     /// Checks for records in other formats.
-    async fn look_for_other_forms(&mut self) -> Result<(), Error> {
+    async fn check_other_formats(&mut self) -> Result<(), Error> {
         let listed = self.store.list_with_delimiter(None).await?;
-        self.looked = Some(Instant::now());
-        listed.common_prefixes.iter().filter_map(|path| path.filename()).for_each(|name| self.other_forms.see(name));
+        self.last_poll = Some(Instant::now());
+        listed.common_prefixes.iter().filter_map(|path| path.filename()).for_each(|name| self.other_formats.see(name));
         Ok(())
     }
 
@@ -168,8 +168,8 @@ impl Objects {
     /// Fetches new records for the mailbox's subscriptions.
     pub(super) async fn receive(&mut self, mailbox: &Mailbox) -> Result<(), String> {
         self.check()?;
-        if self.looked.is_none_or(|looked| looked.elapsed() >= FORMS_INTERVAL) {
-            self.look_for_other_forms().await.map_err(|error| words(&error))?;
+        if self.last_poll.is_none_or(|last_poll| last_poll.elapsed() >= FORMAT_CHECK_INTERVAL) {
+            self.check_other_formats().await.map_err(|error| words(&error))?;
         }
         let wanted = self.wanted(mailbox).await.map_err(|error| words(&error))?;
         let objects = &*self;
@@ -230,7 +230,7 @@ impl Objects {
 
     /// The contracts that have records.
     pub(super) async fn topics(&mut self) -> Result<Vec<Topic>, String> {
-        self.look_for_other_forms().await.map_err(|error| words(&error))?;
+        self.check_other_formats().await.map_err(|error| words(&error))?;
         let listed = self.store.list_with_delimiter(Some(&Path::from(FORM))).await.map_err(|error| words(&error))?;
         Ok(listed.common_prefixes.iter().filter_map(|path| Topic::named(path.filename()?)).collect())
     }
@@ -239,14 +239,14 @@ impl Objects {
     pub(super) async fn is_used(&self) -> Result<bool, String> {
         let used = async {
             let mut records = self.store.list(Some(&Path::from(FORM)));
-            Ok(records.try_next().await?.is_some() || self.places.is_used().await?)
+            Ok(records.try_next().await?.is_some() || self.leases.is_used().await?)
         };
         used.await.map_err(|error: Error| words(&error))
     }
 
     /// The stored sequences and findings.
     pub(super) async fn stored(&mut self) -> Result<Stored, String> {
-        self.look_for_other_forms().await.map_err(|error| words(&error))?;
+        self.check_other_formats().await.map_err(|error| words(&error))?;
         let mut listed = self.store.list(Some(&Path::from(FORM)));
         let mut stored = Stored::default();
         while let Some(meta) = listed.try_next().await.map_err(|error| words(&error))? {

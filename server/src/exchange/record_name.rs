@@ -1,13 +1,13 @@
-//! A [`RecordName`] identifies a stored record. [`OtherForms`] detects records in another version's format.
+//! A [`RecordName`] identifies a stored record. [`OtherFormats`] detects records in another version's format.
 
-use super::unusable::Unusable;
+use super::unusable::StoreError;
 use bellwether::corpus::{
     exchange::{Record, Topic},
     store::{FORM, Kind},
 };
 
 /// The maximum number of digits in a format version. Heuristic.
-const MAX_FORM: usize = 9;
+const MAX_FORMAT_DIGITS: usize = 9;
 
 /// The key of a record in a store.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,28 +39,29 @@ impl RecordName {
 
 /// Remembers the first format version seen that is not ours.
 #[derive(Debug, Default)]
-pub(super) struct OtherForms {
+pub(super) struct OtherFormats {
     first: Option<String>,
-    is_told: bool,
+    is_reported: bool,
 }
 
-impl OtherForms {
+impl OtherFormats {
     /// Records the format component of a path or subject.
     pub(super) fn see(&mut self, name: &str) {
-        let is_form = name.len() <= MAX_FORM && !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_digit());
+        let is_form =
+            name.len() <= MAX_FORMAT_DIGITS && !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_digit());
         if is_form && name != FORM {
             self.first.get_or_insert_with(|| name.to_owned());
         }
     }
 
     /// The warning about another format, at most once.
-    pub(super) fn take(&mut self) -> Option<Unusable> {
-        if self.is_told {
+    pub(super) fn take(&mut self) -> Option<StoreError> {
+        if self.is_reported {
             return None;
         }
         let form = self.first.as_ref()?;
-        self.is_told = true;
-        Some(Unusable {
+        self.is_reported = true;
+        Some(StoreError {
             what: format!("has records in format {form}, which another version of Bellwether wrote; they are skipped"),
             remedy: "run the same version on all machines",
         })
@@ -85,7 +86,7 @@ mod tests {
 
     #[test]
     fn other_format_is_reported_once() {
-        let mut forms = OtherForms::default();
+        let mut forms = OtherFormats::default();
         for name in [FORM, "machines", "packages", "", "1x", "12345678901234567890"] {
             forms.see(name);
         }

@@ -5,12 +5,12 @@ pub(super) const TRY_AGAIN: &str = "try again, or leave the option out";
 
 /// Why a shared store cannot be used, and the remedy.
 #[derive(Debug)]
-pub(super) struct Unusable {
+pub(super) struct StoreError {
     pub(super) what: String,
     pub(super) remedy: &'static str,
 }
 
-impl Unusable {
+impl StoreError {
     /// The error for a store that no machine has written to.
     pub(super) fn unused() -> Self {
         Self {

@@ -2,7 +2,7 @@
 
 use super::{
     address::Address, link::Link, machine::Machine, record_name::RecordName, shared_finding::SharedFinding,
-    unusable::Unusable,
+    unusable::StoreError,
 };
 use anyhow::{Context, Result, anyhow};
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -12,7 +12,7 @@ use std::{
 };
 
 /// The timeout for reading a fleet's status.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// The maximum number of finding records read per snapshot, and concurrently. Heuristic.
 const MAX_READ: usize = 1024;
 const AT_ONCE: usize = 16;
@@ -54,23 +54,23 @@ impl<'a> Visitor<'a> {
     /// If the address is unusable. The message includes a remedy.
     pub(crate) fn look(&mut self) -> Result<Fleet> {
         let address = self.address;
-        address.check_is_there()?;
+        address.check_exists()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.context("cannot use the network")?;
         let look = self.look_around();
-        let seen = runtime.block_on(async { tokio::time::timeout(PATIENCE, look).await });
+        let seen = runtime.block_on(async { tokio::time::timeout(TIMEOUT, look).await });
         runtime.shutdown_background();
         let seen = seen.unwrap_or_else(|_| Err(unusable("no answer".to_owned())));
-        seen.map_err(|Unusable { what, remedy }| anyhow!("{address}: {what}; {remedy}"))
+        seen.map_err(|StoreError { what, remedy }| anyhow!("{address}: {what}; {remedy}"))
     }
 
-    async fn look_around(&mut self) -> Result<Fleet, Unusable> {
+    async fn look_around(&mut self) -> Result<Fleet, StoreError> {
         let mut link = Link::visit(self.address).await?;
         let is_used = link.is_used().await.map_err(unusable)?;
         let stored = link.stored().await.map_err(unusable)?;
-        let of_other_version = link.take_other_form();
+        let of_other_version = link.take_format_warning();
         if !is_used {
-            return Err(of_other_version.unwrap_or_else(Unusable::unused));
+            return Err(of_other_version.unwrap_or_else(StoreError::unused));
         }
         let machines = link.machines().await.map_err(unusable)?;
         let cost = link.bill().await.map_err(unusable)?.map(|bill| bill.amount());
@@ -87,12 +87,12 @@ impl<'a> Visitor<'a> {
             .map_err(unusable)?;
         self.read.extend(read);
         let found = stored.findings.iter().filter_map(|name| self.read.get(name)?.clone()).collect();
-        let of_other_version = of_other_version.map(|Unusable { what, remedy }| format!("{what}; {remedy}"));
+        let of_other_version = of_other_version.map(|StoreError { what, remedy }| format!("{what}; {remedy}"));
         let (entries, findings) = (stored.entries, stored.findings.len() as u64);
         Ok(Fleet { machines, entries, findings, found, cost, of_other_version })
     }
 }
 
-fn unusable(what: String) -> Unusable {
-    Unusable { what, remedy: "try again" }
+fn unusable(what: String) -> StoreError {
+    StoreError { what, remedy: "try again" }
 }

@@ -13,36 +13,36 @@ const INTERVAL: Duration = Duration::from_secs(2);
 
 /// Updates this machine's status with the totals of all projects.
 #[derive(Debug)]
-pub(super) struct News {
+pub(super) struct FleetStatus {
     seed: u64,
     started: Instant,
-    told: Option<Instant>,
+    published: Option<Instant>,
     /// The totals of the finished projects.
     before: Reached,
 }
 
-impl News {
+impl FleetStatus {
     /// Starts the clock for a run with this seed.
     pub(super) fn new(seed: u64) -> Self {
-        Self { seed, started: Instant::now(), told: None, before: Reached::default() }
+        Self { seed, started: Instant::now(), published: None, before: Reached::default() }
     }
 
     /// Publishes a campaign's progress if an update is due.
-    pub(super) fn tell(&mut self, joined: &Joined, campaign: &Campaign) {
-        if self.told.is_none_or(|told| told.elapsed() >= INTERVAL) {
-            self.told = Some(Instant::now());
-            self.say(joined, Reached::by(campaign).and(&self.before));
+    pub(super) fn publish_if_due(&mut self, joined: &Joined, campaign: &Campaign) {
+        if self.published.is_none_or(|published| published.elapsed() >= INTERVAL) {
+            self.published = Some(Instant::now());
+            self.update_status(joined, Reached::by(campaign).and(&self.before));
         }
     }
 
     /// Publishes a campaign's final progress.
     pub(super) fn end(&mut self, joined: &Joined, campaign: &Campaign) {
         self.before = Reached::by(campaign).and(&self.before);
-        self.say(joined, self.before.clone());
+        self.update_status(joined, self.before.clone());
     }
 
-    fn say(&self, joined: &Joined, reached: Reached) {
-        joined.say(|machine| {
+    fn update_status(&self, joined: &Joined, reached: Reached) {
+        joined.update_status(|machine| {
             machine.seed = self.seed;
             reached.enter(self.started.elapsed(), machine);
         });

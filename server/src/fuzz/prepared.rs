@@ -1,9 +1,9 @@
 //! A [`Prepared`] project is compiled and ready to fuzz. This module runs its campaign and adds the results to the
 //! report.
 
-use super::{arguments::Arguments, budget::Budget, builds::Builds, news::News, progress::Progress};
+use super::{arguments::Arguments, budget::Budget, builds::Builds, news::FleetStatus, progress::Progress};
 use crate::{
-    baseline::Committed,
+    baseline::LayoutBaseline,
     corpus::open_store,
     deadline::Deadline,
     exchange::Joined,
@@ -103,7 +103,7 @@ impl Prepared {
         let mut project = trust::open(given, arguments.trust)?;
         arguments.configure(&mut project)?;
         let name = project_name(given, &project);
-        trust::tell_warnings(&project);
+        trust::print_warnings(&project);
         let cache = cache_folder(&project);
         let progress = Progress::new(arguments, &name, alone);
         let compiler = Compiler::sharing(toolchain, &cache, &project.root, &project.root, arguments.trust);
@@ -144,8 +144,8 @@ impl Prepared {
     /// Reports what the build leaves out.
     fn report_build(&self, report: &mut Report) {
         let Self { name, project, build, .. } = self;
-        unknown_contracts(build, &project.config).iter().for_each(trust::tell_warning);
-        unknown_harness_names(build).iter().for_each(trust::tell_warning);
+        unknown_contracts(build, &project.config).iter().for_each(trust::print_warning);
+        unknown_harness_names(build).iter().for_each(trust::print_warning);
         report.add_left_out(name, project, build);
         build.notes.iter().for_each(|note| output::note(&format!("note: {name}/{note}")));
         for file in &build.later {
@@ -168,7 +168,7 @@ impl Prepared {
         &mut self,
         run: &Run<'_>,
         share: &Budget,
-        news: &mut News,
+        news: &mut FleetStatus,
         report: &mut Report,
     ) -> Result<(u64, Duration)> {
         let Run { arguments, seed, interrupted, known, .. } = *run;
@@ -218,7 +218,7 @@ impl Prepared {
             }
             progress.tick(&campaign, report, started, self.builds.as_ref().and_then(Builds::compiling));
             if let Some(joined) = run.joined {
-                news.tell(joined, &campaign);
+                news.publish_if_due(joined, &campaign);
             }
             // A finding that waits for its via-IR build is still confirmed.
             deadline.extend_if(self.is_compiling());
@@ -283,7 +283,7 @@ impl Prepared {
     fn set_base(&self, campaign: &Campaign, arguments: &Arguments) {
         let (root, cache, trusted) = (self.project.root.clone(), cache_folder(&self.project), arguments.trust);
         let configured = || DiffSettings::default().over_file(&root.join(CONFIG_FILE)).base;
-        let mut base = Committed::at(arguments.new_since.clone().or_else(configured));
+        let mut base = LayoutBaseline::at(arguments.new_since.clone().or_else(configured));
         let compiler =
             move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &root, trusted);
         campaign.set_base(base.of(&self.project, &self.build, trusted, compiler, |compile| compile()), base.name());

@@ -22,14 +22,14 @@ pub(super) struct Progress {
     label: String,
     shown: Option<Instant>,
     /// The location and oracle of each printed finding, since several contracts may hit the same one.
-    told: BTreeSet<(PathBuf, Span, &'static str)>,
+    printed: BTreeSet<(PathBuf, Span, &'static str)>,
 }
 
 impl Progress {
     /// Progress for one project; `alone` if it is the only one.
     pub(super) fn new(arguments: &Arguments, project: &str, alone: bool) -> Self {
         let label = if alone { String::new() } else { format!("{project}: ") };
-        Self { style: arguments.progress(), label, shown: None, told: BTreeSet::new() }
+        Self { style: arguments.progress(), label, shown: None, printed: BTreeSet::new() }
     }
 
     /// A listener that shows the compiler's stages.
@@ -50,7 +50,7 @@ impl Progress {
     pub(super) fn found(&mut self, project: &str, finding: &Finding) {
         if self.style == ProgressStyle::None
             || finding.ignored.is_some()
-            || !self.told.insert((finding.path.clone(), finding.span, finding.violation.oracle))
+            || !self.printed.insert((finding.path.clone(), finding.span, finding.violation.oracle))
         {
             return;
         }
@@ -68,9 +68,9 @@ impl Progress {
         };
         if self.shown.is_none_or(|shown| shown.elapsed() >= due) {
             self.shown = Some(Instant::now());
-            let standing = standing(campaign, before, started.elapsed());
+            let progress_line = progress_line(campaign, before, started.elapsed());
             let compiling = compiling.map(|files| format!(" · compiling {files}")).unwrap_or_default();
-            show(self.style, &format!("{}{standing}{compiling}", self.label));
+            show(self.style, &format!("{}{progress_line}{compiling}", self.label));
         }
     }
 
@@ -89,7 +89,7 @@ fn show(style: ProgressStyle, line: &str) {
 }
 
 /// The progress line, most important part first because a narrow terminal truncates it.
-fn standing(campaign: &Campaign, before: &Report, elapsed: Duration) -> String {
+fn progress_line(campaign: &Campaign, before: &Report, elapsed: Duration) -> String {
     let contracts = campaign.progress();
     let all = contracts.len() as u64;
     let fuzzed = contracts.iter().filter(|contract| contract.given_up.is_none()).count() as u64;

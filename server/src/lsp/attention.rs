@@ -1,4 +1,4 @@
-//! [`Attention`] tracks the file in the active editor and the file that changed last. LSP does not report the active
+//! [`FocusTracker`] tracks the file in the active editor and the file that changed last. LSP does not report the active
 //! editor, so it is inferred from requests until the client sends `bellwether/activeEditor`.
 
 use super::uri::path_of;
@@ -20,34 +20,34 @@ pub(super) struct ActiveEditor {
 
 /// The files that the user works on.
 #[derive(Debug, Default)]
-pub(super) struct Attention {
+pub(super) struct FocusTracker {
     focus: Focus,
     /// Whether the client reports the active editor.
-    told: bool,
+    is_reported: bool,
 }
 
-impl Attention {
+impl FocusTracker {
     /// The resulting focus.
     pub(super) fn focus(&self) -> &Focus {
         &self.focus
     }
 
     /// Records the active editor that the client reports. An editor without a file counts as none.
-    pub(super) fn tell(&mut self, editor: &ActiveEditor) {
-        self.told = true;
+    pub(super) fn set_active(&mut self, editor: &ActiveEditor) {
+        self.is_reported = true;
         self.focus.looked = editor.uri.as_ref().and_then(path_of);
     }
 
     /// Infers the active editor from a message that clients send only for visible files.
     pub(super) fn notice(&mut self, path: &Path) {
-        if !self.told && self.focus.looked.as_deref() != Some(path) {
+        if !self.is_reported && self.focus.looked.as_deref() != Some(path) {
             self.focus.looked = Some(path.to_owned());
         }
     }
 
     /// Records that a file was closed.
     pub(super) fn closed(&mut self, path: &Path) {
-        if !self.told && self.focus.looked.as_deref() == Some(path) {
+        if !self.is_reported && self.focus.looked.as_deref() == Some(path) {
             self.focus.looked = None;
         }
     }
@@ -63,18 +63,18 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    fn looked(attention: &Attention) -> Option<&str> {
+    fn looked(attention: &FocusTracker) -> Option<&str> {
         attention.focus().looked.as_deref().and_then(Path::to_str)
     }
 
-    fn tell(attention: &mut Attention, params: Value) {
-        attention.tell(&serde_json::from_value(params).unwrap());
+    fn set_active(attention: &mut FocusTracker, params: Value) {
+        attention.set_active(&serde_json::from_value(params).unwrap());
     }
 
     #[test]
     fn active_editor_is_inferred_until_reported() {
         let (a, b) = (Path::new("/p/A.sol"), Path::new("/p/B.sol"));
-        let mut attention = Attention::default();
+        let mut attention = FocusTracker::default();
         assert_eq!(looked(&attention), None);
         attention.notice(a);
         attention.notice(b);
@@ -84,13 +84,13 @@ mod tests {
         attention.closed(b);
         assert_eq!(looked(&attention), None);
 
-        tell(&mut attention, json!({ "uri": "file:///p/A.sol" }));
+        set_active(&mut attention, json!({ "uri": "file:///p/A.sol" }));
         attention.notice(b);
         attention.closed(a);
         assert_eq!(looked(&attention), Some("/p/A.sol"));
         for nothing in [json!({ "uri": null }), json!({ "uri": "untitled:1" }), json!({})] {
-            tell(&mut attention, json!({ "uri": "file:///p/A.sol" }));
-            tell(&mut attention, nothing);
+            set_active(&mut attention, json!({ "uri": "file:///p/A.sol" }));
+            set_active(&mut attention, nothing);
             assert_eq!(looked(&attention), None);
         }
     }

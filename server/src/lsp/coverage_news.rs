@@ -1,29 +1,29 @@
-//! [`CoverageNews`] pushes the coverage of open files in projects that enable `bellwether.coverage`: only when it
+//! [`CoverageUpdates`] pushes the coverage of open files in projects that enable `bellwether.coverage`: only when it
 //! changes, and at most once a second.
 
 use super::{
     client::coverage::FileCoverage,
     coverage,
     documents::Documents,
-    pace::{Pace, are_same},
+    pace::{Throttle, are_same},
     project::results::Results,
 };
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Instant};
 
 /// Tracks the coverage that the client has.
 #[derive(Debug, Default)]
-pub(super) struct CoverageNews {
+pub(super) struct CoverageUpdates {
     /// The last coverage sent for each file.
-    told: BTreeMap<PathBuf, FileCoverage>,
+    last_sent: BTreeMap<PathBuf, FileCoverage>,
     /// The results and documents that it was computed from.
     seen: (Vec<Arc<Results>>, Arc<Documents>),
     /// The rate limit.
-    pace: Pace,
+    pace: Throttle,
 }
 
-impl CoverageNews {
+impl CoverageUpdates {
     /// The coverage to send now.
-    pub(super) fn tell(
+    pub(super) fn poll(
         &mut self,
         now: Instant,
         mut results: Vec<Arc<Results>>,
@@ -32,20 +32,20 @@ impl CoverageNews {
         results.retain(|results| is_shown(results));
         let (seen, seen_documents) = &self.seen;
         let moved = !results.is_empty() && !Arc::ptr_eq(seen_documents, documents);
-        self.pace.set_news(moved || !are_same(seen, &results));
-        if !self.pace.tell(now) {
+        self.pace.set_pending(moved || !are_same(seen, &results));
+        if !self.pace.poll(now) {
             return Vec::new();
         }
         let mut shown = coverage::of_files(&results, documents, |path| documents.get(path).is_some());
         // Clear coverage that is no longer shown.
-        for path in self.told.keys().filter(|path| documents.get(path).is_some()) {
+        for path in self.last_sent.keys().filter(|path| documents.get(path).is_some()) {
             if !shown.contains_key(path) {
                 shown.extend(coverage::none(documents, path).map(|none| (path.clone(), none)));
             }
         }
-        let news = shown.iter().filter(|(path, coverage)| self.told.get(*path) != Some(coverage));
+        let news = shown.iter().filter(|(path, coverage)| self.last_sent.get(*path) != Some(coverage));
         let news = news.map(|(_, coverage)| coverage.clone()).collect();
-        self.told = shown;
+        self.last_sent = shown;
         self.seen = (results, documents.clone());
         news
     }

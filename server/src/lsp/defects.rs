@@ -1,5 +1,5 @@
 //! A panic must not end the server, so panics are caught for each event, each request and each builder thread.
-//! [`Defects`] logs them all and shows the first to the user.
+//! [`PanicReporter`] logs them all and shows the first to the user.
 
 use super::client::outbox::{Outbox, Outgoing};
 use std::{
@@ -13,20 +13,20 @@ use tower_lsp_server::ls_types::MessageType;
 
 /// Reports panics. Across all clones, only the first is shown to the user.
 #[derive(Debug, Clone)]
-pub(super) struct Defects {
+pub(super) struct PanicReporter {
     outbox: Outbox,
-    apologised: Arc<AtomicBool>,
+    was_shown: Arc<AtomicBool>,
 }
 
-impl Defects {
+impl PanicReporter {
     pub(super) fn new(outbox: Outbox) -> Self {
-        Self { outbox, apologised: Arc::default() }
+        Self { outbox, was_shown: Arc::default() }
     }
 
     /// Reports a panic.
-    pub(super) fn tell(&self, panic: &(dyn Any + Send)) {
-        tracing::error!("internal error: {}", panic_words(panic));
-        if !self.apologised.swap(true, Ordering::SeqCst) {
+    pub(super) fn report(&self, panic: &(dyn Any + Send)) {
+        tracing::error!("internal error: {}", panic_message(panic));
+        if !self.was_shown.swap(true, Ordering::SeqCst) {
             let words = "Bellwether had an internal error, and goes on. What it shows may be incomplete until the server is restarted; \
                          the server's log has the details.";
             self.outbox.send(Outgoing::Show(MessageType::ERROR, words.to_owned()));
@@ -35,7 +35,7 @@ impl Defects {
 }
 
 /// The message of a panic.
-pub(super) fn panic_words(panic: &(dyn Any + Send)) -> String {
+pub(super) fn panic_message(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "a panic without a message".to_owned())
 }

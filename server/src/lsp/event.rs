@@ -54,7 +54,7 @@ pub(super) enum ServerEvent {
 
     /// Triggers a panic, to test recovery.
     #[cfg(test)]
-    Defect,
+    TriggerPanic,
 }
 
 /// Sends [`ServerEvent::Generating`] when it is made and when it is dropped.

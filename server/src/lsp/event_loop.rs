@@ -1,7 +1,7 @@
 //! The event loop is the thread that owns the state. It handles events in batches: first all waiting events, then it publishes
 //! a view of the result, and only then the messages to the client that follow from it.
 
-use super::{defects::Defects, event::ServerEvent, state::GlobalState, view::ViewSender};
+use super::{defects::PanicReporter, event::ServerEvent, state::GlobalState, view::ViewSender};
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
@@ -14,7 +14,7 @@ use std::{
 /// The maximum number of events per batch. Heuristic.
 const BATCH: usize = 256;
 /// The number of consecutive panics after which the server exits. Heuristic.
-const MAX_DEFECTS: usize = 16;
+const MAX_PANICS: usize = 16;
 
 /// The thread that owns the state.
 pub(super) struct EventLoop {
@@ -22,18 +22,18 @@ pub(super) struct EventLoop {
     views: ViewSender,
     /// The number of the client's messages that were handled.
     messages_handled: u64,
-    defects: Defects,
+    defects: PanicReporter,
     /// Consecutive panics.
     in_a_row: usize,
 }
 
 impl EventLoop {
     /// A loop that publishes to `views` and reports panics to `defects`.
-    pub(super) fn new(state: GlobalState, views: ViewSender, defects: Defects) -> Self {
+    pub(super) fn new(state: GlobalState, views: ViewSender, defects: PanicReporter) -> Self {
         Self { state, views, messages_handled: 0, defects, in_a_row: 0 }
     }
 
-    /// Handles events until shutdown, or until more than [`MAX_DEFECTS`] consecutive panics.
+    /// Handles events until shutdown, or until more than [`MAX_PANICS`] consecutive panics.
     pub(super) fn run(mut self, events: &Receiver<ServerEvent>) {
         loop {
             let first = match self.state.due() {
@@ -57,8 +57,8 @@ impl EventLoop {
             if self.guard(|state| state.settle(Instant::now())) == Some(true) {
                 self.show_view();
             }
-            self.guard(|state| state.tell(Instant::now()));
-            if self.in_a_row > MAX_DEFECTS {
+            self.guard(|state| state.notify_client(Instant::now()));
+            if self.in_a_row > MAX_PANICS {
                 tracing::error!(
                     "too many internal errors in a row: the server ends, so that the editor can start it again"
                 );
@@ -81,7 +81,7 @@ impl EventLoop {
             }
             Err(panic) => {
                 self.in_a_row += 1;
-                self.defects.tell(panic.as_ref());
+                self.defects.report(panic.as_ref());
                 None
             }
         }
@@ -104,7 +104,7 @@ mod tests {
         let (events, received) = channel();
         let (outbox, deliveries) = Outbox::new();
         let (showing, views) = Views::new();
-        let defects = Defects::new(outbox.clone());
+        let defects = PanicReporter::new(outbox.clone());
         let event_loop = EventLoop::new(GlobalState::new(events.clone(), outbox), showing, defects);
         (events, views, deliveries, std::thread::spawn(move || event_loop.run(&received)))
     }
@@ -121,7 +121,7 @@ mod tests {
         let (events, _, deliveries, thread) = start();
         for _ in 0..10 {
             let (reply, answer) = tokio::sync::oneshot::channel();
-            events.send(ServerEvent::Defect).unwrap();
+            events.send(ServerEvent::TriggerPanic).unwrap();
             events.send(ServerEvent::Client(ClientMessage::Initialize { params: Box::default(), reply })).unwrap();
             assert!(answer.blocking_recv().unwrap().is_ok());
         }

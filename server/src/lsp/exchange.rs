@@ -2,7 +2,7 @@
 //! address in the user's settings. Without an address the mailbox stays empty.
 
 use super::event::ServerEvent;
-use crate::exchange::{Address, Follower, News};
+use crate::exchange::{Address, Follower, SyncEvent};
 use bellwether::{
     corpus::exchange::{Exchange, Mailbox},
     project::Config,
@@ -71,16 +71,16 @@ impl EditorExchange {
             return Err(format!("{written}: give the whole path of the folder"));
         }
         let events = self.events.clone();
-        let tell = Box::new(move |news: &News| {
+        let listener = Box::new(move |news: &SyncEvent| {
             let event = match news {
-                News::Trouble(words) => ServerEvent::ExchangeTrouble(words.clone()),
-                News::Reached(words) => return tracing::info!("exchange: {words}"),
-                News::Arrived => ServerEvent::Received,
+                SyncEvent::Trouble(words) => ServerEvent::ExchangeTrouble(words.clone()),
+                SyncEvent::Reached(words) => return tracing::info!("exchange: {words}"),
+                SyncEvent::Arrived => ServerEvent::Received,
             };
             // The receiver is gone once the server has shut down.
             let _ = events.send(event);
         });
-        Follower::start(self.mailbox.clone(), address, shares, tell)
+        Follower::start(self.mailbox.clone(), address, shares, listener)
             .map_err(|error| format!("cannot start the thread that shares findings: {error}"))
     }
 

@@ -2,7 +2,7 @@
 //! second. After an edit the client refreshes by itself.
 
 use super::{
-    pace::{Pace, are_same},
+    pace::{Throttle, are_same},
     project::results::Results,
 };
 use std::{collections::BTreeSet, sync::Arc, time::Instant};
@@ -13,21 +13,21 @@ pub(super) struct HintRefresh {
     /// For each finding: its id, whether all values are shown, and whether it is shrunk.
     known: BTreeSet<(String, bool, bool)>,
     seen: Vec<Arc<Results>>,
-    pace: Pace,
+    pace: Throttle,
 }
 
 impl HintRefresh {
     /// Whether to request a refresh now.
-    pub(super) fn tell(&mut self, now: Instant, results: Vec<Arc<Results>>) -> bool {
+    pub(super) fn poll(&mut self, now: Instant, results: Vec<Arc<Results>>) -> bool {
         if !are_same(&self.seen, &results) {
-            self.pace.set_news(shown(&results) != self.known);
+            self.pace.set_pending(shown(&results) != self.known);
             self.seen = results;
         }
-        let tells = self.pace.tell(now);
-        if tells {
+        let is_due = self.pace.poll(now);
+        if is_due {
             self.known = shown(&self.seen);
         }
-        tells
+        is_due
     }
 
     /// The time of the next pending refresh, if any.

@@ -4,7 +4,7 @@
 use super::{
     documents::Documents,
     lenses,
-    pace::{Pace, are_same},
+    pace::{Throttle, are_same},
     project::results::Results,
 };
 use bellwether::compile::Span;
@@ -25,18 +25,18 @@ pub(super) struct LensRefresh {
     /// The last results examined.
     seen: Vec<Arc<Results>>,
     /// The rate limit.
-    pace: Pace,
+    pace: Throttle,
 }
 
 impl LensRefresh {
     /// Whether to request a refresh now.
-    pub(super) fn tell(&mut self, now: Instant, results: Vec<Arc<Results>>, documents: &Documents) -> bool {
+    pub(super) fn poll(&mut self, now: Instant, results: Vec<Arc<Results>>, documents: &Documents) -> bool {
         self.look(results, documents);
-        let tells = self.pace.tell(now);
-        if tells {
+        let is_due = self.pace.poll(now);
+        if is_due {
             self.known = titles(&self.seen, documents);
         }
-        tells
+        is_due
     }
 
     /// The time of the next pending refresh, if any.
@@ -56,7 +56,7 @@ impl LensRefresh {
         for path in opened {
             self.known.extend(now.get(path).map(|titles| (path.clone(), titles.clone())));
         }
-        self.pace.set_news(self.known != now);
+        self.pace.set_pending(self.known != now);
     }
 }
 

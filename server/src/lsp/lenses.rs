@@ -164,7 +164,7 @@ impl<'a> File<'a> {
                     .copied(),
             );
             let (contract, function) =
-                most_telling(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
+                best_covered(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
             let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
             let title = words::of_function(function, &verdict, here.minor)?;
             let finding = here.first.or_else(|| self.broken_test(contract, function));
@@ -238,7 +238,7 @@ impl<'a> Found<'a> {
 
 /// Among the contracts that contain a function, the one that covers it best, as in the gutter. Ties go to the defining
 /// contract.
-fn most_telling<'a>(
+fn best_covered<'a>(
     span: Span,
     source: &Source,
     surveys: InContracts<'a>,

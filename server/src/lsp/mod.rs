@@ -50,7 +50,7 @@ use client::{
     log,
     outbox::{Deliveries, Outbox},
 };
-use defects::Defects;
+use defects::PanicReporter;
 use event::ServerEvent;
 use event_loop::EventLoop;
 use server::Server;
@@ -89,7 +89,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let log = log::start(&arguments.log, outbox.clone())?;
     let (events, received) = channel();
     let (showing, views) = Views::new();
-    let defects = Defects::new(outbox.clone());
+    let defects = PanicReporter::new(outbox.clone());
     let event_loop = EventLoop::new(GlobalState::new(events.clone(), outbox.clone()), showing, defects.clone());
     // Dropped with the thread, however that ends.
     let (alive, state_ended) = oneshot::channel::<Infallible>();
@@ -124,8 +124,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
                 // Do not wait forever for a client that does not read.
                 let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, served).await;
             }
-            () = told(parent_ended) => tracing::warn!("the client's process ended"),
-            () = fallen(state_ended, &shut_down) => tracing::error!("the thread that holds the state panicked: the server ends"),
+            () = notified(parent_ended) => tracing::warn!("the client's process ended"),
+            () = state_crashed(state_ended, &shut_down) => tracing::error!("the thread that holds the state panicked: the server ends"),
         }
         if !shut_down.load(Ordering::SeqCst) {
             tracing::warn!("the client ended without asking the server to shut down");
@@ -162,14 +162,14 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
 }
 
 /// Resolves when notified, and never if the sender is dropped.
-async fn told(event: oneshot::Receiver<()>) {
+async fn notified(event: oneshot::Receiver<()>) {
     if event.await.is_err() {
         std::future::pending::<()>().await;
     }
 }
 
 /// Resolves if the state thread ends without a shutdown. The server then exits, so that the editor restarts it.
-async fn fallen(state_ended: oneshot::Receiver<Infallible>, shut_down: &AtomicBool) {
+async fn state_crashed(state_ended: oneshot::Receiver<Infallible>, shut_down: &AtomicBool) {
     let _ = state_ended.await;
     if shut_down.load(Ordering::SeqCst) {
         std::future::pending::<()>().await;

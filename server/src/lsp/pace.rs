@@ -1,4 +1,4 @@
-//! A [`Pace`] limits one kind of update to the client to once a second.
+//! A [`Throttle`] limits one kind of update to the client to once a second.
 
 use super::project::results::Results;
 use std::{
@@ -11,29 +11,29 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The time of the last update, and whether another is pending.
 #[derive(Debug, Default)]
-pub(super) struct Pace {
-    told: Option<Instant>,
-    has_news: bool,
+pub(super) struct Throttle {
+    last_sent: Option<Instant>,
+    is_pending: bool,
 }
 
-impl Pace {
+impl Throttle {
     /// Sets whether an update is pending.
-    pub(super) fn set_news(&mut self, has_news: bool) {
-        self.has_news = has_news;
+    pub(super) fn set_pending(&mut self, is_pending: bool) {
+        self.is_pending = is_pending;
     }
 
     /// Whether to send an update now. If so, records it as sent.
-    pub(super) fn tell(&mut self, now: Instant) -> bool {
-        let tells = self.has_news && self.due().is_none_or(|due| now >= due);
-        if tells {
-            (self.told, self.has_news) = (Some(now), false);
+    pub(super) fn poll(&mut self, now: Instant) -> bool {
+        let is_due = self.is_pending && self.due().is_none_or(|due| now >= due);
+        if is_due {
+            (self.last_sent, self.is_pending) = (Some(now), false);
         }
-        tells
+        is_due
     }
 
     /// The time at which the pending update, if any, may be sent.
     pub(super) fn due(&self) -> Option<Instant> {
-        self.told.filter(|_| self.has_news).map(|told| told + MIN_INTERVAL)
+        self.last_sent.filter(|_| self.is_pending).map(|last_sent| last_sent + MIN_INTERVAL)
     }
 }
 
@@ -49,8 +49,8 @@ mod tests {
     #[test]
     fn updates_are_sent_at_most_once_a_second() {
         let start = Instant::now();
-        let mut pace = Pace::default();
-        for (milliseconds, has_news, tells, due) in [
+        let mut pace = Throttle::default();
+        for (milliseconds, is_pending, is_due, due) in [
             (0, false, false, None),
             (0, true, true, None),
             (10, true, false, Some(1_000)),
@@ -60,8 +60,8 @@ mod tests {
             (1_500, true, false, Some(2_000)),
         ] {
             let at = |milliseconds| start + Duration::from_millis(milliseconds);
-            pace.set_news(has_news);
-            assert_eq!((pace.tell(at(milliseconds)), pace.due()), (tells, due.map(at)), "after {milliseconds} ms");
+            pace.set_pending(is_pending);
+            assert_eq!((pace.poll(at(milliseconds)), pace.due()), (is_due, due.map(at)), "after {milliseconds} ms");
         }
     }
 }

@@ -75,7 +75,7 @@ pub(super) struct FuzzedProject {
     open: Option<PathBuf>,
     /// The file that was open when the last build was ordered.
     ordered_open: Option<PathBuf>,
-    pace: Option<Pace>,
+    pace: Option<Throughput>,
     targets: TargetLines,
     /// The campaign's version number for `targets`.
     targets_version: Option<u64>,
@@ -83,12 +83,12 @@ pub(super) struct FuzzedProject {
     /// The last complete texts of its files that have unsaved edits.
     unsaved: Unsaved,
     /// Whether the rebase onto the last build is unfinished.
-    is_turning: bool,
+    is_rebasing: bool,
 }
 
 /// The speed of a campaign.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Pace {
+pub(super) struct Throughput {
     /// The time of the measurement.
     pub(super) at: Instant,
     /// The number of contracts that are fuzzed.
@@ -144,7 +144,7 @@ impl FuzzedProject {
             targets_version: None,
             shows_targets: false,
             unsaved: Unsaved::new(),
-            is_turning: false,
+            is_rebasing: false,
         }
     }
 
@@ -353,7 +353,7 @@ impl FuzzedProject {
 
     /// Whether the build is done and its contracts are being deployed.
     pub(super) fn is_deploying(&self) -> bool {
-        self.is_turning && self.queue.busy()
+        self.is_rebasing && self.queue.busy()
     }
 
     /// Whether it is fuzzed now, unless fuzzing is paused.
@@ -381,7 +381,7 @@ impl FuzzedProject {
         let has_session = |of: &&NotFuzzed| progress.iter().any(|it| it.harness.contract == of.contract);
         let without_session = self.results.not_fuzzed().filter(|of| !has_session(of)).count();
         let not_fuzzed = progress.len() - contracts + without_session;
-        self.pace = Some(Pace { at: now, contracts, not_fuzzed, per_second, executions });
+        self.pace = Some(Throughput { at: now, contracts, not_fuzzed, per_second, executions });
         let measured = Measured::of(campaign);
         self.results_mut().set_measured(measured);
         self.update_behaviour();
@@ -405,7 +405,7 @@ impl FuzzedProject {
     }
 
     /// The last measured speed.
-    pub(super) fn pace(&self) -> Option<Pace> {
+    pub(super) fn pace(&self) -> Option<Throughput> {
         self.pace
     }
 

@@ -12,7 +12,7 @@ use super::{
     exchange::EditorExchange,
     power::Power,
     project::{
-        FuzzedProject, Pace,
+        FuzzedProject, Throughput,
         build::{Enclosing, Extent},
         builder::Builder,
         event::{EventSink, ProjectEvent, ProjectId},
@@ -339,8 +339,8 @@ impl Projects {
     /// The status, with this number of findings; `None` while there is no project.
     pub(super) fn status(&self, findings: usize) -> Option<StatusParams> {
         let state = self.state();
-        let paces: Vec<Pace> = self.iter().filter_map(FuzzedProject::pace).collect();
-        let rate = paces.iter().map(|pace| pace.per_second).sum();
+        let throughputs: Vec<Throughput> = self.iter().filter_map(FuzzedProject::pace).collect();
+        let rate = throughputs.iter().map(|pace| pace.per_second).sum();
         let troubles = self.iter().flat_map(|project| project.results().troubles());
         let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(troubles).collect();
         messages.extend(bellwether::fork::usage().iter().map(ToString::to_string));
@@ -349,8 +349,8 @@ impl Projects {
         }
         let status = StatusParams {
             state,
-            contracts: paces.iter().map(|pace| pace.contracts).sum(),
-            not_fuzzed: paces.iter().map(|pace| pace.not_fuzzed).sum(),
+            contracts: throughputs.iter().map(|pace| pace.contracts).sum(),
+            not_fuzzed: throughputs.iter().map(|pace| pace.not_fuzzed).sum(),
             executions_per_second: if state == ServerState::Fuzzing { rate } else { 0 },
             findings,
             tests: Some(self.iter().map(|project| project.results().test_counts()).sum())

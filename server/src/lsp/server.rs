@@ -11,7 +11,7 @@ use super::{
         outbox::Outbox,
         test_item::TestItems,
     },
-    defects::Defects,
+    defects::PanicReporter,
     event::{ClientMessage, Generating, Reply, ServerEvent},
     parent,
     requests::{
@@ -59,7 +59,7 @@ pub(super) struct Server {
     said: AtomicU64,
     views: Views,
     outbox: Outbox,
-    defects: Defects,
+    defects: PanicReporter,
     /// Notified when the client's process ends.
     parent_ended: Mutex<Option<oneshot::Sender<()>>>,
 }
@@ -70,7 +70,7 @@ impl Server {
         events: Sender<ServerEvent>,
         views: Views,
         outbox: Outbox,
-        defects: Defects,
+        defects: PanicReporter,
         parent_ended: oneshot::Sender<()>,
     ) -> Self {
         Self { events, said: AtomicU64::new(0), views, outbox, defects, parent_ended: Mutex::new(Some(parent_ended)) }
@@ -84,7 +84,7 @@ impl Server {
 
     /// `bellwether/activeEditor`.
     pub(super) async fn active_editor(&self, params: ActiveEditor) {
-        self.tell(ClientMessage::ActiveEditor(params));
+        self.forward(ClientMessage::ActiveEditor(params));
     }
 
     /// `bellwether/trace`.
@@ -133,7 +133,7 @@ impl Server {
     }
 
     /// Sends a message of the client to the state.
-    fn tell(&self, message: ClientMessage) {
+    fn forward(&self, message: ClientMessage) {
         // Counted first: a reader may wait for one message too many, but never for one too few.
         self.said.fetch_add(1, Ordering::SeqCst);
         self.send(ServerEvent::Client(message));
@@ -147,7 +147,7 @@ impl Server {
     /// Sends a message of the client to the state, and waits for the answer.
     async fn ask<T>(&self, message: impl FnOnce(Reply<T>) -> ClientMessage) -> Result<T> {
         let (reply, answer) = oneshot::channel();
-        self.tell(message(reply));
+        self.forward(message(reply));
         answer.await.unwrap_or_else(|_| Err(Error::internal_error()))
     }
 
@@ -158,7 +158,7 @@ impl Server {
         let answered = tokio::task::spawn_blocking(move || answer(&view)).await;
         answered.map_err(|failure| {
             if let Ok(panic) = failure.try_into_panic() {
-                self.defects.tell(panic.as_ref());
+                self.defects.report(panic.as_ref());
             }
             Error::internal_error()
         })
@@ -182,7 +182,7 @@ impl LanguageServer for Server {
     }
 
     async fn initialized(&self, _: InitializedParams) {
-        self.tell(ClientMessage::Initialized);
+        self.forward(ClientMessage::Initialized);
     }
 
     async fn shutdown(&self) -> Result<()> {
@@ -192,31 +192,31 @@ impl LanguageServer for Server {
     }
 
     async fn did_open(&self, params: DidOpenTextDocumentParams) {
-        self.tell(ClientMessage::Opened(params));
+        self.forward(ClientMessage::Opened(params));
     }
 
     async fn did_change(&self, params: DidChangeTextDocumentParams) {
-        self.tell(ClientMessage::Changed(params));
+        self.forward(ClientMessage::Changed(params));
     }
 
     async fn did_save(&self, params: DidSaveTextDocumentParams) {
-        self.tell(ClientMessage::Saved(params.text_document));
+        self.forward(ClientMessage::Saved(params.text_document));
     }
 
     async fn did_close(&self, params: DidCloseTextDocumentParams) {
-        self.tell(ClientMessage::Closed(params.text_document));
+        self.forward(ClientMessage::Closed(params.text_document));
     }
 
     async fn did_change_watched_files(&self, params: DidChangeWatchedFilesParams) {
-        self.tell(ClientMessage::FilesChanged(params.changes.into_iter().map(|change| change.uri).collect()));
+        self.forward(ClientMessage::FilesChanged(params.changes.into_iter().map(|change| change.uri).collect()));
     }
 
     async fn did_change_workspace_folders(&self, params: DidChangeWorkspaceFoldersParams) {
-        self.tell(ClientMessage::FoldersChanged { added: params.event.added, removed: params.event.removed });
+        self.forward(ClientMessage::FoldersChanged { added: params.event.added, removed: params.event.removed });
     }
 
     async fn did_change_configuration(&self, params: DidChangeConfigurationParams) {
-        self.tell(ClientMessage::Configured(params.settings));
+        self.forward(ClientMessage::Configured(params.settings));
     }
 
     async fn hover(&self, params: HoverParams) -> Result<Option<Hover>> {
@@ -278,7 +278,7 @@ mod tests {
         let (events, received) = std::sync::mpsc::channel();
         let (outbox, deliveries) = Outbox::new();
         let (showing, views) = Views::new();
-        let defects = Defects::new(outbox.clone());
+        let defects = PanicReporter::new(outbox.clone());
         let (parent_ends, _) = oneshot::channel();
         (Server::new(events, views, outbox, defects, parent_ends), received, showing, deliveries)
     }

@@ -2,7 +2,7 @@
 //! handled completely before the next. It knows neither that thread nor the requests, which read a [`View`] of it.
 
 use super::{
-    attention::Attention,
+    attention::FocusTracker,
     client::{
         capabilities::Capabilities,
         command::Control,
@@ -11,7 +11,7 @@ use super::{
         settings::ClientSettings,
         status::{StatusParams, StatusThrottle},
     },
-    coverage_news::CoverageNews,
+    coverage_news::CoverageUpdates,
     diagnostics::DiagnosticsContext,
     documents::Documents,
     event::{ClientMessage, ServerEvent},
@@ -24,7 +24,7 @@ use super::{
     },
     projects::Projects,
     publish::Publisher,
-    test_items::TestNews,
+    test_items::TestUpdates,
     trust::{self, Trust},
     uri::path_of,
     view::View,
@@ -53,19 +53,19 @@ pub(super) struct GlobalState {
     outbox: Outbox,
     capabilities: Capabilities,
     /// Mistakes in the settings that were last shown, or are still to be shown.
-    complaints: Vec<String>,
+    settings_warnings: Vec<String>,
     documents: Arc<Documents>,
     workspace: Workspace,
     projects: Projects,
     trust: Trust,
-    attention: Attention,
+    attention: FocusTracker,
     publisher: Publisher,
     progress: WorkProgress,
     throttle: StatusThrottle,
     lenses: LensRefresh,
     hints: HintRefresh,
-    coverage: CoverageNews,
-    tests: TestNews,
+    coverage: CoverageUpdates,
+    tests: TestUpdates,
     /// When typing counts as paused, if it has not yet.
     pause: Option<Instant>,
     /// The work of the requests that may be compiling and running code.
@@ -82,19 +82,19 @@ impl GlobalState {
             events,
             outbox,
             capabilities: Capabilities::default(),
-            complaints: Vec::new(),
+            settings_warnings: Vec::new(),
             documents: Arc::default(),
             workspace: Workspace::default(),
             projects: Projects::new(toolchain, shared),
             trust: Trust::default(),
-            attention: Attention::default(),
+            attention: FocusTracker::default(),
             publisher: Publisher::default(),
             progress: WorkProgress::new(false),
             throttle: StatusThrottle::default(),
             lenses: LensRefresh::default(),
             hints: HintRefresh::default(),
-            coverage: CoverageNews::default(),
-            tests: TestNews::default(),
+            coverage: CoverageUpdates::default(),
+            tests: TestUpdates::default(),
             pause: None,
             generating: Vec::new(),
         }
@@ -112,10 +112,10 @@ impl GlobalState {
         }
     }
 
-    /// Handles an event. Its consequences follow in [`Self::settle`], and for the client in [`Self::tell`].
+    /// Handles an event. Its consequences follow in [`Self::settle`], and for the client in [`Self::notify_client`].
     pub(super) fn handle(&mut self, event: ServerEvent) {
         match event {
-            ServerEvent::Client(message) => self.hear(message),
+            ServerEvent::Client(message) => self.handle_client_message(message),
             ServerEvent::Looked(path) => self.attention.notice(&path),
             ServerEvent::Generating(work, true) => self.generating.push(work),
             ServerEvent::Generating(work, false) => {
@@ -132,13 +132,13 @@ impl GlobalState {
             ServerEvent::ExchangeTrouble(words) => {
                 self.show(MessageType::WARNING, format!("Bellwether: `bellwether.exchange`: {words}"));
             }
-            ServerEvent::Project { project, event } => self.project_said(project, event),
+            ServerEvent::Project { project, event } => self.handle_project_event(project, event),
             ServerEvent::Shutdown { reply } => {
                 self.projects.close();
                 let _ = reply.send(Ok(()));
             }
             #[cfg(test)]
-            ServerEvent::Defect => panic!("on purpose"),
+            ServerEvent::TriggerPanic => panic!("on purpose"),
         }
     }
 
@@ -159,7 +159,7 @@ impl GlobalState {
     }
 
     /// Sends the client its pending updates.
-    pub(super) fn tell(&mut self, now: Instant) {
+    pub(super) fn notify_client(&mut self, now: Instant) {
         let context = DiagnosticsContext {
             documents: &self.documents,
             capabilities: &self.capabilities,
@@ -168,20 +168,20 @@ impl GlobalState {
         self.publisher.publish(&self.projects, context, &self.outbox);
         let generating = self.generating.first().copied();
         self.progress.update(generating.or_else(|| self.projects.work()), now, &self.outbox);
-        if let Some(status) = self.status().and_then(|status| self.throttle.tell(now, status)) {
+        if let Some(status) = self.status().and_then(|status| self.throttle.poll(now, status)) {
             self.outbox.send(Outgoing::Status(status));
         }
-        if self.capabilities.code_lens_refresh && self.lenses.tell(now, self.projects.results(), &self.documents) {
+        if self.capabilities.code_lens_refresh && self.lenses.poll(now, self.projects.results(), &self.documents) {
             self.outbox.send(Outgoing::RefreshLenses);
         }
-        if self.capabilities.inlay_hint_refresh && self.hints.tell(now, self.projects.results()) {
+        if self.capabilities.inlay_hint_refresh && self.hints.poll(now, self.projects.results()) {
             self.outbox.send(Outgoing::RefreshHints);
         }
-        for coverage in self.coverage.tell(now, self.projects.results(), &self.documents) {
+        for coverage in self.coverage.poll(now, self.projects.results(), &self.documents) {
             self.outbox.send(Outgoing::Coverage(coverage));
         }
         if self.projects.settings().live_tests
-            && let Some(tests) = self.tests.tell(now, self.projects.results(), &self.documents)
+            && let Some(tests) = self.tests.poll(now, self.projects.results(), &self.documents)
         {
             self.outbox.send(Outgoing::Tests(tests));
         }
@@ -201,7 +201,7 @@ impl GlobalState {
         self.projects.status(self.publisher.findings())
     }
 
-    fn hear(&mut self, message: ClientMessage) {
+    fn handle_client_message(&mut self, message: ClientMessage) {
         // A reply is dropped if its request was cancelled.
         match message {
             ClientMessage::Initialize { params, reply } => drop(reply.send(Ok(self.initialize(&params)))),
@@ -210,7 +210,7 @@ impl GlobalState {
             ClientMessage::Changed(params) => self.changed(params),
             ClientMessage::Saved(document) => self.saved(&document.uri),
             ClientMessage::Closed(document) => self.closed(&document.uri),
-            ClientMessage::ActiveEditor(editor) => self.attention.tell(&editor),
+            ClientMessage::ActiveEditor(editor) => self.attention.set_active(&editor),
             ClientMessage::FilesChanged(uris) => self.files_changed(&uris),
             ClientMessage::FoldersChanged { added, removed } => self.folders_changed(&added, &removed),
             ClientMessage::Configured(settings) => self.configure(&settings, true),
@@ -225,12 +225,12 @@ impl GlobalState {
         self.capabilities = Capabilities::resolve(&params.capabilities);
         Arc::make_mut(&mut self.documents).encoding = self.capabilities.encoding;
         self.progress = WorkProgress::new(self.capabilities.progress);
-        let (mut settings, complaints) = ClientSettings::from_options(params.initialization_options.clone());
+        let (mut settings, settings_warnings) = ClientSettings::from_options(params.initialization_options.clone());
         settings.watches_files = self.capabilities.watched_files;
         let trusted = settings.trusted;
-        self.complaints = complaints;
-        self.trust.set_told(trusted);
-        self.complaints.extend(self.projects.set_settings(settings));
+        self.settings_warnings = settings_warnings;
+        self.trust.set_client_trust(trusted);
+        self.settings_warnings.extend(self.projects.set_settings(settings));
         self.workspace = Workspace::of(params);
         if let Some(client) = &params.client_info {
             let version = client.version.as_deref().unwrap_or("of unknown version");
@@ -240,7 +240,7 @@ impl GlobalState {
     }
 
     fn initialized(&mut self) {
-        self.complain();
+        self.show_settings_warnings();
         if self.capabilities.watched_files {
             self.outbox.send(Outgoing::Register(vec![workspace::watchers()]));
         }
@@ -264,13 +264,13 @@ impl GlobalState {
     fn configure(&mut self, told: &Value, pushed: bool) {
         let mut settings = self.projects.settings().clone();
         match settings.update(told) {
-            Some(complaints) => {
+            Some(settings_warnings) => {
                 let changes = settings != *self.projects.settings();
                 let of_exchange = self.projects.set_settings(settings);
-                let complaints: Vec<String> = complaints.into_iter().chain(of_exchange).collect();
-                if complaints != self.complaints {
-                    self.complaints = complaints;
-                    self.complain();
+                let settings_warnings: Vec<String> = settings_warnings.into_iter().chain(of_exchange).collect();
+                if settings_warnings != self.settings_warnings {
+                    self.settings_warnings = settings_warnings;
+                    self.show_settings_warnings();
                 }
                 if changes {
                     self.projects.rebuild_all(SETTINGS_CHANGED);
@@ -281,8 +281,8 @@ impl GlobalState {
         }
     }
 
-    fn complain(&self) {
-        for complaint in &self.complaints {
+    fn show_settings_warnings(&self) {
+        for complaint in &self.settings_warnings {
             self.show(MessageType::WARNING, format!("Bellwether settings: {complaint}"));
         }
     }
@@ -429,7 +429,7 @@ impl GlobalState {
         }
     }
 
-    fn project_said(&mut self, id: ProjectId, event: ProjectEvent) {
+    fn handle_project_event(&mut self, id: ProjectId, event: ProjectEvent) {
         let is_build = matches!(event, ProjectEvent::Built(_));
         if self.projects.handle(id, event, Instant::now()) {
             self.publisher.touch_all();

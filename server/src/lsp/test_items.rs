@@ -1,10 +1,10 @@
-//! The tests of all projects at their current places, and [`TestNews`], which decides when the client gets them.
+//! The tests of all projects at their current places, and [`TestUpdates`], which decides when the client gets them.
 
 use super::{
     client::test_item::{TestItem, TestItems, TestState},
     documents::{Documents, Tracker},
     lenses::head,
-    pace::{Pace, are_same},
+    pace::{Throttle, are_same},
     project::{measured::state, results::Results},
 };
 use bellwether::{
@@ -79,23 +79,23 @@ fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Op
 
 /// Tracks the test list that the client has. The whole list is sent when it changes, at most once a second.
 #[derive(Debug, Default)]
-pub(super) struct TestNews {
+pub(super) struct TestUpdates {
     sent: TestItems,
     /// The results and documents that this was made of.
     seen: (Vec<Arc<Results>>, Arc<Documents>),
-    pace: Pace,
+    pace: Throttle,
 }
 
-impl TestNews {
+impl TestUpdates {
     /// The list to send now, if any.
-    pub(super) fn tell(
+    pub(super) fn poll(
         &mut self,
         now: Instant,
         results: Vec<Arc<Results>>,
         documents: &Arc<Documents>,
     ) -> Option<TestItems> {
-        self.pace.set_news(!Arc::ptr_eq(&self.seen.1, documents) || !are_same(&self.seen.0, &results));
-        if !self.pace.tell(now) {
+        self.pace.set_pending(!Arc::ptr_eq(&self.seen.1, documents) || !are_same(&self.seen.0, &results));
+        if !self.pace.poll(now) {
             return None;
         }
         let tests = of_projects(&results, documents);

@@ -21,7 +21,7 @@ pub(super) const NO: &str = "Don't Trust";
 #[derive(Debug)]
 pub(super) struct Trust {
     /// The client's `trusted` option, which applies to all workspaces.
-    told: Option<bool>,
+    client_trust: Option<bool>,
     /// The folder of stored answers. A workspace cannot configure it.
     folder: PathBuf,
     answers: BTreeMap<PathBuf, bool>,
@@ -32,7 +32,7 @@ pub(super) struct Trust {
 impl Default for Trust {
     fn default() -> Self {
         Self {
-            told: None,
+            client_trust: None,
             folder: compile::default_cache().join("trust"),
             answers: BTreeMap::new(),
             raised: BTreeSet::new(),
@@ -42,18 +42,18 @@ impl Default for Trust {
 
 impl Trust {
     /// Sets the `trusted` option from `initialize`.
-    pub(super) fn set_told(&mut self, told: Option<bool>) {
-        self.told = told;
+    pub(super) fn set_client_trust(&mut self, client_trust: Option<bool>) {
+        self.client_trust = client_trust;
     }
 
     /// Whether a workspace is trusted.
     pub(super) fn is_trusted(&mut self, workspace: &Path) -> bool {
-        self.told.or_else(|| self.answer_of(workspace)) == Some(true)
+        self.client_trust.or_else(|| self.answer_of(workspace)) == Some(true)
     }
 
     /// Whether to ask the user about a workspace. True at most once for each.
     pub(super) fn raise(&mut self, workspace: &Path) -> bool {
-        let is_open = self.told.is_none() && self.answer_of(workspace).is_none();
+        let is_open = self.client_trust.is_none() && self.answer_of(workspace).is_none();
         is_open && self.raised.insert(workspace.to_owned())
     }
 
@@ -121,8 +121,8 @@ mod tests {
         let mut trust = trust(folder.path());
         assert!(!trust.is_trusted(a));
         assert_eq!((trust.raise(a), trust.raise(a), trust.raise(b)), (true, false, true), "once for each");
-        for (told, trusted) in [(Some(true), true), (Some(false), false)] {
-            trust.set_told(told);
+        for (client_trust, trusted) in [(Some(true), true), (Some(false), false)] {
+            trust.set_client_trust(client_trust);
             assert_eq!((trust.is_trusted(a), trust.raise(Path::new("/w/c"))), (trusted, false), "nobody is asked");
         }
     }
@@ -137,9 +137,9 @@ mod tests {
         let mut next = trust(folder.path());
         assert_eq!((next.is_trusted(a), next.is_trusted(b), next.is_trusted(Path::new("/w"))), (true, false, false));
         assert_eq!((next.raise(a), next.raise(b)), (false, false));
-        next.set_told(Some(true));
+        next.set_client_trust(Some(true));
         assert!(next.is_trusted(b));
-        next.set_told(Some(false));
+        next.set_client_trust(Some(false));
         assert!(!next.is_trusted(a));
     }
 

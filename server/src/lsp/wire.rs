@@ -130,7 +130,7 @@ fn message(frame: Frame) -> Option<(Vec<u8>, String)> {
             let method = method.unwrap_or_default();
             let replacement = match method.as_str() {
                 "shutdown" => without_params(&body),
-                name if name.starts_with("$/") => stand_in_for_request(&body),
+                name if name.starts_with("$/") => as_unknown_request(&body),
                 _ => super::uri::with_valid_uris(&body),
             };
             Some((replacement.unwrap_or(body), method))
@@ -149,7 +149,7 @@ fn message(frame: Frame) -> Option<(Vec<u8>, String)> {
 }
 
 /// Replaces a `$/` request with one that gets an error; `None` for a notification.
-fn stand_in_for_request(body: &[u8]) -> Option<Vec<u8>> {
+fn as_unknown_request(body: &[u8]) -> Option<Vec<u8>> {
     let message: Value = serde_json::from_slice(body).ok()?;
     let stand_in = json!({ "jsonrpc": "2.0", "id": message.get("id")?, "method": UNKNOWN });
     Some(stand_in.to_string().into_bytes())

@@ -66,7 +66,7 @@ struct State {
     /// Whether the other machines cannot be reached now.
     alone: bool,
     /// Whether publishing is disabled.
-    keeps_to_itself: bool,
+    is_receive_only: bool,
     /// This machine's rank among its live peers, and their number including itself.
     place: (usize, usize),
     counts: Counts,
@@ -117,7 +117,7 @@ impl Mailbox {
     /// Enables or disables publishing. Disabling drops the queued records.
     pub fn set_shares(&self, shares: bool) {
         let mut state = self.lock();
-        state.keeps_to_itself = !shares;
+        state.is_receive_only = !shares;
         if !shares {
             state.outgoing.clear();
         }
@@ -232,7 +232,7 @@ impl Exchange for Mailbox {
 
     fn publish(&self, record: Record) {
         let mut state = self.lock();
-        if !state.keeps_to_itself && state.know(&record.id) {
+        if !state.is_receive_only && state.know(&record.id) {
             state.outgoing.push_back(record);
             state.bound_outgoing();
         }

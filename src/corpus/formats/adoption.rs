@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Adoption<'a> {
     harness: &'a Harness,
     /// Our address for each foreign sender.
-    people: BTreeMap<Address, Address>,
+    sender_map: BTreeMap<Address, Address>,
 }
 
 /// An imported sequence and its fit. It belongs to the contract of the project that it fits best.
@@ -47,13 +47,13 @@ impl<'a> Adoption<'a> {
             harness.setup.main().map(|deployment| deployment.sender).filter(|deployer| here.contains(deployer));
         let users: Vec<Address> = users().filter(|user| here.contains(user)).collect();
         let others = if users.is_empty() { here.clone() } else { users };
-        let strangers = senders.iter().filter(|sender| !here.contains(sender));
+        let unknown = senders.iter().filter(|sender| !here.contains(sender));
         let mut in_turn = others.into_iter().cycle();
-        let person = |sender: &Address| {
+        let map_sender = |sender: &Address| {
             let deployer = deployer.filter(|_| *sender == DEPLOYER);
             Some((*sender, deployer.or_else(|| in_turn.next())?))
         };
-        Self { harness, people: strangers.filter_map(person).collect() }
+        Self { harness, sender_map: unknown.filter_map(map_sender).collect() }
     }
 
     /// Converts calls to a sequence; `None` if no contract in this world accepts any of them.
@@ -91,9 +91,9 @@ impl<'a> Adoption<'a> {
         fit.beside += usize::from(id != InstanceId::MAIN);
         for address in transaction.arguments.iter_mut().flat_map(addresses_mut) {
             let is_contract = *address == *target && known.is_none();
-            *address = if is_contract { calls.instance(id).address } else { self.person(*address) };
+            *address = if is_contract { calls.instance(id).address } else { self.map_sender(*address) };
         }
-        transaction.sender = self.person(*sender);
+        transaction.sender = self.map_sender(*sender);
         if calls.rules().bare.is_none() && calls.function(transaction.call).is_payable() {
             transaction.value = *value;
         }
@@ -112,7 +112,7 @@ impl<'a> Adoption<'a> {
         EnvStep { seconds, blocks, ..EnvStep::default() }
     }
 
-    fn person(&self, address: Address) -> Address {
-        self.people.get(&address).copied().unwrap_or(address)
+    fn map_sender(&self, address: Address) -> Address {
+        self.sender_map.get(&address).copied().unwrap_or(address)
     }
 }

@@ -81,8 +81,8 @@ pub fn write(format: Format, harness: &Harness, sequence: &Sequence) -> Result<E
         Format::Echidna => (vec![PathBuf::from("coverage")], sequence.transactions.iter().collect()),
         Format::Medusa => (vec![PathBuf::from("call_sequences")], sequence.transactions.iter().collect()),
     };
-    let mut people = People::of(format, harness);
-    let calls = transactions.into_iter().map(|transaction| call(format, harness, &mut people, transaction));
+    let mut sender_map = SenderMap::of(format, harness);
+    let calls = transactions.into_iter().map(|transaction| call(format, harness, &mut sender_map, transaction));
     let calls = calls.collect::<Result<Vec<Json>, _>>()?;
     if calls.is_empty() {
         return Err(Inexpressible::Nothing);
@@ -132,7 +132,7 @@ fn of_test<'a>(
 fn call(
     format: Format,
     harness: &Harness,
-    people: &mut People,
+    sender_map: &mut SenderMap,
     transaction: &Transaction,
 ) -> Result<Json, Inexpressible> {
     let calls = &harness.calls;
@@ -160,11 +160,11 @@ fn call(
     let mut renamed = transaction.clone();
     if !is_its_world {
         for argument in &mut renamed.arguments {
-            people.rename(argument, (calls.main().address, target))?;
+            sender_map.rename(argument, (calls.main().address, target))?;
         }
     }
     let call = ForeignCall {
-        sender: people.person(transaction.sender)?,
+        sender: sender_map.map_sender(transaction.sender)?,
         target,
         calldata: renamed.calldata(calls),
         value: transaction.value,
@@ -185,21 +185,21 @@ fn call(
 }
 
 /// Maps our senders to another fuzzer's.
-struct People {
+struct SenderMap {
     /// Whether addresses are left unchanged.
-    as_here: bool,
+    is_identity: bool,
     known: BTreeMap<Address, Address>,
 }
 
-impl People {
+impl SenderMap {
     fn of(format: Format, harness: &Harness) -> Self {
-        let as_here = format == Format::Forge || !harness.calls.rules().senders.is_empty();
-        Self { as_here, known: BTreeMap::new() }
+        let is_identity = format == Format::Forge || !harness.calls.rules().senders.is_empty();
+        Self { is_identity, known: BTreeMap::new() }
     }
 
     /// Maps a sender: the deployer to the other fuzzer's deployer, and others to its next free sender.
-    fn person(&mut self, here: Address) -> Result<Address, Inexpressible> {
-        if self.as_here {
+    fn map_sender(&mut self, here: Address) -> Result<Address, Inexpressible> {
+        if self.is_identity {
             return Ok(here);
         }
         if let Some(there) = self.known.get(&here) {
@@ -218,7 +218,7 @@ impl People {
             if *address == main {
                 *address = target;
             } else if is_actor(*address) {
-                *address = self.person(*address)?;
+                *address = self.map_sender(*address)?;
             }
         }
         Ok(())

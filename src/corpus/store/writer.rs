@@ -16,12 +16,12 @@ const MAX_WAITING: usize = 4096;
 
 /// The handle of the thread.
 pub(super) struct Writer {
-    desk: Arc<Desk>,
+    queue: Arc<WriteQueue>,
     thread: Option<JoinHandle<()>>,
 }
 
 #[derive(Default)]
-struct Desk {
+struct WriteQueue {
     waiting: Mutex<Waiting>,
     changed: Condvar,
 }
@@ -36,7 +36,7 @@ struct Waiting {
     ended: bool,
 }
 
-impl Desk {
+impl WriteQueue {
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -68,8 +68,8 @@ impl Desk {
 
 impl Writer {
     pub(super) fn start(mut store: Store) -> std::io::Result<Self> {
-        let desk = Arc::new(Desk::default());
-        let inside = desk.clone();
+        let queue = Arc::new(WriteQueue::default());
+        let inside = queue.clone();
         let work = move || {
             while let Some(orders) = inside.take() {
                 for order in orders {
@@ -81,42 +81,42 @@ impl Writer {
             }
         };
         let thread = std::thread::Builder::new().name("archive".to_owned()).spawn(work)?;
-        Ok(Self { desk, thread: Some(thread) })
+        Ok(Self { queue, thread: Some(thread) })
     }
 
     pub(super) fn give(&self, order: Order) {
-        let mut waiting = self.desk.waiting();
+        let mut waiting = self.queue.waiting();
         if waiting.orders.len() < MAX_WAITING || !order.is_of_entry() {
             let first = waiting.orders.is_empty();
             waiting.orders.push(order);
             drop(waiting);
             if first {
-                self.desk.changed.notify_all();
+                self.queue.changed.notify_all();
             }
         }
     }
 
     pub(super) fn hurry(&self) {
-        let mut waiting = self.desk.waiting();
+        let mut waiting = self.queue.waiting();
         waiting.hurried = !waiting.orders.is_empty();
         drop(waiting);
-        self.desk.changed.notify_all();
+        self.queue.changed.notify_all();
     }
 
     pub(super) fn flush(&self) {
-        let mut waiting = self.desk.waiting();
+        let mut waiting = self.queue.waiting();
         while waiting.busy || !waiting.orders.is_empty() {
             waiting.hurried = true;
-            self.desk.changed.notify_all();
-            waiting = self.desk.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
+            self.queue.changed.notify_all();
+            waiting = self.queue.changed.wait(waiting).unwrap_or_else(PoisonError::into_inner);
         }
     }
 }
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        self.desk.waiting().ended = true;
-        self.desk.changed.notify_all();
+        self.queue.waiting().ended = true;
+        self.queue.changed.notify_all();
         if let Some(thread) = self.thread.take() {
             // The thread catches its own panics.
             let _ = thread.join();

@@ -14,8 +14,8 @@ const HOUR: i64 = 3600;
 const ONE: &str = "00000000000000aa";
 const OTHER: &str = "00000000000000bb";
 
-fn places(store: &Arc<dyn ObjectStore>) -> ObjectPlaces {
-    ObjectPlaces::new(store.clone(), Duration::from_secs(5))
+fn leases(store: &Arc<dyn ObjectStore>) -> ObjectLeases {
+    ObjectLeases::new(store.clone(), Duration::from_secs(5))
 }
 
 fn store() -> Arc<dyn ObjectStore> {
@@ -33,36 +33,36 @@ async fn names(store: &Arc<dyn ObjectStore>) -> Vec<String> {
 
 /// A listing of leases that were last renewed at these times, by the store's clock.
 fn written(times: &[i64]) -> Listed {
-    let meta = |claim: Claim, seconds: i64| ObjectMeta {
-        location: claim.location(),
+    let meta = |lease: Lease, seconds: i64| ObjectMeta {
+        location: lease.location(),
         last_modified: (SystemTime::UNIX_EPOCH + Duration::from_secs(seconds as u64)).into(),
         size: 2,
         e_tag: None,
         version: None,
     };
-    let claims = (0..).map(|number| Claim { number, before: 0 });
-    Listed { claims: claims.zip(times).map(|(claim, at)| (claim, meta(claim, *at))).collect(), notes: Vec::new() }
+    let leases = (0..).map(|number| Lease { number, generation: 0 });
+    Listed { leases: leases.zip(times).map(|(lease, at)| (lease, meta(lease, *at))).collect(), markers: Vec::new() }
 }
 
 #[test]
 fn liveness_uses_the_clock_of_the_store() {
-    let places = places(&store());
+    let leases = leases(&store());
     // The store's clock may differ from that of each machine: only its own times are compared.
     for now in [HOUR, 24 * HOUR, 1_000_000 * HOUR] {
         let times = [now, now - 29, now - 30, now - 31, now - HOUR];
-        assert_eq!(places.living(&written(&times), Some(now)), [0, 1, 2], "{now}");
-        assert_eq!(places.living(&written(&times), None), [0, 1, 2], "the latest news are new");
+        assert_eq!(leases.living(&written(&times), Some(now)), [0, 1, 2], "{now}");
+        assert_eq!(leases.living(&written(&times), None), [0, 1, 2], "the latest news are new");
     }
     // With several file servers, one whose clock is ahead must not expire the leases on the others.
     let ahead = [2 * HOUR + 40, 2 * HOUR, 2 * HOUR - 31];
-    assert_eq!(places.living(&written(&ahead), Some(2 * HOUR)), [0, 1]);
-    assert!(places.living(&Listed::default(), None).is_empty());
+    assert_eq!(leases.living(&written(&ahead), Some(2 * HOUR)), [0, 1]);
+    assert!(leases.living(&Listed::default(), None).is_empty());
 }
 
 #[test]
 fn lease_name_round_trips() {
-    let claim = Claim { number: 12, before: 3 };
-    assert_eq!(Claim::named(&claim.name()), Some(claim));
+    let lease = Lease { number: 12, generation: 3 };
+    assert_eq!(Lease::named(&lease.name()), Some(lease));
     for other in [
         "12.json",
         "12-3",
@@ -74,26 +74,26 @@ fn lease_name_round_trips() {
         "now-1-2",
         "1.29a30643673cf355",
     ] {
-        assert_eq!(Claim::named(other), None, "{other}");
+        assert_eq!(Lease::named(other), None, "{other}");
     }
 }
 
 /// Two machines race for an expired lease, and only one wins. The previous holder, which is still running, notices that
 /// it lost its number.
 async fn one_of_two_gets_the_number_of_a_dead_machine(store: Arc<dyn ObjectStore>) {
-    let [mut dead, one, other] = [(); 3].map(|()| places(&store));
-    assert_eq!(dead.claim(&machine("dead"), None).await.unwrap().number, 0);
+    let [mut dead, one, other] = [(); 3].map(|()| leases(&store));
+    assert_eq!(dead.heartbeat(&machine("dead"), None).await.unwrap().number, 0);
     let (seen, later) = (one.listed().await.unwrap(), one.now().await.unwrap() + HOUR);
     let (a, b) = (machine("a"), machine("b"));
     let taken = tokio::join!(one.take(&a, &seen, later), other.take(&b, &seen, later));
     let [(a, _), (b, _)] = [taken.0.unwrap(), taken.1.unwrap()];
-    let mut taken = [a, b].map(|claim| (claim.number == 0, claim.before));
+    let mut taken = [a, b].map(|lease| (lease.number == 0, lease.generation));
     taken.sort_unstable();
     assert_eq!(taken, [(false, 0), (true, 1)], "{a:?} {b:?}");
 
-    let again = dead.claim(&machine("dead"), None).await.unwrap();
+    let again = dead.heartbeat(&machine("dead"), None).await.unwrap();
     assert!(![a.number, b.number].contains(&again.number), "{again:?} {a:?} {b:?}");
-    let said = dead.said().await.unwrap();
+    let said = dead.statuses().await.unwrap();
     let mut lives: Vec<&str> = said.iter().map(|(_, machine)| machine.id.as_str()).collect();
     lives.sort_unstable();
     assert_eq!(lives, ["a", "b", "dead"]);
@@ -129,15 +129,15 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
 #[tokio::test]
 async fn takeover_fails_if_the_lease_is_renewed_meanwhile() {
     let store = store();
-    let [mut slow, other] = [(); 2].map(|()| places(&store));
-    slow.claim(&machine("slow"), None).await.unwrap();
+    let [mut slow, other] = [(); 2].map(|()| leases(&store));
+    slow.heartbeat(&machine("slow"), None).await.unwrap();
     // Simulate a lease that had expired at the time of the listing and was renewed since.
     let mut seen = slow.listed().await.unwrap();
-    seen.claims.values_mut().for_each(|meta| meta.last_modified -= Duration::from_secs(HOUR as u64));
+    seen.leases.values_mut().for_each(|meta| meta.last_modified -= Duration::from_secs(HOUR as u64));
     let now = slow.now().await.unwrap();
     let (taken, _) = other.take(&machine("other"), &seen, now).await.unwrap();
     assert_ne!(taken.number, 0);
-    assert_eq!(slow.claim(&machine("slow"), None).await.unwrap().number, 0);
+    assert_eq!(slow.heartbeat(&machine("slow"), None).await.unwrap().number, 0);
     assert_eq!(names(&store).await, ["machines/0-2.json".to_owned(), taken.location().to_string()]);
 }
 
@@ -145,32 +145,32 @@ async fn takeover_fails_if_the_lease_is_renewed_meanwhile() {
 #[tokio::test]
 async fn stale_listing_does_not_steal_a_lease() {
     let store = store();
-    let [mut first, mut second, late] = [(); 3].map(|()| places(&store));
+    let [mut first, mut second, late] = [(); 3].map(|()| leases(&store));
     let seen = late.listed().await.unwrap();
-    first.claim(&machine("first"), None).await.unwrap();
+    first.heartbeat(&machine("first"), None).await.unwrap();
     first.release().await;
-    second.claim(&machine("second"), None).await.unwrap();
+    second.heartbeat(&machine("second"), None).await.unwrap();
     assert_eq!(names(&store).await, ["machines/0-1.json"]);
     let now = late.now().await.unwrap();
     let (taken, _) = late.take(&machine("late"), &seen, now).await.unwrap();
     assert_ne!(taken.number, 0);
-    assert_eq!(second.claim(&machine("second"), None).await.unwrap().number, 0);
+    assert_eq!(second.heartbeat(&machine("second"), None).await.unwrap().number, 0);
     assert_eq!(names(&store).await, ["machines/0-1.json".to_owned(), taken.location().to_string()]);
 }
 
 #[tokio::test]
 async fn machines_that_fuzz_the_same_contracts_are_counted_together() {
     let store = store();
-    let [mut a, mut b, mut c] = [(); 3].map(|()| places(&store));
-    let counted = |place: Place| (place.number, place.position, place.peers, place.machines);
-    assert_eq!(counted(a.claim(&machine("a"), None).await.unwrap()), (0, 0, 1, 1));
-    a.claim(&machine("a"), Some(ONE)).await.unwrap();
-    assert_eq!(counted(b.claim(&machine("b"), Some(ONE)).await.unwrap()), (1, 1, 2, 2));
-    assert_eq!(counted(c.claim(&machine("c"), Some(OTHER)).await.unwrap()), (2, 0, 1, 3));
-    assert_eq!(counted(a.claim(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 2, 3));
+    let [mut a, mut b, mut c] = [(); 3].map(|()| leases(&store));
+    let counted = |place: MachineRank| (place.number, place.position, place.peers, place.machines);
+    assert_eq!(counted(a.heartbeat(&machine("a"), None).await.unwrap()), (0, 0, 1, 1));
+    a.heartbeat(&machine("a"), Some(ONE)).await.unwrap();
+    assert_eq!(counted(b.heartbeat(&machine("b"), Some(ONE)).await.unwrap()), (1, 1, 2, 2));
+    assert_eq!(counted(c.heartbeat(&machine("c"), Some(OTHER)).await.unwrap()), (2, 0, 1, 3));
+    assert_eq!(counted(a.heartbeat(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 2, 3));
     // `b` moves on to another project.
-    assert_eq!(counted(b.claim(&machine("b"), Some(OTHER)).await.unwrap()), (1, 0, 2, 3));
-    assert_eq!(counted(a.claim(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 1, 3));
+    assert_eq!(counted(b.heartbeat(&machine("b"), Some(OTHER)).await.unwrap()), (1, 0, 2, 3));
+    assert_eq!(counted(a.heartbeat(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 1, 3));
     b.release().await;
     c.release().await;
     assert_eq!(
@@ -178,28 +178,28 @@ async fn machines_that_fuzz_the_same_contracts_are_counted_together() {
         ["machines/0-0.json", "machines/0.00000000000000aa", "machines/1-0.json", "machines/2-0.json"]
     );
     // A marker left by a killed machine.
-    store.put(&note_location(&Note { number: 7, set: ONE.to_owned() }), Vec::new().into()).await.unwrap();
-    assert_eq!(counted(a.claim(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 1, 1));
+    store.put(&marker_location(&SetMarker { number: 7, set: ONE.to_owned() }), Vec::new().into()).await.unwrap();
+    assert_eq!(counted(a.heartbeat(&machine("a"), Some(ONE)).await.unwrap()), (0, 0, 1, 1));
     a.release().await;
     let free = ["machines/0-0.json", "machines/1-0.json", "machines/2-0.json"];
     assert_eq!(names(&store).await, free);
-    assert_eq!(a.said().await, Ok(Vec::new()));
+    assert_eq!(a.statuses().await, Ok(Vec::new()));
     // The next machine leases the first free number, in its second generation.
-    assert_eq!(counted(b.claim(&machine("b"), None).await.unwrap()), (0, 0, 1, 1));
+    assert_eq!(counted(b.heartbeat(&machine("b"), None).await.unwrap()), (0, 0, 1, 1));
     assert_eq!(names(&store).await, ["machines/0-1.json", free[1], free[2]]);
 }
 
 #[tokio::test]
 async fn reader_leaves_no_files() {
     let store = store();
-    let visitor = places(&store);
-    assert_eq!((visitor.said().await, visitor.bill().await), (Ok(Vec::new()), Ok(None)));
+    let visitor = leases(&store);
+    assert_eq!((visitor.statuses().await, visitor.bill().await), (Ok(Vec::new()), Ok(None)));
     assert!(!visitor.is_used().await.unwrap());
-    let mut a = places(&store);
-    a.claim(&machine("a"), Some(ONE)).await.unwrap();
+    let mut a = leases(&store);
+    a.heartbeat(&machine("a"), Some(ONE)).await.unwrap();
     a.settle(Bill::default()).await.unwrap();
     let before = names(&store).await;
-    assert_eq!(visitor.said().await.unwrap().len(), 1);
+    assert_eq!(visitor.statuses().await.unwrap().len(), 1);
     assert!(visitor.bill().await.unwrap().is_some() && visitor.is_used().await.unwrap());
     assert_eq!(names(&store).await, before);
 }

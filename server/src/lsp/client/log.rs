@@ -20,7 +20,7 @@ use tracing_subscriber::{
 };
 
 /// The tracing target for informational messages that also go to the client.
-pub(crate) const TOLD: &str = "bellwether::told";
+pub(crate) const CLIENT_LOG: &str = "bellwether::told";
 
 /// The capacity of the log queue; further lines are dropped. Heuristic.
 const MAX_LINES: usize = 1_024;
@@ -112,7 +112,7 @@ impl<S: Subscriber> Layer<S> for ToClient {
             _ if !metadata.target().starts_with("bellwether") => return,
             Level::ERROR => MessageType::ERROR,
             Level::WARN => MessageType::WARNING,
-            _ if metadata.target() == TOLD => MessageType::INFO,
+            _ if metadata.target() == CLIENT_LOG => MessageType::INFO,
             _ => return,
         };
         let mut words = EventText::default();

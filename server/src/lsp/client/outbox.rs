@@ -56,7 +56,7 @@ pub(crate) struct Question {
 
 impl Outgoing {
     /// Whether this is a log or pop-up message.
-    fn is_words(&self) -> bool {
+    fn is_user_message(&self) -> bool {
         matches!(self, Self::Log(..) | Self::Show(..))
     }
 
@@ -112,10 +112,10 @@ impl Waiting {
         if self.queue.len() >= COALESCE_FROM {
             self.queue.retain(|old| !old.is_outdated_by(&outgoing));
         }
-        if outgoing.is_words() {
+        if outgoing.is_user_message() {
             self.words += 1;
             if self.words > MAX_USER_MESSAGES
-                && let Some(oldest) = self.queue.iter().position(Outgoing::is_words)
+                && let Some(oldest) = self.queue.iter().position(Outgoing::is_user_message)
             {
                 self.queue.remove(oldest);
                 self.words -= 1;
@@ -127,7 +127,7 @@ impl Waiting {
 
     fn pop(&mut self) -> Option<Outgoing> {
         let next = self.queue.front()?;
-        if next.is_words() {
+        if next.is_user_message() {
             if self.left_out > 0 {
                 let count = std::mem::take(&mut self.left_out);
                 let words = format!("messages left out here, because they were not read in time: {count}");
@@ -209,7 +209,7 @@ mod tests {
             let last = waiting.iter().rev().find(|outgoing| outgoing.is_outdated_by(&diagnostics(file, 0)));
             assert_eq!(last, Some(&diagnostics(file, 4_999)));
         }
-        let words: Vec<&Outgoing> = waiting.iter().filter(|outgoing| outgoing.is_words()).collect();
+        let words: Vec<&Outgoing> = waiting.iter().filter(|outgoing| outgoing.is_user_message()).collect();
         let first = Outgoing::Log(
             MessageType::WARNING,
             format!("messages left out here, because they were not read in time: {}", 5_000 - MAX_USER_MESSAGES),

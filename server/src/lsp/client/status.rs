@@ -76,22 +76,22 @@ impl notification::Notification for Notification {
 /// Decides when the status is sent, to limit the rate.
 #[derive(Debug, Default)]
 pub(crate) struct StatusThrottle {
-    told: Option<(Instant, StatusParams)>,
+    last_sent: Option<(Instant, StatusParams)>,
 }
 
 impl StatusThrottle {
     /// Returns the status if it is to be sent now.
-    pub(crate) fn tell(&mut self, now: Instant, status: StatusParams) -> Option<StatusParams> {
-        if self.told.as_ref().is_some_and(|(at, last)| *last == status || now < *at + MIN_INTERVAL) {
+    pub(crate) fn poll(&mut self, now: Instant, status: StatusParams) -> Option<StatusParams> {
+        if self.last_sent.as_ref().is_some_and(|(at, last)| *last == status || now < *at + MIN_INTERVAL) {
             return None;
         }
-        self.told = Some((now, status.clone()));
+        self.last_sent = Some((now, status.clone()));
         Some(status)
     }
 
     /// The time at which this status can be sent, if it has to be.
     pub(crate) fn due(&self, status: &StatusParams) -> Option<Instant> {
-        let (at, last) = self.told.as_ref()?;
+        let (at, last) = self.last_sent.as_ref()?;
         (last != status).then(|| *at + MIN_INTERVAL)
     }
 }
@@ -117,14 +117,14 @@ mod tests {
     fn changes_are_sent_at_most_once_a_second() {
         let start = Instant::now();
         let mut throttle = StatusThrottle::default();
-        let mut tell =
-            |milliseconds, state| throttle.tell(start + Duration::from_millis(milliseconds), status(state)).is_some();
-        assert!(tell(0, ServerState::Compiling));
-        assert!(!tell(10, ServerState::Fuzzing), "too soon");
-        assert!(!tell(999, ServerState::Fuzzing));
-        assert!(tell(1_000, ServerState::Fuzzing));
-        assert!(!tell(9_000, ServerState::Fuzzing), "nothing new");
-        assert!(tell(9_001, ServerState::Quiet));
+        let mut poll =
+            |milliseconds, state| throttle.poll(start + Duration::from_millis(milliseconds), status(state)).is_some();
+        assert!(poll(0, ServerState::Compiling));
+        assert!(!poll(10, ServerState::Fuzzing), "too soon");
+        assert!(!poll(999, ServerState::Fuzzing));
+        assert!(poll(1_000, ServerState::Fuzzing));
+        assert!(!poll(9_000, ServerState::Fuzzing), "nothing new");
+        assert!(poll(9_001, ServerState::Quiet));
         assert_eq!(throttle.due(&status(ServerState::Quiet)), None);
         assert_eq!(throttle.due(&status(ServerState::Error)), Some(start + Duration::from_millis(10_001)));
     }

@@ -29,7 +29,7 @@ enum QueueState {
     /// The builder compiles.
     Compiling,
     /// The build is done, and the campaign is being rebased.
-    Turning,
+    Rebasing,
 }
 
 /// A build that has not started.
@@ -68,7 +68,7 @@ impl BuildQueue {
 
     /// Records that compilation has finished.
     pub(crate) fn built(&mut self) {
-        self.state = QueueState::Turning;
+        self.state = QueueState::Rebasing;
     }
 
     /// Records that the builder is idle.

@@ -9,9 +9,9 @@ use super::{
     test_verifier::TestVerifier,
 };
 use crate::{
-    baseline::Committed,
-    lsp::{defects::panic_words, trust::REMEDY},
-    seed::any_seed,
+    baseline::LayoutBaseline,
+    lsp::{defects::panic_message, trust::REMEDY},
+    seed::random_seed,
 };
 use bellwether::{
     compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, Unsaved, programs_in},
@@ -35,7 +35,7 @@ use std::{
 };
 
 /// How long worlds are still planned for a build that a save has outdated. Heuristic: the next build reuses them.
-const PATIENCE: Duration = Duration::from_secs(1);
+const STALE_REBASE_GRACE: Duration = Duration::from_secs(1);
 
 /// The minimum interval between polls of the files on disk, and its minimum ratio to the duration of a poll.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -86,7 +86,7 @@ impl Builder {
             compiler: None,
             campaign: None,
             last: None,
-            committed: Committed::default(),
+            committed: LayoutBaseline::default(),
             project: None,
             stamps: None,
         };
@@ -147,7 +147,7 @@ struct BuildLoop {
     /// Id and settings of the build that the campaign runs.
     last: Option<(String, Config)>,
     /// The base revision, for storage layout comparison.
-    committed: Committed,
+    committed: LayoutBaseline,
     comparer: Sender<Job>,
     /// The project, as it was last read.
     project: Option<Arc<Project>>,
@@ -171,7 +171,7 @@ impl BuildLoop {
                         .zip(self.project.as_deref())
                         .is_some_and(|(it, project)| it.refresh(project))
                     {
-                        self.events.tell(ProjectEvent::FilesChanged);
+                        self.events.emit(ProjectEvent::FilesChanged);
                     }
                     interval = POLL_INTERVAL.max(started.elapsed() * POLL_RATIO);
                     continue;
@@ -218,12 +218,14 @@ impl BuildLoop {
                 })
             });
             let built = Built { generation, outcome, took: started.elapsed() };
-            self.events.tell(ProjectEvent::Built(Box::new(built)));
+            self.events.emit(ProjectEvent::Built(Box::new(built)));
             if let Some((campaign, build, project)) = rebase {
                 // Sent first, so that all events of this generation come later.
                 let started = Instant::now();
                 let (stale, may_stop) = (self.stale.clone(), !was_superseded);
-                let stop = Arc::new(move || may_stop && stale.load(Ordering::SeqCst) && started.elapsed() > PATIENCE);
+                let stop = Arc::new(move || {
+                    may_stop && stale.load(Ordering::SeqCst) && started.elapsed() > STALE_REBASE_GRACE
+                });
                 let turned = guarded(|| campaign.rebase_until(&build, &project.config, generation, stop.clone()));
                 if stop() {
                     // The next build plans what this one did not, even if its code is the same.
@@ -234,7 +236,7 @@ impl BuildLoop {
                     Ok(true) => {
                         tracing::debug!(generation, took = ?started.elapsed(), "turned");
                         let (findings, harnesses) = (campaign.findings(), campaign.harnesses());
-                        self.events.tell(ProjectEvent::Replayed { generation, findings, harnesses });
+                        self.events.emit(ProjectEvent::Replayed { generation, findings, harnesses });
                     }
                     Err(panic) => {
                         tracing::error!("internal error: turning to a new build panicked: {panic}");
@@ -246,7 +248,7 @@ impl BuildLoop {
                 // That thread ends only with its sender.
                 let _ = self.comparer.send(job);
             }
-            self.events.tell(ProjectEvent::BuilderIdle);
+            self.events.emit(ProjectEvent::BuilderIdle);
         }
     }
 
@@ -293,9 +295,9 @@ impl BuildLoop {
             self.forget(&project, order.generation);
         }
         let campaign = self.campaign(&project, order.paused);
-        let rebases = campaign
-            .as_ref()
-            .is_some_and(|campaign| self.turns(campaign, &build, &project.config) || self.committed.has_arrived());
+        let rebases = campaign.as_ref().is_some_and(|campaign| {
+            self.apply_config(campaign, &build, &project.config) || self.committed.has_arrived()
+        });
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
             self.committed.revision = order.settings.diff.clone().over_file(&project.root.join(CONFIG_FILE)).base;
             campaign.set_base(self.committed(&project, &build, order.trusted), self.committed.name());
@@ -310,7 +312,7 @@ impl BuildLoop {
         let compiler =
             Compiler::sharing(&self.toolchain, &key.cache, &key.root, &self.enclosing.trusted_as, key.trusted);
         let events = self.events.clone();
-        IncrementalCompiler::new(compiler, move |event| events.tell(ProjectEvent::Compiler(event)))
+        IncrementalCompiler::new(compiler, move |event| events.emit(ProjectEvent::Compiler(event)))
             .map_err(|error| BuildFailure::Panic(format!("cannot start a thread: {error}")))
     }
 
@@ -324,7 +326,7 @@ impl BuildLoop {
         self.committed.of(project, build, trusted, compiler, |compile| {
             let started = std::thread::Builder::new().name("last-commit".to_owned()).spawn(move || {
                 compile();
-                events.tell(ProjectEvent::Compiler(CompilerEvent::Ready));
+                events.emit(ProjectEvent::Compiler(CompilerEvent::Ready));
             });
             if let Err(error) = started {
                 tracing::error!(
@@ -361,7 +363,7 @@ impl BuildLoop {
     }
 
     /// Applies the settings to the campaign. Returns whether the settings or the build require a rebase.
-    fn turns(&mut self, campaign: &Campaign, build: &Build, config: &Config) -> bool {
+    fn apply_config(&mut self, campaign: &Campaign, build: &Build, config: &Config) -> bool {
         let now = (build.id.clone(), config.clone());
         // A node that failed may be back.
         let last = self.last.replace(now).filter(|_| bellwether::fork::usage().iter().all(|it| it.failure.is_none()));
@@ -404,16 +406,16 @@ impl BuildLoop {
             }
             if *of_seed != seed {
                 *of_seed = seed;
-                campaign.set_seed(seed.unwrap_or_else(any_seed));
+                campaign.set_seed(seed.unwrap_or_else(random_seed));
                 self.last = None;
             }
             return Some(campaign.clone());
         }
         let events = self.events.clone();
-        let notice = move |event| events.tell(ProjectEvent::Fuzzed(event));
+        let notice = move |event| events.emit(ProjectEvent::Fuzzed(event));
         let options = Options {
             workers,
-            seed: seed.unwrap_or_else(any_seed),
+            seed: seed.unwrap_or_else(random_seed),
             until_quiet: true,
             techniques: techniques(),
             // A quarter of the default: an editor shares the machine, and the next save resumes.
@@ -470,7 +472,7 @@ fn mistaken_ignores(project: &Project, build: &Build) -> Vec<ProjectWarning> {
 
 /// Runs a function; returns the message of its panic, if it panics.
 fn guarded<T>(run: impl FnOnce() -> T) -> Result<T, String> {
-    catch_unwind(AssertUnwindSafe(run)).map_err(|panic| panic_words(panic.as_ref()))
+    catch_unwind(AssertUnwindSafe(run)).map_err(|panic| panic_message(panic.as_ref()))
 }
 
 fn half_of_the_cores() -> usize {

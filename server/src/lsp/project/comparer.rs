@@ -90,7 +90,7 @@ impl Comparer {
             if let (None, Some(campaign)) = (&name, job.campaign.upgrade()) {
                 campaign.stop_comparing();
             }
-            self.events.tell(ProjectEvent::Comparing { build: job.build.id.clone(), baseline: name });
+            self.events.emit(ProjectEvent::Comparing { build: job.build.id.clone(), baseline: name });
         }
         self.current = now;
     }
@@ -107,7 +107,7 @@ impl Comparer {
         let id = Some(before.id.clone());
         if let Some(campaign) = job.campaign.upgrade().filter(|_| job.rebased || self.current.as_ref() != Ok(&id)) {
             let events = self.events.clone();
-            campaign.compare(before, build, move || events.tell(ProjectEvent::BehaviourChanged));
+            campaign.compare(before, build, move || events.emit(ProjectEvent::BehaviourChanged));
         }
         Ok(id)
     }

@@ -41,7 +41,7 @@ impl EventSink {
     }
 
     /// Sends an event.
-    pub(crate) fn tell(&self, event: ProjectEvent) {
+    pub(crate) fn emit(&self, event: ProjectEvent) {
         (self.0)(event);
     }
 }

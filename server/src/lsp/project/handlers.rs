@@ -8,7 +8,7 @@ use super::{
     results::NotFuzzed,
     targets::TargetLines,
 };
-use crate::lsp::client::log::TOLD;
+use crate::lsp::client::log::CLIENT_LOG;
 use bellwether::{compile::CompilerEvent, diff::DiffReport, finding::Finding, fuzz::Event as Fuzzed, project::Level};
 use std::{sync::Arc, time::Instant};
 
@@ -80,13 +80,13 @@ impl FuzzedProject {
         log_notes(self.extent.path().display(), results.compiled.as_deref(), &compiled);
         if campaign.is_none() {
             results.forget_campaign();
-            self.is_turning = false;
+            self.is_rebasing = false;
             self.pace = None;
             (self.targets, self.targets_version) = (TargetLines::default(), None);
         }
         if rebases {
             self.generation = generation;
-            (self.quiet, self.is_turning) = (false, true);
+            (self.quiet, self.is_rebasing) = (false, true);
             results.turn();
             self.budget = FuzzingTime::Unlimited;
         } else if results.compiled.as_ref().is_some_and(|before| budget(before) != budget(&compiled)) {
@@ -105,7 +105,7 @@ impl FuzzedProject {
             self.results_mut().replayed(findings);
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
             self.pace = None;
-            (self.targets_version, self.is_turning) = (None, false);
+            (self.targets_version, self.is_rebasing) = (None, false);
             self.measure(now);
             self.mark_current();
         }
@@ -122,7 +122,7 @@ impl FuzzedProject {
 
     /// Ends the stale state of the results, unless another build is to come.
     fn mark_current(&mut self) {
-        let is_current = !self.queue.has_edit() && !self.is_turning && self.results.failure.is_none();
+        let is_current = !self.queue.has_edit() && !self.is_rebasing && self.results.failure.is_none();
         if is_current && self.results.measured().1 {
             self.results_mut().set_stale(false);
         }
@@ -156,7 +156,7 @@ impl FuzzedProject {
             }
             Fuzzed::Oversized { generation, harness, what } if generation == self.generation => {
                 let contract = &harness.compiled().name;
-                tracing::info!(target: TOLD, "{contract} is fuzzed, but cannot be deployed on a chain: {what}");
+                tracing::info!(target: CLIENT_LOG, "{contract} is fuzzed, but cannot be deployed on a chain: {what}");
             }
             Fuzzed::Panicked { contract, report, .. } => {
                 tracing::error!("internal error: fuzzing {contract} of {place} panicked: {report}");
@@ -207,7 +207,7 @@ impl FuzzedProject {
 
     /// Records and logs that a contract is not fuzzed.
     fn leave_out(&mut self, left_out: NotFuzzed) {
-        tracing::info!(target: TOLD, "{left_out}");
+        tracing::info!(target: CLIENT_LOG, "{left_out}");
         self.results_mut().leave_out(left_out);
     }
 }

@@ -36,11 +36,11 @@ pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hove
     let separator = if markdown { "\n---\n\n" } else { "\n" };
     // With several findings, each needs its heading.
     let is_beside = view.diagnostics_in_hover && view.capabilities.related_information && here.len() == 1;
-    let tell = |(finding, place): &(&Finding, TrackedRange)| {
-        let told = if is_beside && !place.edited { Told::Beside } else { Told::Whole { edited: place.edited } };
-        tell(finding, told, markdown, view)
+    let render = |(finding, place): &(&Finding, TrackedRange)| {
+        let detail = if is_beside && !place.edited { Detail::Beside } else { Detail::Whole { edited: place.edited } };
+        render(finding, detail, markdown, view)
     };
-    let texts: Vec<String> = here.iter().map(tell).collect();
+    let texts: Vec<String> = here.iter().map(render).collect();
     Some(shown(markdown, texts.join(separator), *range))
 }
 
@@ -56,14 +56,14 @@ fn worlds(view: &View, path: &Path, position: Position, markdown: bool) -> Optio
     let (mut text, mut range) = (String::new(), None);
     for (harness, place) in here {
         let start = if range.is_none() { "Fuzzed as" } else { "\nAnd as" };
-        tell_world(harness, start, markdown, &mut text);
+        write_world(harness, start, markdown, &mut text);
         range = range.or(Some(place.range));
     }
     range.map(|range| shown(markdown, text, range))
 }
 
 /// One world: the contract, the other instances, and the calls that connect them.
-fn tell_world(harness: &Harness, start: &str, markdown: bool, text: &mut String) {
+fn write_world(harness: &Harness, start: &str, markdown: bool, text: &mut String) {
     let quote = if markdown { "`" } else { "" };
     // Writing to a string cannot fail.
     let _ = writeln!(text, "{start} {quote}{}{quote}", harness.told_world());
@@ -97,7 +97,7 @@ fn findings_in<'a>(view: &'a View, path: &'a Path) -> impl Iterator<Item = (&'a 
 
 /// How much of a finding the hover shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Told {
+enum Detail {
     /// All of it; its lines may have been edited since.
     Whole { edited: bool },
     /// Only the parts missing from its diagnostic, which the client shows in the same pop-up.
@@ -106,21 +106,22 @@ enum Told {
 
 /// Renders a finding: the compared values and the cause, the fix, the calls with their state changes, and how it was
 /// found.
-fn tell(finding: &Finding, told: Told, markdown: bool, view: &View) -> String {
+fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> String {
     let (Finding { what, because, .. }, contract) = (finding, finding.contract_at_fault());
     let story = finding.summary();
     let mut parts: Vec<String> = Vec::new();
-    if told == (Told::Whole { edited: true }) {
+    if detail == (Detail::Whole { edited: true }) {
         parts.push(if markdown { format!("*{STALE}*") } else { STALE.to_owned() });
     }
-    if told != Told::Beside {
+    if detail != Detail::Beside {
         let oracle = finding.violation.oracle;
         parts.push(match markdown {
             true => format!("**{}** · `{contract}` · {oracle}", escape_markdown(what)),
             false => format!("{what} ({contract}, {oracle})"),
         });
     }
-    let compared = finding.comparison.told().filter(|_| told != Told::Beside).map(|compared| format!("{compared}. "));
+    let compared =
+        finding.comparison.told().filter(|_| detail != Detail::Beside).map(|compared| format!("{compared}. "));
     let inside = finding.dependency_line().map(|(file, line)| format!("Fails in `{file}:{line}`. "));
     let mut causes = view.projects.iter().flat_map(|results| results.measured().0.tests.causes());
     let cause = causes.find(|cause| cause.tests.iter().any(|test| test.finding() == Some(&finding.id)));
@@ -128,9 +129,9 @@ fn tell(finding: &Finding, told: Told, markdown: bool, view: &View) -> String {
     let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because + &cause;
     let prose = |text: &str| if markdown { escape_markdown(text) } else { text.replace('`', "") };
     parts.push(prose(&why));
-    let fix = finding.fix().filter(|_| told != Told::Beside);
+    let fix = finding.fix().filter(|_| detail != Detail::Beside);
     parts.extend(fix.map(|fix| format!("{} {}", if markdown { "**Fix:**" } else { "Fix:" }, prose(fix))));
-    if told != Told::Beside {
+    if detail != Detail::Beside {
         parts.push(
             if markdown {
                 story.to_linked_markdown(|step| link(finding, step, &view.documents))

@@ -8,7 +8,7 @@ use crate::{
         uri::path_of,
         view::View,
     },
-    seed::any_seed,
+    seed::random_seed,
     suggestion_search::SuggestionSearch,
 };
 use bellwether::{
@@ -91,7 +91,7 @@ pub(crate) fn search(
         compiler: compiled.verifier.compiler(&project),
         files: project.files_and_tests().into_iter().filter(is_its_test).chain([path.clone()]).collect(),
         workers: project.config.workers.unwrap_or(1),
-        seed: project.config.seed.unwrap_or_else(any_seed),
+        seed: project.config.seed.unwrap_or_else(random_seed),
         time: TIME,
         executions: None,
         interrupted,

@@ -7,7 +7,7 @@ pub(in crate::lsp) async fn abandoned() {
     {
         let (ended, told) = tokio::sync::oneshot::channel::<()>();
         let watching = move || {
-            if is_abandoned_at_last() {
+            if wait_for_hangup() {
                 // The receiver is gone once the server has shut down.
                 let _ = ended.send(());
             }
@@ -23,7 +23,7 @@ pub(in crate::lsp) async fn abandoned() {
 
 /// Waits until it is abandoned; false if that cannot be detected.
 #[cfg(unix)]
-fn is_abandoned_at_last() -> bool {
+fn wait_for_hangup() -> bool {
     use rustix::{
         event::{PollFd, PollFlags, poll},
         io::Errno,
