@@ -5,8 +5,8 @@ mod budget;
 mod builds;
 mod changed;
 mod cost;
+mod fleet_status;
 mod known;
-mod news;
 mod prepared;
 mod progress;
 mod target;
@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         bail!("{places}: no contract to fuzz: {why}");
     }
     check_contracts(arguments, &prepared)?;
-    let mut news = news::FleetStatus::new(seed);
+    let mut fleet_status = fleet_status::FleetStatus::new(seed);
     let mut budget = Budget { executions: arguments.executions, time: arguments.time(start.elapsed()) };
     for (prepared, old) in prepared.iter_mut().zip(&old).filter(|(prepared, _)| prepared.contracts > 0) {
         let known = |finding: &Finding| known(baseline.as_ref(), old.as_ref(), finding);
@@ -113,7 +113,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         }
         let share = budget.share(prepared.contracts, left);
         left -= prepared.contracts;
-        let (executions, time) = prepared.fuzz(&run, &share, &mut news, &mut report)?;
+        let (executions, time) = prepared.fuzz(&run, &share, &mut fleet_status, &mut report)?;
         budget.spend(executions, time);
     }
     report.interrupted = interrupted.load(Ordering::SeqCst);

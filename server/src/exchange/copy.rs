@@ -1,6 +1,6 @@
 //! Copies records between stores, for example to save a campaign as a corpus or to seed a campaign from one.
 
-use super::{address::Address, link::Link, record_name::RecordName, unusable::StoreError};
+use super::{address::Address, link::Link, record_name::RecordName, store_error::StoreError};
 use anyhow::{Context, Result, anyhow};
 use bellwether::corpus::exchange::{Exchange, Mailbox, Topic};
 use std::{path::PathBuf, time::Duration};

@@ -3,7 +3,7 @@
 
 use super::{
     address::Address,
-    carrier::{SyncListener, Transport},
+    transport::{SyncListener, Transport},
 };
 use bellwether::corpus::exchange::Mailbox;
 use std::{sync::Arc, thread::JoinHandle};
@@ -30,11 +30,11 @@ impl Follower {
     ) -> std::io::Result<Self> {
         let (closing, mut closes) = watch::channel(false);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let mut carrier = Transport::new(mailbox, address, None, None, listener);
+        let mut transport = Transport::new(mailbox, address, None, None, listener);
         let work = move || {
             runtime.block_on(async {
-                if let Some(link) = carrier.reach(shares, &mut closes).await {
-                    carrier.run(link, closes).await;
+                if let Some(link) = transport.reach(shares, &mut closes).await {
+                    transport.run(link, closes).await;
                 }
             });
             // Do not wait for pending requests.

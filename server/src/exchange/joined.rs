@@ -4,9 +4,9 @@
 use super::{
     account::Account,
     address::Address,
-    carrier::{SyncListener, Transport},
     machine::{Machine, MachineRank},
-    unusable::{StoreError, TRY_AGAIN},
+    store_error::{StoreError, TRY_AGAIN},
+    transport::{SyncListener, Transport},
 };
 use anyhow::{Context, Result, anyhow};
 use bellwether::corpus::exchange::{Counts, Exchange, Mailbox};
@@ -50,18 +50,18 @@ impl Joined {
         let (opened, answer) = mpsc::channel();
         let machine = Arc::new(Mutex::new(machine));
         let account = account.map(|account| Arc::new(Mutex::new(account)));
-        let carrier =
+        let transport =
             Transport::new(mailbox.clone(), address.clone(), Some(machine.clone()), account.clone(), listener);
         let work = move || {
             let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => runtime,
                 Err(error) => return drop(opened.send(Err(unusable(error.to_string())))),
             };
-            let begun = runtime.block_on(async { tokio::time::timeout(JOIN_TIMEOUT, carrier.begin()).await });
+            let begun = runtime.block_on(async { tokio::time::timeout(JOIN_TIMEOUT, transport.begin()).await });
             match begun.unwrap_or_else(|_| Err(unusable("no answer".to_owned()))) {
                 Ok((link, place)) => {
                     if opened.send(Ok(place)).is_ok() {
-                        runtime.block_on(carrier.run(link, closes));
+                        runtime.block_on(transport.run(link, closes));
                     }
                 }
                 Err(why) => drop(opened.send(Err(why))),

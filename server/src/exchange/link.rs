@@ -8,7 +8,7 @@ use super::{
     objects::Objects,
     record_name::RecordName,
     sent::{Sent, Stored},
-    unusable::StoreError,
+    store_error::StoreError,
 };
 use bellwether::corpus::exchange::{Mailbox, Record, Topic};
 use std::{collections::BTreeSet, time::Duration};
@@ -119,7 +119,7 @@ impl Link {
     }
 
     /// The heartbeat interval.
-    pub(super) fn news(&self) -> Duration {
+    pub(super) fn heartbeat_interval(&self) -> Duration {
         match self {
             Self::Objects(objects) => objects.leases.interval(),
             Self::Nats(nats) => nats.leases.interval(),

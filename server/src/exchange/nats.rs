@@ -5,12 +5,12 @@
 use super::{
     machine::{Machine, MachineRank},
     nats_history::History,
-    nats_places::NatsLeases,
+    nats_leases::NatsLeases,
     nats_stream,
     record_name::{OtherFormats, RecordName},
     sent::{Sent, Stored},
+    store_error::StoreError,
     subjects::subjects,
-    unusable::StoreError,
 };
 use async_nats::{
     Client, ConnectError, ConnectErrorKind, ConnectOptions, Event, ServerAddr,

@@ -3,12 +3,12 @@
 
 use super::{
     bucket::Bucket,
+    error_chain::error_chain,
     machine::{Machine, MachineRank},
-    object_places::ObjectLeases,
+    object_leases::ObjectLeases,
     record_name::{OtherFormats, RecordName},
     sent::{Sent, Stored},
-    unusable::StoreError,
-    words::words,
+    store_error::StoreError,
 };
 use bellwether::corpus::{
     exchange::{MAX_RECORD, Mailbox, Record, Refusal, Topic},
@@ -88,7 +88,7 @@ impl Objects {
 
     /// Opens a bucket and checks that it responds.
     pub(super) async fn bucket(bucket: &Bucket) -> Result<Self, StoreError> {
-        let unusable = |error: Error| StoreError { what: words(&error), remedy: bucket.provider.remedy() };
+        let unusable = |error: Error| StoreError { what: error_chain(&error), remedy: bucket.provider.remedy() };
         let store = bucket.open().map_err(unusable)?;
         if let Some(first) = store.list(Some(&Path::from(FORM))).next().await {
             first.map_err(unusable)?;
@@ -96,8 +96,8 @@ impl Objects {
         Ok(Self::new(store, BUCKET_INTERVAL, BUCKET_HEARTBEAT))
     }
 
-    fn new(store: Arc<dyn ObjectStore>, interval: Duration, news: Duration) -> Self {
-        let (leases, other_formats) = (ObjectLeases::new(store.clone(), news), OtherFormats::default());
+    fn new(store: Arc<dyn ObjectStore>, interval: Duration, heartbeat_interval: Duration) -> Self {
+        let (leases, other_formats) = (ObjectLeases::new(store.clone(), heartbeat_interval), OtherFormats::default());
         Self { store, interval, leases, folder: None, other_formats, last_poll: None }
     }
 
@@ -149,7 +149,7 @@ impl Objects {
         while let Some((record, written)) = written.next().await {
             match written {
                 Ok(is_new) => sent.count(!is_new),
-                Err(error) => sent.fail(record, words(&error)),
+                Err(error) => sent.fail(record, error_chain(&error)),
             }
         }
         sent
@@ -169,9 +169,9 @@ impl Objects {
     pub(super) async fn receive(&mut self, mailbox: &Mailbox) -> Result<(), String> {
         self.check()?;
         if self.last_poll.is_none_or(|last_poll| last_poll.elapsed() >= FORMAT_CHECK_INTERVAL) {
-            self.check_other_formats().await.map_err(|error| words(&error))?;
+            self.check_other_formats().await.map_err(|error| error_chain(&error))?;
         }
-        let wanted = self.wanted(mailbox).await.map_err(|error| words(&error))?;
+        let wanted = self.wanted(mailbox).await.map_err(|error| error_chain(&error))?;
         let objects = &*self;
         let fetch = |(name, meta): Wanted| async move {
             let content = objects.fetch(&name, &meta.location, meta.size).await;
@@ -205,7 +205,7 @@ impl Objects {
         match content {
             Ok(content) => Ok(Some(Record::received(topic, *kind, id, content.to_vec()))),
             Err(Error::NotFound { .. }) => Ok(None),
-            Err(error) => Err(words(&error)),
+            Err(error) => Err(error_chain(&error)),
         }
     }
 
@@ -215,7 +215,7 @@ impl Objects {
         let size = match self.store.head(&location).await {
             Ok(meta) => meta.size,
             Err(Error::NotFound { .. }) => return Ok(None),
-            Err(error) => return Err(words(&error)),
+            Err(error) => return Err(error_chain(&error)),
         };
         Ok(self.fetch(name, &location, size).await?.and_then(Result::ok))
     }
@@ -224,14 +224,15 @@ impl Objects {
     pub(super) async fn remove(&self, name: &RecordName) -> Result<(), String> {
         match self.store.delete(&location(name)).await {
             Ok(()) | Err(Error::NotFound { .. }) => Ok(()),
-            Err(error) => Err(words(&error)),
+            Err(error) => Err(error_chain(&error)),
         }
     }
 
     /// The contracts that have records.
     pub(super) async fn topics(&mut self) -> Result<Vec<Topic>, String> {
-        self.check_other_formats().await.map_err(|error| words(&error))?;
-        let listed = self.store.list_with_delimiter(Some(&Path::from(FORM))).await.map_err(|error| words(&error))?;
+        self.check_other_formats().await.map_err(|error| error_chain(&error))?;
+        let listed =
+            self.store.list_with_delimiter(Some(&Path::from(FORM))).await.map_err(|error| error_chain(&error))?;
         Ok(listed.common_prefixes.iter().filter_map(|path| Topic::named(path.filename()?)).collect())
     }
 
@@ -241,15 +242,15 @@ impl Objects {
             let mut records = self.store.list(Some(&Path::from(FORM)));
             Ok(records.try_next().await?.is_some() || self.leases.is_used().await?)
         };
-        used.await.map_err(|error: Error| words(&error))
+        used.await.map_err(|error: Error| error_chain(&error))
     }
 
     /// The stored sequences and findings.
     pub(super) async fn stored(&mut self) -> Result<Stored, String> {
-        self.check_other_formats().await.map_err(|error| words(&error))?;
+        self.check_other_formats().await.map_err(|error| error_chain(&error))?;
         let mut listed = self.store.list(Some(&Path::from(FORM)));
         let mut stored = Stored::default();
-        while let Some(meta) = listed.try_next().await.map_err(|error| words(&error))? {
+        while let Some(meta) = listed.try_next().await.map_err(|error| error_chain(&error))? {
             match named(&meta.location) {
                 Some(name) if name.kind == Kind::Finding => {
                     stored.findings.extend((stored.findings.len() < MAX_LISTED).then_some(name));

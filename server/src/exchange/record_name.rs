@@ -1,6 +1,6 @@
 //! A [`RecordName`] identifies a stored record. [`OtherFormats`] detects records in another version's format.
 
-use super::unusable::StoreError;
+use super::store_error::StoreError;
 use bellwether::corpus::{
     exchange::{Record, Topic},
     store::{FORM, Kind},

@@ -2,7 +2,7 @@
 
 use super::{
     address::Address, link::Link, machine::Machine, record_name::RecordName, shared_finding::SharedFinding,
-    unusable::StoreError,
+    store_error::StoreError,
 };
 use anyhow::{Context, Result, anyhow};
 use futures_util::{StreamExt, TryStreamExt, stream};

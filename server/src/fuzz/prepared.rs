@@ -1,7 +1,7 @@
 //! A [`Prepared`] project is compiled and ready to fuzz. This module runs its campaign and adds the results to the
 //! report.
 
-use super::{arguments::Arguments, budget::Budget, builds::Builds, news::FleetStatus, progress::Progress};
+use super::{arguments::Arguments, budget::Budget, builds::Builds, fleet_status::FleetStatus, progress::Progress};
 use crate::{
     baseline::LayoutBaseline,
     corpus::open_store,
@@ -168,7 +168,7 @@ impl Prepared {
         &mut self,
         run: &Run<'_>,
         share: &Budget,
-        news: &mut FleetStatus,
+        fleet_status: &mut FleetStatus,
         report: &mut Report,
     ) -> Result<(u64, Duration)> {
         let Run { arguments, seed, interrupted, known, .. } = *run;
@@ -218,7 +218,7 @@ impl Prepared {
             }
             progress.tick(&campaign, report, started, self.builds.as_ref().and_then(Builds::compiling));
             if let Some(joined) = run.joined {
-                news.publish_if_due(joined, &campaign);
+                fleet_status.publish_if_due(joined, &campaign);
             }
             // A finding that waits for its via-IR build is still confirmed.
             deadline.extend_if(self.is_compiling());
@@ -245,7 +245,7 @@ impl Prepared {
         report.mark_known(&self.name, known);
         report.add_ignores(&self.name, &self.project, &self.build, &campaign);
         if let Some(joined) = run.joined {
-            news.end(joined, &campaign);
+            fleet_status.end(joined, &campaign);
         }
         Ok((executions, elapsed))
     }

@@ -1,5 +1,5 @@
 //! Line coverage for the editor, including the lines that failing calls execute. `requests/coverage.rs` answers
-//! requests for it, and `coverage_news.rs` pushes it for open files.
+//! requests for it, and `coverage_updates.rs` pushes it for open files.
 
 use super::{client::coverage::FileCoverage, documents::Documents, project::results::Results};
 use bellwether::{

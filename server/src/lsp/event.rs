@@ -2,8 +2,8 @@
 //! the one thread that owns the state. Requests that only read are no events: a view answers them.
 
 use super::{
-    attention::ActiveEditor,
     client::command::Control,
+    focus_tracker::ActiveEditor,
     project::event::{ProjectEvent, ProjectId},
 };
 use serde_json::Value;

@@ -1,7 +1,7 @@
 //! The event loop is the thread that owns the state. It handles events in batches: first all waiting events, then it publishes
 //! a view of the result, and only then the messages to the client that follow from it.
 
-use super::{defects::PanicReporter, event::ServerEvent, state::GlobalState, view::ViewSender};
+use super::{event::ServerEvent, panics::PanicReporter, state::GlobalState, view::ViewSender};
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
@@ -22,15 +22,15 @@ pub(super) struct EventLoop {
     views: ViewSender,
     /// The number of the client's messages that were handled.
     messages_handled: u64,
-    defects: PanicReporter,
+    panics: PanicReporter,
     /// Consecutive panics.
     in_a_row: usize,
 }
 
 impl EventLoop {
-    /// A loop that publishes to `views` and reports panics to `defects`.
-    pub(super) fn new(state: GlobalState, views: ViewSender, defects: PanicReporter) -> Self {
-        Self { state, views, messages_handled: 0, defects, in_a_row: 0 }
+    /// A loop that publishes to `views` and reports panics to `panics`.
+    pub(super) fn new(state: GlobalState, views: ViewSender, panics: PanicReporter) -> Self {
+        Self { state, views, messages_handled: 0, panics, in_a_row: 0 }
     }
 
     /// Handles events until shutdown, or until more than [`MAX_PANICS`] consecutive panics.
@@ -81,7 +81,7 @@ impl EventLoop {
             }
             Err(panic) => {
                 self.in_a_row += 1;
-                self.defects.report(panic.as_ref());
+                self.panics.report(panic.as_ref());
                 None
             }
         }
@@ -104,8 +104,8 @@ mod tests {
         let (events, received) = channel();
         let (outbox, deliveries) = Outbox::new();
         let (showing, views) = Views::new();
-        let defects = PanicReporter::new(outbox.clone());
-        let event_loop = EventLoop::new(GlobalState::new(events.clone(), outbox), showing, defects);
+        let panics = PanicReporter::new(outbox.clone());
+        let event_loop = EventLoop::new(GlobalState::new(events.clone(), outbox), showing, panics);
         (events, views, deliveries, std::thread::spawn(move || event_loop.run(&received)))
     }
 

@@ -71,8 +71,8 @@ impl EditorExchange {
             return Err(format!("{written}: give the whole path of the folder"));
         }
         let events = self.events.clone();
-        let listener = Box::new(move |news: &SyncEvent| {
-            let event = match news {
+        let listener = Box::new(move |sync_event: &SyncEvent| {
+            let event = match sync_event {
                 SyncEvent::Trouble(words) => ServerEvent::ExchangeTrouble(words.clone()),
                 SyncEvent::Reached(words) => return tracing::info!("exchange: {words}"),
                 SyncEvent::Arrived => ServerEvent::Received,

@@ -2,8 +2,8 @@
 //! second. After an edit the client refreshes by itself.
 
 use super::{
-    pace::{Throttle, are_same},
     project::results::Results,
+    throttle::{Throttle, are_same},
 };
 use std::{collections::BTreeSet, sync::Arc, time::Instant};
 
@@ -13,17 +13,17 @@ pub(super) struct HintRefresh {
     /// For each finding: its id, whether all values are shown, and whether it is shrunk.
     known: BTreeSet<(String, bool, bool)>,
     seen: Vec<Arc<Results>>,
-    pace: Throttle,
+    throttle: Throttle,
 }
 
 impl HintRefresh {
     /// Whether to request a refresh now.
     pub(super) fn poll(&mut self, now: Instant, results: Vec<Arc<Results>>) -> bool {
         if !are_same(&self.seen, &results) {
-            self.pace.set_pending(shown(&results) != self.known);
+            self.throttle.set_pending(shown(&results) != self.known);
             self.seen = results;
         }
-        let is_due = self.pace.poll(now);
+        let is_due = self.throttle.poll(now);
         if is_due {
             self.known = shown(&self.seen);
         }
@@ -32,7 +32,7 @@ impl HintRefresh {
 
     /// The time of the next pending refresh, if any.
     pub(super) fn due(&self) -> Option<Instant> {
-        self.pace.due()
+        self.throttle.due()
     }
 }
 

@@ -4,8 +4,8 @@
 use super::{
     documents::Documents,
     lenses,
-    pace::{Throttle, are_same},
     project::results::Results,
+    throttle::{Throttle, are_same},
 };
 use bellwether::compile::Span;
 use std::{
@@ -25,14 +25,14 @@ pub(super) struct LensRefresh {
     /// The last results examined.
     seen: Vec<Arc<Results>>,
     /// The rate limit.
-    pace: Throttle,
+    throttle: Throttle,
 }
 
 impl LensRefresh {
     /// Whether to request a refresh now.
     pub(super) fn poll(&mut self, now: Instant, results: Vec<Arc<Results>>, documents: &Documents) -> bool {
         self.look(results, documents);
-        let is_due = self.pace.poll(now);
+        let is_due = self.throttle.poll(now);
         if is_due {
             self.known = titles(&self.seen, documents);
         }
@@ -41,7 +41,7 @@ impl LensRefresh {
 
     /// The time of the next pending refresh, if any.
     pub(super) fn due(&self) -> Option<Instant> {
-        self.pace.due()
+        self.throttle.due()
     }
 
     fn look(&mut self, results: Vec<Arc<Results>>, documents: &Documents) {
@@ -56,7 +56,7 @@ impl LensRefresh {
         for path in opened {
             self.known.extend(now.get(path).map(|titles| (path.clone(), titles.clone())));
         }
-        self.pace.set_pending(self.known != now);
+        self.throttle.set_pending(self.known != now);
     }
 }
 

@@ -12,23 +12,22 @@
 //! documents (`client/`, `documents`); projects (`project/`, `projects`); presentation (`diagnostics`, `publish`,
 //! `lenses`, `view`, `requests/`); state changes (`state`, `event_loop`); the protocol (`server`).
 
-mod attention;
 mod behaviour;
 mod client;
 mod coverage;
-mod coverage_news;
-mod defects;
+mod coverage_updates;
 mod deliver;
 mod diagnostics;
 mod documents;
 mod event;
 mod event_loop;
 mod exchange;
+mod focus_tracker;
 mod hint_refresh;
 mod lens_refresh;
 mod lenses;
-mod pace;
 mod pages;
+mod panics;
 mod parent;
 mod power;
 mod project;
@@ -38,6 +37,7 @@ mod requests;
 mod server;
 mod state;
 mod test_items;
+mod throttle;
 mod trust;
 mod uri;
 mod view;
@@ -50,9 +50,9 @@ use client::{
     log,
     outbox::{Deliveries, Outbox},
 };
-use defects::PanicReporter;
 use event::ServerEvent;
 use event_loop::EventLoop;
+use panics::PanicReporter;
 use server::Server;
 use state::GlobalState;
 use std::{
@@ -89,8 +89,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let log = log::start(&arguments.log, outbox.clone())?;
     let (events, received) = channel();
     let (showing, views) = Views::new();
-    let defects = PanicReporter::new(outbox.clone());
-    let event_loop = EventLoop::new(GlobalState::new(events.clone(), outbox.clone()), showing, defects.clone());
+    let panics = PanicReporter::new(outbox.clone());
+    let event_loop = EventLoop::new(GlobalState::new(events.clone(), outbox.clone()), showing, panics.clone());
     // Dropped with the thread, however that ends.
     let (alive, state_ended) = oneshot::channel::<Infallible>();
     std::thread::Builder::new().name("state".to_owned()).spawn(move || {
@@ -102,7 +102,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let shut_down = AtomicBool::new(false);
     runtime.block_on(async {
         let (parent_ends, parent_ended) = oneshot::channel();
-        let server = Server::new(events.clone(), views, outbox, defects, parent_ends);
+        let server = Server::new(events.clone(), views, outbox, panics, parent_ends);
         let (pipe, stdin) = tokio::io::duplex(PIPE_BYTES);
         let served = serve(server, stdin, deliveries, events.clone());
         let (reader, feeder) = wire::backlog();
@@ -146,7 +146,7 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
         server
     })
     .custom_method(wire::MALFORMED, Server::malformed)
-    .custom_method(attention::ACTIVE_EDITOR, Server::active_editor)
+    .custom_method(focus_tracker::ACTIVE_EDITOR, Server::active_editor)
     .custom_method(client::coverage::METHOD, Server::coverage)
     .custom_method(client::test_item::METHOD, Server::tests)
     .custom_method(requests::finding::TRACE, Server::trace)

@@ -75,7 +75,7 @@ pub(super) struct FuzzedProject {
     open: Option<PathBuf>,
     /// The file that was open when the last build was ordered.
     ordered_open: Option<PathBuf>,
-    pace: Option<Throughput>,
+    throughput: Option<Throughput>,
     targets: TargetLines,
     /// The campaign's version number for `targets`.
     targets_version: Option<u64>,
@@ -139,7 +139,7 @@ impl FuzzedProject {
             focus: None,
             open: None,
             ordered_open: None,
-            pace: None,
+            throughput: None,
             targets: TargetLines::default(),
             targets_version: None,
             shows_targets: false,
@@ -369,19 +369,20 @@ impl FuzzedProject {
     /// Measures the speed since the last call.
     pub(super) fn measure(&mut self, now: Instant) {
         let Some(campaign) = &self.campaign else {
-            self.pace = None;
+            self.throughput = None;
             return;
         };
         let progress = campaign.progress();
         let executions: u64 = progress.iter().map(|contract| contract.executions).sum();
-        let (last, since) = self.pace.map_or((executions, now), |pace| (pace.executions, pace.at));
+        let (last, since) =
+            self.throughput.map_or((executions, now), |throughput| (throughput.executions, throughput.at));
         let seconds = now.duration_since(since).as_secs_f64();
         let per_second = if seconds > 0.0 { (executions.saturating_sub(last) as f64 / seconds) as u64 } else { 0 };
         let contracts = progress.iter().filter(|contract| contract.given_up.is_none()).count();
         let has_session = |of: &&NotFuzzed| progress.iter().any(|it| it.harness.contract == of.contract);
         let without_session = self.results.not_fuzzed().filter(|of| !has_session(of)).count();
         let not_fuzzed = progress.len() - contracts + without_session;
-        self.pace = Some(Throughput { at: now, contracts, not_fuzzed, per_second, executions });
+        self.throughput = Some(Throughput { at: now, contracts, not_fuzzed, per_second, executions });
         let measured = Measured::of(campaign);
         self.results_mut().set_measured(measured);
         self.update_behaviour();
@@ -401,12 +402,12 @@ impl FuzzedProject {
     /// The time of the next measurement; `None` during a rebase, when the campaign cannot be queried.
     pub(super) fn measured_again_at(&self) -> Option<Instant> {
         let measurable = self.is_active() && !self.queue.busy();
-        measurable.then(|| self.pace.map(|pace| pace.at + Duration::from_secs(1)))?
+        measurable.then(|| self.throughput.map(|throughput| throughput.at + Duration::from_secs(1)))?
     }
 
     /// The last measured speed.
-    pub(super) fn pace(&self) -> Option<Throughput> {
-        self.pace
+    pub(super) fn throughput(&self) -> Option<Throughput> {
+        self.throughput
     }
 
     /// Ends the campaign at once, and the builder when its current work is done, for which the handle waits.

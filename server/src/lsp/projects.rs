@@ -317,8 +317,9 @@ impl Projects {
     fn state(&self) -> ServerState {
         let any = |is: fn(&FuzzedProject) -> bool| self.iter().any(is);
         let is_fuzzed = |project: &&FuzzedProject| project.is_active() && !self.rests(project);
-        let has_begun =
-            |project: &FuzzedProject| project.pace().is_some_and(|pace| pace.contracts + pace.not_fuzzed > 0);
+        let has_begun = |project: &FuzzedProject| {
+            project.throughput().is_some_and(|throughput| throughput.contracts + throughput.not_fuzzed > 0)
+        };
         if self.is_compiling() {
             ServerState::Compiling
         } else if self.iter().any(|project| is_fuzzed(&project)) {
@@ -339,8 +340,8 @@ impl Projects {
     /// The status, with this number of findings; `None` while there is no project.
     pub(super) fn status(&self, findings: usize) -> Option<StatusParams> {
         let state = self.state();
-        let throughputs: Vec<Throughput> = self.iter().filter_map(FuzzedProject::pace).collect();
-        let rate = throughputs.iter().map(|pace| pace.per_second).sum();
+        let throughputs: Vec<Throughput> = self.iter().filter_map(FuzzedProject::throughput).collect();
+        let rate = throughputs.iter().map(|throughput| throughput.per_second).sum();
         let troubles = self.iter().flat_map(|project| project.results().troubles());
         let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(troubles).collect();
         messages.extend(bellwether::fork::usage().iter().map(ToString::to_string));
@@ -349,8 +350,8 @@ impl Projects {
         }
         let status = StatusParams {
             state,
-            contracts: throughputs.iter().map(|pace| pace.contracts).sum(),
-            not_fuzzed: throughputs.iter().map(|pace| pace.not_fuzzed).sum(),
+            contracts: throughputs.iter().map(|throughput| throughput.contracts).sum(),
+            not_fuzzed: throughputs.iter().map(|throughput| throughput.not_fuzzed).sum(),
             executions_per_second: if state == ServerState::Fuzzing { rate } else { 0 },
             findings,
             tests: Some(self.iter().map(|project| project.results().test_counts()).sum())

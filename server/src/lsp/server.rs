@@ -4,15 +4,15 @@
 //! messages, and waits for no other events.
 
 use super::{
-    attention::ActiveEditor,
     client::{
         command::{Control, SUGGEST},
         coverage::FileCoverage,
         outbox::Outbox,
         test_item::TestItems,
     },
-    defects::PanicReporter,
     event::{ClientMessage, Generating, Reply, ServerEvent},
+    focus_tracker::ActiveEditor,
+    panics::PanicReporter,
     parent,
     requests::{
         code_action::code_actions,
@@ -59,7 +59,7 @@ pub(super) struct Server {
     said: AtomicU64,
     views: Views,
     outbox: Outbox,
-    defects: PanicReporter,
+    panics: PanicReporter,
     /// Notified when the client's process ends.
     parent_ended: Mutex<Option<oneshot::Sender<()>>>,
 }
@@ -70,10 +70,10 @@ impl Server {
         events: Sender<ServerEvent>,
         views: Views,
         outbox: Outbox,
-        defects: PanicReporter,
+        panics: PanicReporter,
         parent_ended: oneshot::Sender<()>,
     ) -> Self {
-        Self { events, said: AtomicU64::new(0), views, outbox, defects, parent_ended: Mutex::new(Some(parent_ended)) }
+        Self { events, said: AtomicU64::new(0), views, outbox, panics, parent_ended: Mutex::new(Some(parent_ended)) }
     }
 
     /// Answers the message that the wire put in the place of an unreadable one.
@@ -158,7 +158,7 @@ impl Server {
         let answered = tokio::task::spawn_blocking(move || answer(&view)).await;
         answered.map_err(|failure| {
             if let Ok(panic) = failure.try_into_panic() {
-                self.defects.report(panic.as_ref());
+                self.panics.report(panic.as_ref());
             }
             Error::internal_error()
         })
@@ -278,9 +278,9 @@ mod tests {
         let (events, received) = std::sync::mpsc::channel();
         let (outbox, deliveries) = Outbox::new();
         let (showing, views) = Views::new();
-        let defects = PanicReporter::new(outbox.clone());
+        let panics = PanicReporter::new(outbox.clone());
         let (parent_ends, _) = oneshot::channel();
-        (Server::new(events, views, outbox, defects, parent_ends), received, showing, deliveries)
+        (Server::new(events, views, outbox, panics, parent_ends), received, showing, deliveries)
     }
 
     async fn change(server: &Server) {

@@ -2,7 +2,6 @@
 //! handled completely before the next. It knows neither that thread nor the requests, which read a [`View`] of it.
 
 use super::{
-    attention::FocusTracker,
     client::{
         capabilities::Capabilities,
         command::Control,
@@ -11,10 +10,11 @@ use super::{
         settings::ClientSettings,
         status::{StatusParams, StatusThrottle},
     },
-    coverage_news::CoverageUpdates,
+    coverage_updates::CoverageUpdates,
     diagnostics::DiagnosticsContext,
     documents::Documents,
     event::{ClientMessage, ServerEvent},
+    focus_tracker::FocusTracker,
     hint_refresh::HintRefresh,
     lens_refresh::LensRefresh,
     project::{
@@ -58,7 +58,7 @@ pub(super) struct GlobalState {
     workspace: Workspace,
     projects: Projects,
     trust: Trust,
-    attention: FocusTracker,
+    focus_tracker: FocusTracker,
     publisher: Publisher,
     progress: WorkProgress,
     throttle: StatusThrottle,
@@ -87,7 +87,7 @@ impl GlobalState {
             workspace: Workspace::default(),
             projects: Projects::new(toolchain, shared),
             trust: Trust::default(),
-            attention: FocusTracker::default(),
+            focus_tracker: FocusTracker::default(),
             publisher: Publisher::default(),
             progress: WorkProgress::new(false),
             throttle: StatusThrottle::default(),
@@ -116,7 +116,7 @@ impl GlobalState {
     pub(super) fn handle(&mut self, event: ServerEvent) {
         match event {
             ServerEvent::Client(message) => self.handle_client_message(message),
-            ServerEvent::Looked(path) => self.attention.notice(&path),
+            ServerEvent::Looked(path) => self.focus_tracker.notice(&path),
             ServerEvent::Generating(work, true) => self.generating.push(work),
             ServerEvent::Generating(work, false) => {
                 if let Some(at) = self.generating.iter().position(|it| *it == work) {
@@ -144,7 +144,7 @@ impl GlobalState {
 
     /// Runs the work that follows from the handled events or is due. Returns whether the view has changed.
     pub(super) fn settle(&mut self, now: Instant) -> bool {
-        self.projects.focus(self.attention.focus());
+        self.projects.focus(self.focus_tracker.focus());
         let fuzzes_unsaved =
             self.pause.take_if(|pause| now >= *pause).is_some() && self.projects.typed(&self.documents);
         if fuzzes_unsaved {
@@ -210,7 +210,7 @@ impl GlobalState {
             ClientMessage::Changed(params) => self.changed(params),
             ClientMessage::Saved(document) => self.saved(&document.uri),
             ClientMessage::Closed(document) => self.closed(&document.uri),
-            ClientMessage::ActiveEditor(editor) => self.attention.set_active(&editor),
+            ClientMessage::ActiveEditor(editor) => self.focus_tracker.set_active(&editor),
             ClientMessage::FilesChanged(uris) => self.files_changed(&uris),
             ClientMessage::FoldersChanged { added, removed } => self.folders_changed(&added, &removed),
             ClientMessage::Configured(settings) => self.configure(&settings, true),
@@ -290,10 +290,10 @@ impl GlobalState {
     fn opened(&mut self, params: DidOpenTextDocumentParams) {
         let document = params.text_document;
         let Some(path) = path_of(&document.uri) else { return };
-        self.attention.notice(&path);
+        self.focus_tracker.notice(&path);
         let documents = Arc::make_mut(&mut self.documents);
         documents.open(path.clone(), document.uri, document.version, document.text);
-        self.projects.focus(self.attention.focus());
+        self.projects.focus(self.focus_tracker.focus());
         self.ensure_project(&path);
         self.publisher.touch(path);
     }
@@ -302,7 +302,7 @@ impl GlobalState {
     fn changed(&mut self, params: DidChangeTextDocumentParams) {
         let document = params.text_document;
         let Some(path) = path_of(&document.uri) else { return };
-        self.attention.notice(&path);
+        self.focus_tracker.notice(&path);
         let documents = Arc::make_mut(&mut self.documents);
         if !documents.change(&path, document.version, &params.content_changes) {
             tracing::warn!("{} was changed, but it is not open", path.display());
@@ -314,8 +314,8 @@ impl GlobalState {
     fn saved(&mut self, uri: &Uri) {
         let Some(path) = path_of(uri) else { return };
         Arc::make_mut(&mut self.documents).save(&path);
-        self.attention.notice(&path);
-        self.attention.changed(path.clone());
+        self.focus_tracker.notice(&path);
+        self.focus_tracker.changed(path.clone());
         self.projects.forget_power();
         self.projects.forget_unsaved(&path);
         self.show_targets(false);
@@ -328,7 +328,7 @@ impl GlobalState {
     fn closed(&mut self, uri: &Uri) {
         let Some(path) = path_of(uri) else { return };
         Arc::make_mut(&mut self.documents).close(&path);
-        self.attention.closed(&path);
+        self.focus_tracker.closed(&path);
         if self.projects.forget_unsaved(&path) {
             self.rebuild_for(&path, "unsaved text was discarded");
         }
@@ -338,7 +338,7 @@ impl GlobalState {
     fn files_changed(&mut self, uris: &[Uri]) {
         for path in uris.iter().filter_map(path_of) {
             self.rebuild_for(&path, "a file changed on disk");
-            self.attention.changed(path);
+            self.focus_tracker.changed(path);
         }
     }
 

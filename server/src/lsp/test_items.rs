@@ -4,8 +4,8 @@ use super::{
     client::test_item::{TestItem, TestItems, TestState},
     documents::{Documents, Tracker},
     lenses::head,
-    pace::{Throttle, are_same},
     project::{measured::state, results::Results},
+    throttle::{Throttle, are_same},
 };
 use bellwether::{
     finding::Finding,
@@ -83,7 +83,7 @@ pub(super) struct TestUpdates {
     sent: TestItems,
     /// The results and documents that this was made of.
     seen: (Vec<Arc<Results>>, Arc<Documents>),
-    pace: Throttle,
+    throttle: Throttle,
 }
 
 impl TestUpdates {
@@ -94,8 +94,8 @@ impl TestUpdates {
         results: Vec<Arc<Results>>,
         documents: &Arc<Documents>,
     ) -> Option<TestItems> {
-        self.pace.set_pending(!Arc::ptr_eq(&self.seen.1, documents) || !are_same(&self.seen.0, &results));
-        if !self.pace.poll(now) {
+        self.throttle.set_pending(!Arc::ptr_eq(&self.seen.1, documents) || !are_same(&self.seen.0, &results));
+        if !self.throttle.poll(now) {
             return None;
         }
         let tests = of_projects(&results, documents);
@@ -108,6 +108,6 @@ impl TestUpdates {
 
     /// The time of the next pending notification, if any.
     pub(super) fn due(&self) -> Option<Instant> {
-        self.pace.due()
+        self.throttle.due()
     }
 }

@@ -129,7 +129,7 @@ mod tests {
         assert_eq!(throttle.due(&status(ServerState::Error)), Some(start + Duration::from_millis(10_001)));
     }
 
-    use crate::lsp::{attention, client::capabilities::Capabilities};
+    use crate::lsp::{client::capabilities::Capabilities, focus_tracker};
 
     /// The first cells of the table that follows a heading cell, without their quotes.
     fn cells(heading: &str) -> Vec<&'static str> {
@@ -176,7 +176,7 @@ mod tests {
         assert_eq!(cells("field"), fields);
         let counts: Vec<&String> = whole["targets"].as_object().unwrap().keys().collect();
         assert_eq!(cells("count"), counts);
-        let editor = format!("\n## `{}`\n", attention::ACTIVE_EDITOR);
+        let editor = format!("\n## `{}`\n", focus_tracker::ACTIVE_EDITOR);
         assert!(page.contains(&editor));
         let commands =
             Capabilities { apply_edit: true, show_document: true, code_lens: true, ..Capabilities::default() };

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     baseline::LayoutBaseline,
-    lsp::{defects::panic_message, trust::REMEDY},
+    lsp::{panics::panic_message, trust::REMEDY},
     seed::random_seed,
 };
 use bellwether::{

@@ -81,7 +81,7 @@ impl FuzzedProject {
         if campaign.is_none() {
             results.forget_campaign();
             self.is_rebasing = false;
-            self.pace = None;
+            self.throughput = None;
             (self.targets, self.targets_version) = (TargetLines::default(), None);
         }
         if rebases {
@@ -104,7 +104,7 @@ impl FuzzedProject {
         if generation == self.generation {
             self.results_mut().replayed(findings);
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
-            self.pace = None;
+            self.throughput = None;
             (self.targets_version, self.is_rebasing) = (None, false);
             self.measure(now);
             self.mark_current();

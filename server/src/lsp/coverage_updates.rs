@@ -5,8 +5,8 @@ use super::{
     client::coverage::FileCoverage,
     coverage,
     documents::Documents,
-    pace::{Throttle, are_same},
     project::results::Results,
+    throttle::{Throttle, are_same},
 };
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Instant};
 
@@ -18,7 +18,7 @@ pub(super) struct CoverageUpdates {
     /// The results and documents that it was computed from.
     seen: (Vec<Arc<Results>>, Arc<Documents>),
     /// The rate limit.
-    pace: Throttle,
+    throttle: Throttle,
 }
 
 impl CoverageUpdates {
@@ -32,8 +32,8 @@ impl CoverageUpdates {
         results.retain(|results| is_shown(results));
         let (seen, seen_documents) = &self.seen;
         let moved = !results.is_empty() && !Arc::ptr_eq(seen_documents, documents);
-        self.pace.set_pending(moved || !are_same(seen, &results));
-        if !self.pace.poll(now) {
+        self.throttle.set_pending(moved || !are_same(seen, &results));
+        if !self.throttle.poll(now) {
             return Vec::new();
         }
         let mut shown = coverage::of_files(&results, documents, |path| documents.get(path).is_some());
@@ -52,7 +52,7 @@ impl CoverageUpdates {
 
     /// The time of the next pending notification, if any.
     pub(super) fn due(&self) -> Option<Instant> {
-        self.pace.due()
+        self.throttle.due()
     }
 }
 

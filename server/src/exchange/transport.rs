@@ -6,7 +6,7 @@ use super::{
     address::Address,
     link::Link,
     machine::{Machine, MachineRank},
-    unusable::{StoreError, TRY_AGAIN},
+    store_error::{StoreError, TRY_AGAIN},
 };
 use bellwether::corpus::exchange::Mailbox;
 use std::{
@@ -149,7 +149,7 @@ impl Transport {
         let is_due = |at: Option<Instant>, interval: Duration| at.is_none_or(|at| at.elapsed() >= interval);
         let set = self.mailbox.contract_set();
         // Renew first, so that the peers are known by the time a subscription completes.
-        if self.machine.is_some() && (is_due(self.last_heartbeat, link.news()) || self.set != set) {
+        if self.machine.is_some() && (is_due(self.last_heartbeat, link.heartbeat_interval()) || self.set != set) {
             self.heartbeat(link).await?;
             (self.last_heartbeat, self.set) = (Some(Instant::now()), set);
         }

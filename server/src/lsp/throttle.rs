@@ -49,7 +49,7 @@ mod tests {
     #[test]
     fn updates_are_sent_at_most_once_a_second() {
         let start = Instant::now();
-        let mut pace = Throttle::default();
+        let mut throttle = Throttle::default();
         for (milliseconds, is_pending, is_due, due) in [
             (0, false, false, None),
             (0, true, true, None),
@@ -60,8 +60,12 @@ mod tests {
             (1_500, true, false, Some(2_000)),
         ] {
             let at = |milliseconds| start + Duration::from_millis(milliseconds);
-            pace.set_pending(is_pending);
-            assert_eq!((pace.poll(at(milliseconds)), pace.due()), (is_due, due.map(at)), "after {milliseconds} ms");
+            throttle.set_pending(is_pending);
+            assert_eq!(
+                (throttle.poll(at(milliseconds)), throttle.due()),
+                (is_due, due.map(at)),
+                "after {milliseconds} ms"
+            );
         }
     }
 }

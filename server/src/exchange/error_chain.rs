@@ -3,7 +3,7 @@
 use std::error::Error;
 
 /// An error in one line, with its causes.
-pub(super) fn words(error: &dyn Error) -> String {
+pub(super) fn error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(inner) = cause {

@@ -63,35 +63,35 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    fn looked(attention: &FocusTracker) -> Option<&str> {
-        attention.focus().looked.as_deref().and_then(Path::to_str)
+    fn looked(focus_tracker: &FocusTracker) -> Option<&str> {
+        focus_tracker.focus().looked.as_deref().and_then(Path::to_str)
     }
 
-    fn set_active(attention: &mut FocusTracker, params: Value) {
-        attention.set_active(&serde_json::from_value(params).unwrap());
+    fn set_active(focus_tracker: &mut FocusTracker, params: Value) {
+        focus_tracker.set_active(&serde_json::from_value(params).unwrap());
     }
 
     #[test]
     fn active_editor_is_inferred_until_reported() {
         let (a, b) = (Path::new("/p/A.sol"), Path::new("/p/B.sol"));
-        let mut attention = FocusTracker::default();
-        assert_eq!(looked(&attention), None);
-        attention.notice(a);
-        attention.notice(b);
-        assert_eq!(looked(&attention), Some("/p/B.sol"));
-        attention.closed(a);
-        assert_eq!(looked(&attention), Some("/p/B.sol"));
-        attention.closed(b);
-        assert_eq!(looked(&attention), None);
+        let mut focus_tracker = FocusTracker::default();
+        assert_eq!(looked(&focus_tracker), None);
+        focus_tracker.notice(a);
+        focus_tracker.notice(b);
+        assert_eq!(looked(&focus_tracker), Some("/p/B.sol"));
+        focus_tracker.closed(a);
+        assert_eq!(looked(&focus_tracker), Some("/p/B.sol"));
+        focus_tracker.closed(b);
+        assert_eq!(looked(&focus_tracker), None);
 
-        set_active(&mut attention, json!({ "uri": "file:///p/A.sol" }));
-        attention.notice(b);
-        attention.closed(a);
-        assert_eq!(looked(&attention), Some("/p/A.sol"));
+        set_active(&mut focus_tracker, json!({ "uri": "file:///p/A.sol" }));
+        focus_tracker.notice(b);
+        focus_tracker.closed(a);
+        assert_eq!(looked(&focus_tracker), Some("/p/A.sol"));
         for nothing in [json!({ "uri": null }), json!({ "uri": "untitled:1" }), json!({})] {
-            set_active(&mut attention, json!({ "uri": "file:///p/A.sol" }));
-            set_active(&mut attention, nothing);
-            assert_eq!(looked(&attention), None);
+            set_active(&mut focus_tracker, json!({ "uri": "file:///p/A.sol" }));
+            set_active(&mut focus_tracker, nothing);
+            assert_eq!(looked(&focus_tracker), None);
         }
     }
 }

@@ -14,8 +14,8 @@
 
 use super::{
     bill::{self, Bill},
+    error_chain::error_chain,
     machine::{ALL_TAKEN, MAX_BYTES, MAX_MACHINES, Machine, MachineRank, SetMarker, numbers_to_try},
-    words::words,
 };
 use futures_util::TryStreamExt;
 use object_store::{Error, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutOptions, path::Path};
@@ -107,7 +107,7 @@ impl ObjectLeases {
 
     /// Publishes the machine's status and contract set, and renews its lease or acquires a new one.
     pub(super) async fn heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, String> {
-        self.try_heartbeat(machine, set).await.map_err(|error| words(&error))
+        self.try_heartbeat(machine, set).await.map_err(|error| error_chain(&error))
     }
 
     async fn try_heartbeat(&mut self, machine: &Machine, set: Option<&str>) -> Result<MachineRank, Error> {
@@ -214,7 +214,7 @@ impl ObjectLeases {
             self.store.put(&bill_location(), bill.to_text().into()).await?;
             Ok(bill)
         };
-        settled.await.map_err(|error: Error| words(&error))
+        settled.await.map_err(|error: Error| error_chain(&error))
     }
 
     /// The shared bill, if any machine has a cost limit.
@@ -226,7 +226,7 @@ impl ObjectLeases {
                 Err(error) => Err(error),
             }
         };
-        bill.await.map_err(|error| words(&error))
+        bill.await.map_err(|error| error_chain(&error))
     }
 
     /// The shared bill, unless it has expired by `now`.
@@ -245,7 +245,7 @@ impl ObjectLeases {
 
     /// The number and status of each live machine.
     pub(super) async fn statuses(&self) -> Result<Vec<(u32, Machine)>, String> {
-        let listed = self.listed().await.map_err(|error| words(&error))?;
+        let listed = self.listed().await.map_err(|error| error_chain(&error))?;
         if listed.last().all(|(_, meta)| meta.size == 0) {
             return Ok(Vec::new());
         }
@@ -253,7 +253,7 @@ impl ObjectLeases {
         let living = self.living(&listed, self.now().await.ok());
         let mut machines = Vec::new();
         for (lease, _) in listed.last().filter(|(lease, _)| living.contains(&lease.number)) {
-            let machine = self.read(lease).await.map_err(|error| words(&error))?;
+            let machine = self.read(lease).await.map_err(|error| error_chain(&error))?;
             machines.extend(machine.map(|machine| (lease.number, machine)));
         }
         Ok(machines)
