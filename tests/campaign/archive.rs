@@ -1,5 +1,5 @@
-//! What outlives the process: findings are back without fuzzing, the corpus is run again, and nothing that stands in the
-//! files can do any harm.
+//! The corpus on disk: after a restart, findings return without fuzzing and the corpus is replayed. Damaged files are
+//! harmless.
 
 use crate::support::{
     campaign::{Events, assert_compiles, start},
@@ -21,7 +21,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-/// Its defect takes three calls in a row.
+/// Its bug needs three calls in order.
 const STAGES: &str = "contract Stages {
     uint256 public stage;
     mapping(address => uint256) public paid;
@@ -33,7 +33,7 @@ const STAGES: &str = "contract Stages {
     function check() external view { assert(stage != 3); }
 }";
 
-/// Whose ether it is that `third` takes is another question.
+/// Turns off `frozen-ether`, which `third` would trigger.
 fn config() -> Config {
     Config { oracles: [("frozen-ether".to_owned(), Level::Off)].into(), ..Config::default() }
 }
@@ -43,14 +43,14 @@ fn archive(folder: &Path) -> Option<Arc<CorpusStore>> {
     Some(Arc::new(CorpusStore::in_folder(folder, ".", warn).unwrap()))
 }
 
-/// A process: a campaign with one worker, its archive and its events.
+/// Stands for one process: a campaign with one worker, its corpus store and its events.
 struct Process {
     campaign: Campaign,
     events: Events,
 }
 
 impl Process {
-    /// Starts it at rest.
+    /// Starts paused.
     fn start(archive: Option<Arc<CorpusStore>>, executions: Option<u64>) -> Self {
         let options = Options { executions, archive, ..until_quiet(3) };
         let (campaign, events) = start(options);
@@ -58,7 +58,7 @@ impl Process {
         Self { campaign, events }
     }
 
-    /// Starts it on what is in the sandbox now.
+    /// Starts paused, on the current sources of the sandbox.
     fn on(sandbox: &mut Sandbox, folder: &Path, executions: Option<u64>) -> Self {
         let process = Self::start(archive(folder), executions);
         let build = sandbox.build();
@@ -107,7 +107,7 @@ fn after_a_restart_a_finding_is_back_without_fuzzing() {
     let found = first.found();
     first.end();
 
-    // Elsewhere in the file meanwhile, among other functions.
+    // The assertion has moved, and a function was added.
     let edited =
         STAGES.replace("uint256 public stage;", "\n    function aaa(int8) external {}\n    uint256 public stage;");
     for (text, line) in [(STAGES.to_owned(), 11), (edited, 13), (STAGES.to_owned(), 11)] {
@@ -129,7 +129,7 @@ fn after_a_restart_a_finding_is_back_without_fuzzing() {
 }
 
 #[test]
-fn what_was_fixed_meanwhile_is_not_told_and_goes() {
+fn a_finding_fixed_between_runs_is_deleted_silently() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let first = Process::on(&mut sandbox, folder.path(), None);
     first.found();
@@ -137,7 +137,7 @@ fn what_was_fixed_meanwhile_is_not_told_and_goes() {
     assert_eq!(files(folder.path(), "findings").len(), 1);
     for fixed in [
         STAGES.replace("stage != 3", "stage != 4"),
-        // Or is gone.
+        // The assertion is deleted.
         STAGES.replace("function check() external view { assert(stage != 3); }", ""),
     ] {
         let copy = TempDir::new().unwrap();
@@ -156,7 +156,7 @@ fn what_was_fixed_meanwhile_is_not_told_and_goes() {
 }
 
 #[test]
-fn a_fix_takes_the_finding_from_the_folder() {
+fn a_fix_deletes_the_stored_finding() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let process = Process::on(&mut sandbox, folder.path(), None);
     process.found();
@@ -167,7 +167,7 @@ fn a_fix_takes_the_finding_from_the_folder() {
 }
 
 #[test]
-fn the_corpus_is_where_the_next_process_starts() {
+fn a_restart_replays_the_corpus() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let first = Process::on(&mut sandbox, folder.path(), None);
     let found = first.found();
@@ -177,7 +177,7 @@ fn the_corpus_is_where_the_next_process_starts() {
     for finding in files(folder.path(), "findings").into_keys() {
         fs::remove_file(finding).unwrap();
     }
-    // Found again, by running what was kept: in as many transactions as that has.
+    // Replaying the corpus finds it again, in at most as many transactions as the corpus has.
     let again = Process::on(&mut sandbox, folder.path(), Some(20_000));
     let sooner = again.found();
     let calls: u64 = corpus.values().map(|text| text.matches("\"function\"").count() as u64).sum();
@@ -186,7 +186,7 @@ fn the_corpus_is_where_the_next_process_starts() {
     assert!(after < before && after <= calls, "{after} of {calls} instead of {before}");
     again.spend();
     again.end();
-    // What brings nothing any more goes, and what is left is enough to reach as much.
+    // Entries that add no coverage are pruned, so the corpus stays bounded.
     let settled = files(folder.path(), "corpus");
     let process = Process::on(&mut sandbox, folder.path(), Some(20_000));
     process.spend();
@@ -195,7 +195,7 @@ fn the_corpus_is_where_the_next_process_starts() {
 }
 
 #[test]
-fn one_seed_leaves_the_same_folder_and_does_the_same_as_without_one() {
+fn storing_the_corpus_is_deterministic_and_does_not_affect_the_search() {
     let mut sandbox = Sandbox::single(STAGES);
     let run = |folder: Option<&Path>, sandbox: &mut Sandbox| {
         let process = Process::start(folder.and_then(archive), Some(20_000));
@@ -221,7 +221,7 @@ fn one_seed_leaves_the_same_folder_and_does_the_same_as_without_one() {
 }
 
 #[test]
-fn what_was_not_run_yet_when_the_next_build_came_is_not_lost() {
+fn entries_awaiting_replay_survive_a_rebuild() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let first = Process::on(&mut sandbox, folder.path(), Some(20_000));
     let found = first.found();
@@ -231,7 +231,7 @@ fn what_was_not_run_yet_when_the_next_build_came_is_not_lost() {
     for finding in files(folder.path(), "findings").into_keys() {
         fs::remove_file(finding).unwrap();
     }
-    // Two builds before it runs anything; the second has another function.
+    // Two builds arrive before anything runs; the second adds a function.
     let again = Process::on(&mut sandbox, folder.path(), Some(20_000));
     sandbox.write(
         "A.sol",
@@ -249,7 +249,7 @@ fn what_was_not_run_yet_when_the_next_build_came_is_not_lost() {
 }
 
 #[test]
-fn a_contract_of_another_name_takes_along_what_was_kept_of_it() {
+fn a_renamed_contract_keeps_its_corpus() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let process = Process::on(&mut sandbox, folder.path(), None);
     let found = process.found();
@@ -271,7 +271,7 @@ fn a_contract_of_another_name_takes_along_what_was_kept_of_it() {
 }
 
 #[test]
-fn what_is_forgotten_is_forgotten_on_disk() {
+fn forget_clears_the_folder() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let process = Process::on(&mut sandbox, folder.path(), None);
     process.found();
@@ -281,14 +281,14 @@ fn what_is_forgotten_is_forgotten_on_disk() {
     process.campaign.rebase(&sandbox.build(), &config(), 3);
     assert!(process.campaign.findings().is_empty());
     assert_eq!(process.campaign.progress()[0].paths, 0);
-    // And it begins anew.
+    // Fuzzing starts from scratch.
     process.found();
     process.end();
     assert_eq!(files(folder.path(), "findings").len(), 1);
 }
 
 #[test]
-fn a_constructor_that_refuses_takes_nothing_away() {
+fn a_reverting_constructor_keeps_the_corpus() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let first = Process::on(&mut sandbox, folder.path(), Some(5_000));
     first.spend();
@@ -305,10 +305,10 @@ fn a_constructor_that_refuses_takes_nothing_away() {
     assert_eq!(files(folder.path(), "corpus"), corpus);
 }
 
-/// Numbers that are always the same.
-struct Chance(u64);
+/// A deterministic random number generator.
+struct Rng(u64);
 
-impl Chance {
+impl Rng {
     fn below(&mut self, limit: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         ((self.0 >> 33) % limit as u64) as usize
@@ -316,13 +316,13 @@ impl Chance {
 }
 
 #[test]
-fn whatever_stands_in_the_files_does_no_harm() {
+fn damaged_files_cause_only_one_warning() {
     let (mut sandbox, folder) = (Sandbox::single(STAGES), TempDir::new().unwrap());
     let first = Process::on(&mut sandbox, folder.path(), None);
     first.found();
     first.end();
     let good = texts(folder.path());
-    let mut chance = Chance(7);
+    let mut rng = Rng(7);
     let most = "115792089237316195423570985008687907853269984665640564039457584007913129639935";
     let strange: [(&str, String); 6] = [
         ("\"value\":\"0\"", format!("\"value\":\"{most}\"")),
@@ -335,16 +335,16 @@ fn whatever_stands_in_the_files_does_no_harm() {
     for (number, (path, text)) in good.iter().cycle().take(400).enumerate() {
         let mut bytes = text.clone().into_bytes();
         if number % 2 == 0 {
-            let (old, new) = &strange[chance.below(strange.len())];
+            let (old, new) = &strange[rng.below(strange.len())];
             bytes = text.replace(old, new).into_bytes();
         }
-        for _ in 0..chance.below(4) {
-            let at = chance.below(bytes.len());
-            match chance.below(4) {
-                0 => bytes[at] = chance.below(256) as u8,
-                1 => bytes[at] = b"0123456789\"[]{},:x"[chance.below(18)],
+        for _ in 0..rng.below(4) {
+            let at = rng.below(bytes.len());
+            match rng.below(4) {
+                0 => bytes[at] = rng.below(256) as u8,
+                1 => bytes[at] = b"0123456789\"[]{},:x"[rng.below(18)],
                 2 => drop(bytes.remove(at)),
-                _ if chance.below(4) == 0 => bytes.truncate(at.max(1)),
+                _ if rng.below(4) == 0 => bytes.truncate(at.max(1)),
                 _ => bytes.insert(at, b'9'),
             }
         }
@@ -370,7 +370,7 @@ fn two_processes_share_a_folder() {
     let other = Process::on(&mut sandbox, folder.path(), None);
     let (found, too) = (one.found(), other.found());
     assert_eq!(found.id, too.id);
-    // One goes on, and the other one begins anew again and again.
+    // One process keeps fuzzing while others start and stop.
     one.campaign.set_paused(false);
     for _ in 0..3 {
         let third = Process::on(&mut sandbox, folder.path(), Some(3_000));

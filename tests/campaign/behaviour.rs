@@ -189,7 +189,7 @@ fn a_linked_library_is_replaced() {
 }
 
 #[test]
-fn what_is_not_compared_is_named() {
+fn uncompared_code_is_listed() {
     let report = diff(&[("quote(uint8", "quote(uint16")]);
     assert_eq!(kinds(&report), [""; 0]);
     assert_eq!(report.not_compared, ["Bank.quote(uint16) is not in the baseline", "Bank.quote(uint8) was removed"]);

@@ -1,5 +1,5 @@
-//! Two machines that share what they find, without a network between them: what one found the other has after a few runs, what is known
-//! is not sent twice, and nothing that a machine sends can do any harm.
+//! Corpus sync between two machines, without a network. Findings transfer within a few transactions, known records are
+//! not sent back, and malformed records are harmless.
 
 use crate::support::{
     running::{Running, until_quiet},
@@ -19,7 +19,7 @@ use std::{
     time::Duration,
 };
 
-/// Its defect takes three calls in a row.
+/// Its bug needs three calls in order.
 const STAGES: &str = "contract Stages {
     uint256 public stage;
     mapping(address => uint256) public paid;
@@ -30,7 +30,7 @@ const STAGES: &str = "contract Stages {
     }
     function check() external view { assert(stage != 3); }
 }";
-/// Transactions in which a machine alone finds nothing, and one that has been told finds it.
+/// A budget that finds the bug only with the other machine's records.
 const FEW: u64 = 60;
 
 /// One machine, with its mailbox.
@@ -40,14 +40,14 @@ struct Machine {
 }
 
 impl Machine {
-    /// One that fuzzes until nothing new is found, or this many transactions are spent.
+    /// Fuzzes until coverage plateaus, or for `executions` transactions.
     fn new(seed: u64, executions: Option<u64>) -> Self {
         let mailbox = Arc::new(Mailbox::new(Duration::ZERO));
         let options = Options { executions, exchange: Some(mailbox.clone()), ..until_quiet(seed) };
         Self { running: Running::start_with(options), mailbox }
     }
 
-    /// The same, once these records have arrived.
+    /// Delivers these records to its mailbox.
     fn after(self, records: &[Record]) -> Self {
         let topics: Vec<Topic> = records.iter().map(|record| record.topic.clone()).collect();
         self.mailbox.subscribe(&topics);
@@ -56,15 +56,15 @@ impl Machine {
     }
 
     fn run(&self, sandbox: &mut Sandbox) -> Vec<String> {
-        self.running.turn_to(sandbox, 1);
-        self.running.rest(1);
+        self.running.rebase(sandbox, 1);
+        self.running.wait_until_idle(1);
         self.running.assert_ran();
         self.found()
     }
 
     fn found(&self) -> Vec<String> {
         let findings = self.running.campaign.findings();
-        // Whose ether it is that `third` takes is another question.
+        // Leaves out `frozen-ether`, which `third` triggers.
         findings.iter().filter(|finding| finding.is_serious()).map(|finding| finding.id.clone()).collect()
     }
 
@@ -73,7 +73,7 @@ impl Machine {
     }
 }
 
-/// What the first machine finds, and sends.
+/// The finding ids and the outgoing records of a machine that fuzzes alone.
 fn first(sandbox: &mut Sandbox) -> (Vec<String>, Vec<Record>) {
     let first = Machine::new(3, None);
     let found = first.run(sandbox);
@@ -84,7 +84,7 @@ fn first(sandbox: &mut Sandbox) -> (Vec<String>, Vec<Record>) {
 static FIRST_ON_STAGES: LazyLock<(Vec<String>, Vec<Record>)> = LazyLock::new(|| first(&mut Sandbox::single(STAGES)));
 
 #[test]
-fn what_one_machine_found_another_has_after_a_few_runs() {
+fn a_finding_transfers_within_a_few_transactions() {
     let mut sandbox = Sandbox::single(STAGES);
     let (found, sent) = FIRST_ON_STAGES.clone();
     assert!(sent.iter().any(|record| record.kind == Kind::Finding) && sent.iter().any(|it| it.kind == Kind::Entry));
@@ -99,7 +99,7 @@ fn what_one_machine_found_another_has_after_a_few_runs() {
 }
 
 #[test]
-fn only_what_makes_the_calls_again_is_sent() {
+fn records_contain_no_source_code() {
     let (_, sent) = FIRST_ON_STAGES.clone();
     for Record { text, .. } in &sent {
         for of_the_source in ["require", "assert(", "stage !=", "beef1234", "message", "because", "result"] {
@@ -121,14 +121,14 @@ fn a_record_of_another_interface_is_adapted() {
     assert_eq!(second.mailbox.counts().refused, 0);
 }
 
-/// A record with this content, on the contract of another one.
+/// A record with this content and the topic of `like`.
 fn forged(like: &Record, kind: Kind, text: &str) -> Record {
-    // What arrives is named by its content, whoever sent it.
+    // A record's id must be the hash of its content.
     let named = |id: &str| Record::received(&like.topic, kind, id, text.as_bytes().to_vec());
     named(&id_of(text)).unwrap()
 }
 
-/// The name of a file with this content, as a corpus folder gives it.
+/// The file name that the corpus store gives this content.
 fn id_of(text: &str) -> String {
     let mut bytes = (text.len() as u64).to_be_bytes().to_vec();
     bytes.extend(text.as_bytes());
@@ -136,7 +136,7 @@ fn id_of(text: &str) -> String {
 }
 
 #[test]
-fn what_no_fuzzer_would_do_is_refused() {
+fn malformed_records_are_rejected() {
     let mut sandbox = Sandbox::single(STAGES);
     let (_, sent) = FIRST_ON_STAGES.clone();
     let longest =
@@ -182,7 +182,7 @@ fn a_finding_that_does_not_fail_is_not_shown() {
     let (_, sent) = FIRST_ON_STAGES.clone();
     let finding = sent.iter().find(|record| record.kind == Kind::Finding).unwrap();
     let mut lie: Value = serde_json::from_str(&finding.text).unwrap();
-    // Without the call that leads there.
+    // Drops a call that the failure needs.
     let calls = lie["sequence"].as_array_mut().unwrap();
     calls.remove(1);
     lie["id"] = json!("feedfacefeedface");
@@ -191,7 +191,7 @@ fn a_finding_that_does_not_fail_is_not_shown() {
 }
 
 #[test]
-fn a_finding_behind_many_sequences_wakes_a_contract_that_rests() {
+fn a_finding_queued_behind_many_entries_wakes_an_idle_contract() {
     // Only one of the machines compares the key itself; the other one knows its hash.
     let key = "0x5f3a91c27be6480d1c9e77a2b4560f83";
     let with =
@@ -202,12 +202,12 @@ fn a_finding_behind_many_sequences_wakes_a_contract_that_rests() {
     let mut other = Sandbox::single(&with(&format!("uint256(keccak256(abi.encode(key))) != {hash}")));
     let resting = Machine::new(4, None);
     assert_eq!(resting.run(&mut other), [] as [&str; 0]);
-    // More than are polled at once.
+    // More records than one poll takes.
     let (findings, entries): (Vec<Record>, Vec<Record>) = sent.into_iter().partition(|it| it.kind == Kind::Finding);
     let text = |number: usize| format!("{}{}", entries[0].text, " ".repeat(number + 1));
     let copies = (0..70).map(|number| forged(&entries[0], Kind::Entry, &text(number)));
     copies.chain(findings).for_each(|record| resting.mailbox.accept(record));
     resting.running.campaign.receive();
-    resting.running.rest(1);
+    resting.running.wait_until_idle(1);
     assert_eq!(resting.found().len(), 1);
 }

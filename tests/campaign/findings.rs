@@ -1,4 +1,4 @@
-//! Findings as a person reads them, told with names; and as they are saved and read back.
+//! How findings are displayed, saved and read back.
 
 use crate::support::{
     campaign::{fuzz_build, fuzz_contracts},
@@ -13,7 +13,7 @@ use bellwether::{
 use expect_test::expect;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-/// Settings under which nothing is told of a contract as a whole: most contracts here keep what they are paid.
+/// Turns off `frozen-ether`, which most contracts here would trigger.
 fn config() -> Config {
     Config { oracles: BTreeMap::from([("frozen-ether".to_owned(), Level::Off)]), ..Config::default() }
 }
@@ -28,7 +28,7 @@ fn messages(contract: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_distinct_place_is_its_own_finding() {
+fn each_location_is_its_own_finding() {
     let contract = "contract A {
         function f(uint256 x) external pure { _g(x); assert(x != 1); assert(x != 2); }
         function h(uint256 x) external pure { _g(x); }
@@ -39,7 +39,7 @@ fn every_distinct_place_is_its_own_finding() {
 }
 
 #[test]
-fn an_event_that_says_so_counts_unless_it_is_reverted() {
+fn an_assertion_event_counts_unless_reverted() {
     let contract = "contract A {
         event AssertionFailed(string why);
         function f(uint256 x) external { if (x == 3) emit AssertionFailed(\"three\"); }
@@ -49,7 +49,7 @@ fn an_event_that_says_so_counts_unless_it_is_reverted() {
 }
 
 #[test]
-fn variables_are_told_by_name() {
+fn state_changes_name_their_variables() {
     let contract = "contract A {
         enum Phase { Open, Closed }
         struct Deposit { uint128 amount; bool locked; uint256[] parts; }
@@ -91,7 +91,7 @@ fn variables_are_told_by_name() {
 }
 
 #[test]
-fn a_failing_call_tells_what_it_had_changed_until_it_failed() {
+fn a_reverted_call_shows_its_writes() {
     let contract = "contract A {
         uint256 most = type(uint256).max;
         mapping(bytes32 => uint256) paid;
@@ -115,9 +115,9 @@ fn a_failing_call_tells_what_it_had_changed_until_it_failed() {
     assert_eq!(finding.comparison.told().as_deref(), Some("`7 != 7`: `most` is 7"));
 }
 
-/// A sequence with what each field of a step may hold: a constructor with arguments, other senders, ether, a wait, changes.
+/// Covers every field of a step: constructor arguments, senders, ether, a delay and state changes.
 #[test]
-fn a_story_tells_who_called_what_when_and_what_that_changed() {
+fn a_counterexample_shows_senders_delays_and_changes() {
     let contract = "contract Till {
         address payable public keeper; uint256 immutable start = block.timestamp; mapping(address => uint256) public paid;
         constructor(address payable keeper_) { require(keeper_ != msg.sender && keeper_ != address(0)); keeper = keeper_; }
@@ -171,7 +171,7 @@ fn a_finding_is_read_back_as_it_was_saved() {
 }
 
 #[test]
-fn a_finding_in_a_report_is_the_saved_one_with_the_build_and_the_time() {
+fn a_report_adds_the_build_and_time_to_a_saved_finding() {
     let finding = findings("contract A { function f(uint256 x) external pure { assert(x < 1000); } }").remove(0);
     let saved = finding.to_json("somewhere");
     let reported =
@@ -189,7 +189,7 @@ fn a_finding_in_a_report_is_the_saved_one_with_the_build_and_the_time() {
 }
 
 #[test]
-fn an_assertion_that_compares_tells_the_values_of_its_sides() {
+fn an_assertion_shows_its_operands() {
     let values = |check: &str| {
         let finding =
             findings(&format!("contract A {{ function f(int8 x, uint8 y) external pure {{ {check} }} }}")).remove(0);
@@ -201,7 +201,7 @@ fn an_assertion_that_compares_tells_the_values_of_its_sides() {
     assert_eq!(values("assert(y != 3 && y != 4);"), serde_json::json!([]));
 }
 
-/// A property whose assertion logs what it compared, as that of ds-test.
+/// A property whose assertion logs its operands, as ds-test does.
 const LOGGED: &str = "event log_named_uint(string key, uint256 val);
     function assertEq(uint256 a, uint256 b) internal returns (bool) {
         if (a == b) return true;
@@ -212,7 +212,7 @@ const LOGGED: &str = "event log_named_uint(string key, uint256 val);
     function property_small() external returns (bool) { return assertEq(total + 1, 1); }";
 
 #[test]
-fn a_property_tells_the_values_of_the_comparison_that_failed() {
+fn a_property_shows_the_operands_of_the_failed_comparison() {
     let told = |property: &str| {
         let source = format!(
             "contract A {{ uint256 total; function set(uint8 x) external {{ total = x; }}\n\
@@ -249,7 +249,7 @@ fn a_property_tells_the_values_of_the_comparison_that_failed() {
 }
 
 #[test]
-fn a_property_tells_which_write_made_it_false() {
+fn a_property_shows_the_write_that_broke_it() {
     let source = "contract A { uint256 sum; uint256 count; bool open;\n\
         function start() external { open = true; }\n\
         function add(uint8 x) external { require(open); count = 1; sum = x; count = 2; }\n\
@@ -264,7 +264,7 @@ fn a_property_tells_which_write_made_it_false() {
 }
 
 #[test]
-fn copies_of_one_defect_are_one_pattern_with_its_places() {
+fn copies_of_a_bug_are_grouped() {
     let check = |name: &str, body: &str| {
         format!("contract {name} {{ uint8 s; function f(uint8 x) external {{ s = x; {body} }} }}\n")
     };
@@ -283,7 +283,8 @@ fn copies_of_one_defect_are_one_pattern_with_its_places() {
         format!("{}: {lines}", pattern.finding.lines.line)
     };
     let patterns: Vec<String> = patterns(&all).iter().map(told).collect();
-    // Lines count from the contract's: the sandbox puts a pragma in front. The last assertion of D never fails, as the first does before.
+    // Lines are relative, since the sandbox prepends a pragma. D's last assertion never fails, because its first one
+    // does.
     let first = all[0].lines.line;
     assert_eq!(
         patterns,
@@ -307,8 +308,8 @@ fn a_saved_finding_that_is_damaged_names_the_field() {
     assert!(error.contains("[1].function") && error.contains("gone()"), "{error}");
 }
 
-/// A base and two children. Each child has a function with the code of the base's own, of which the optimizer keeps one copy: in `Early`
-/// it is the child's, so that there the place in the base is known no better than by its function.
+/// A base and two children. Each child duplicates a function of the base, and the optimizer keeps one copy. In `Early`
+/// it keeps the child's, so a failure in the base is located only to its function.
 const PAIRS: &str = "//- foundry.toml
 [profile.default]
 optimizer = true
@@ -344,7 +345,7 @@ fn places<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec<(&'a 
 }
 
 #[test]
-fn what_fails_in_a_base_is_told_once_for_the_base_at_the_best_place() {
+fn a_bug_in_a_base_is_reported_once_at_the_best_location() {
     let build = Sandbox::new(PAIRS).build();
     let all = fuzz_build(&build, &Config::default(), 1, 10_000).findings;
     assert_eq!(
@@ -353,12 +354,12 @@ fn what_fails_in_a_base_is_told_once_for_the_base_at_the_best_place() {
         "the last is vague, because the copy that is left is the base's"
     );
 
-    // By itself each child tells what it knows.
+    // Fuzzed alone, each child reports the best location that it has.
     let of = |name: &str| fuzz_contracts(&build, &Config::default(), 1, 10_000, &[name]).findings;
     let (early, late) = (of("Early"), of("Late"));
     assert_eq!(places(&early), [("Early", 6, 9), ("Early", 13, 13), ("Early", 14, 14)]);
     assert_eq!(places(&late), [("Late", 7, 7), ("Late", 8, 8), ("Late", 18, 21)]);
-    // Without the base, one child tells it for both; with it, the order in which they are found plays no part.
+    // Without the base, one child reports for both. The order of discovery does not matter.
     assert_eq!(places(distinct(late.iter().chain(&early)))[..2], [("Late", 7, 7), ("Late", 8, 8)]);
     assert_eq!(places(distinct(early.iter().chain(&late)))[..2], [("Late", 7, 7), ("Late", 8, 8)]);
     let every = [&late[..], &early, &all].concat();

@@ -142,7 +142,7 @@ notes_are_found! {
 }
 
 #[test]
-fn places_are_exact_with_the_optimizer() {
+fn locations_are_exact_with_the_optimizer() {
     for name in ["places", "checks", "wallet", "takeover", "payments", "overflow", "calls", "slots"] {
         check(&fixture(name), |project| project.compiler.optimizer = Some(true));
     }
@@ -150,7 +150,7 @@ fn places_are_exact_with_the_optimizer() {
 
 #[test]
 #[ignore = "slow"]
-fn places_are_exact_through_the_ir() {
+fn locations_are_exact_via_ir() {
     for name in ["places", "checks", "wallet", "takeover", "payments"] {
         check(&fixture(name), |project| project.compiler.via_ir = true);
     }
@@ -163,25 +163,24 @@ fn optimized_ir(project: &mut Project) {
 
 #[test]
 #[ignore = "slow"]
-fn places_are_as_exact_as_the_optimized_ir_tells() {
+fn locations_are_as_exact_as_optimized_ir_allows() {
     for name in ["checks", "wallet", "takeover", "payments"] {
         check(&fixture(name), optimized_ir);
     }
 
     let project = load(&fixture("places"), optimized_ir);
     let mut expected = notes(&project, "ERROR");
-    // The optimizer inlines the library's function and leaves nothing that leads back to it: the place is the function
-    // that was called.
+    // The optimizer inlines the library function and drops its source mapping, so the location is the calling function.
     assert!(expected.remove(&("src/Inherited.sol".to_owned(), 7, "assertion".to_owned())));
     expected.insert(("src/Inherited.sol".to_owned(), 18, "assertion".to_owned()));
     assert_eq!(findings(&project), expected);
 }
 
-/// Releases before 0.8, whose checks end in INVALID and have no code that tells what they check.
+/// Releases before 0.8, whose checks end in INVALID without a panic code.
 const RELEASES: [(u64, u64, u64); 4] = [(0, 4, 26), (0, 5, 17), (0, 6, 12), (0, 7, 6)];
 
-/// What the only kind of check in each contract of `before-0.8` says; three contracts have a second kind.
-fn says(contract: &str) -> &'static [&'static str] {
+/// The messages that each contract of `before-0.8` may get.
+fn messages_of(contract: &str) -> &'static [&'static str] {
     match contract {
         "Fractions" | "Ledger" => &["division by zero"],
         "Lists" => &["index can be out of bounds", "anyone can make this function run out of gas"],
@@ -193,7 +192,7 @@ fn says(contract: &str) -> &'static [&'static str] {
 }
 
 #[test]
-fn places_are_exact_before_0_8_also_where_the_optimizer_keeps_one_copy_of_equal_code() {
+fn locations_are_exact_before_0_8_despite_merged_code() {
     for (major, minor, patch) in RELEASES {
         for optimizer in [false, true] {
             let project = load(&fixture("before-0.8"), |project| {
@@ -202,7 +201,7 @@ fn places_are_exact_before_0_8_also_where_the_optimizer_keeps_one_copy_of_equal_
             });
             let mut expected = notes(&project, "ERROR");
             if minor == 4 {
-                // A pointer in storage that was never set leads to no INVALID there, but to no place at all.
+                // In 0.4, calling an unset function pointer in storage is a bad jump, not an INVALID.
                 let unset = expected.iter().find(|(_, line, _)| *line == 268).cloned().unwrap();
                 expected.remove(&unset);
             }
@@ -211,7 +210,12 @@ fn places_are_exact_before_0_8_also_where_the_optimizer_keeps_one_copy_of_equal_
                 .iter()
                 .map(|finding| {
                     let words = finding.message.split(": ").next().unwrap();
-                    assert!(says(&finding.contract).contains(&words), "{}: {}", finding.contract, finding.message);
+                    assert!(
+                        messages_of(&finding.contract).contains(&words),
+                        "{}: {}",
+                        finding.contract,
+                        finding.message
+                    );
                     let is_of_enum = finding
                         .violation
                         .place

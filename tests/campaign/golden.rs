@@ -1,8 +1,8 @@
-//! The loop does today what it did yesterday: for every contract of the fixtures and seed 1, each transaction that one
-//! worker runs, on which state, where it goes and what comes of it, as a line in `tests/golden.txt`.
+//! A golden test of the search. For each fixture contract, `tests/golden.txt` has a hash of every transaction and state
+//! that one worker runs with seed 1, its coverage and its findings.
 //!
-//! A change that is meant to keep the engine's behaviour keeps this file byte for byte. A change that is not says in its commit
-//! which defect it mends or what it improves, and writes the file anew: `BELLWETHER_UPDATE=1 cargo test --test campaign golden`.
+//! A refactoring keeps the file byte for byte. Any other change says in its commit what it fixes or improves, and
+//! regenerates the file: `BELLWETHER_UPDATE=1 cargo test --test campaign golden`.
 
 use crate::support::{campaign::build, fixture, projects};
 use alloy_primitives::{hex, keccak256};
@@ -27,7 +27,7 @@ const TRANSACTIONS: u64 = 3_000;
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=1;
 
 #[test]
-fn the_loop_does_what_it_did() {
+fn the_search_matches_the_golden_file() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden.txt");
     let now: String = projects().iter().map(|root| sessions(root)).collect();
     if std::env::var_os("BELLWETHER_UPDATE").is_some() {
@@ -45,7 +45,7 @@ fn the_loop_does_what_it_did() {
     assert!(moved.is_empty(), "{} sessions moved:\n{}", moved.len(), moved.join("\n"));
 }
 
-/// What each session did, by its name.
+/// The lines by session name.
 fn by_session(text: &str) -> BTreeMap<&str, &str> {
     text.lines().filter_map(|line| line.split_once(": ")).collect()
 }
@@ -69,7 +69,8 @@ fn sessions(root: &Path) -> String {
     lines
 }
 
-/// What one worker does: `calls 1f2e3d4c (3000), 57 paths, 23/30 branches | assertion src/Vault.sol:78 after 105: skim()`.
+/// Summarises a session: `calls 1f2e3d4c (3000), 57 paths, 23/30 branches | assertion src/Vault.sol:78 after 105:
+/// skim()`.
 fn session(harness: &Arc<Harness>, seed: u64) -> String {
     let session = Arc::new(Session::new(harness.clone(), Config::default(), seed, 1, Arc::new(|_| {})));
     let mut executor = harness.executor();
@@ -97,7 +98,7 @@ fn session(harness: &Arc<Harness>, seed: u64) -> String {
     line
 }
 
-/// A hash of what was run, in which order, and of which state each call started from.
+/// A hash of the calls, in order, each with the state that it started from.
 fn calls(harness: &Harness, tape: &[(Snapshot, Call)]) -> String {
     let mut bytes = Vec::new();
     for (state, call) in tape {

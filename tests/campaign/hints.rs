@@ -12,7 +12,7 @@ const BANK: &str = "contract Bank {
 }";
 
 fn hints(source: &str) -> Vec<String> {
-    let running = Running::at_rest(1, &mut Sandbox::single(&format!("pragma solidity ^0.8.20;\n{source}")));
+    let running = Running::until_idle(1, &mut Sandbox::single(&format!("pragma solidity ^0.8.20;\n{source}")));
     running.campaign.hints().into_iter().map(|it| it.message).collect()
 }
 
@@ -32,7 +32,7 @@ fn the_one_function_that_breaks_solvency_gets_a_hint() {
 }
 
 #[test]
-fn a_rule_that_all_keep_or_two_break_gets_none() {
+fn no_hint_unless_exactly_one_function_breaks_the_rule() {
     assert_eq!(hints(BANK), [""; 0]);
     assert_eq!(hints(&BANK.replace("booked -= n;", "")), [""; 0]);
 }

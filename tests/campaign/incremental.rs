@@ -82,8 +82,7 @@ impl Editor {
     }
 
     fn findings(&self, build: &Arc<Build>) -> Vec<Arc<Finding>> {
-        let ended = fuzz_build(build, &self.sandbox.project().config, 1, 200);
-        ended.findings
+        fuzz_build(build, &self.sandbox.project().config, 1, 200).findings
     }
 
     fn failing_lines(&self, build: &Arc<Build>) -> Vec<u32> {
@@ -100,7 +99,7 @@ fn tests_run_the_edited_body_without_being_recompiled() {
     let mut editor = Editor::open(PROJECT);
     assert_eq!(later(&editor.build()), ["test/Deploys.t.sol", "test/Handler.sol"]);
     assert_eq!(editor.compiler.in_background(), Some("test/Deploys.t.sol and 1 other file"));
-    // A save meanwhile does not outdate what the background compiles.
+    // A save does not invalidate the background compile.
     editor.save("src/Vault.sol", "cap + ", "cap * 1 + ");
     editor.wait();
     let same = editor.build();
@@ -113,7 +112,7 @@ fn tests_run_the_edited_body_without_being_recompiled() {
 }
 
 #[test]
-fn a_save_uses_what_was_compiled_while_typing() {
+fn a_save_reuses_the_draft_compile() {
     let mut editor = Editor::open(PROJECT);
     editor.complete();
     let (file, project) = ("test/Deploys.t.sol", editor.sandbox.project());
@@ -211,7 +210,7 @@ fn findings_of_tests_that_no_longer_compile_are_kept_as_outdated() {
     let mut editor = Editor::open(&PROJECT.replace("cap + ", "cap + 1 + "));
     let (running, config) = (Running::start(1), editor.sandbox.project().config);
     running.campaign.rebase(&editor.complete(), &config, 1);
-    running.rest(1);
+    running.wait_until_idle(1);
     let outdated = |build: Arc<Build>, generation| {
         running.campaign.rebase(&build, &config, generation);
         running.campaign.findings().iter().map(|finding| finding.is_outdated(&build)).collect::<Vec<_>>()
@@ -224,7 +223,7 @@ fn findings_of_tests_that_no_longer_compile_are_kept_as_outdated() {
 }
 
 #[test]
-fn a_via_ir_project_gets_a_fast_build_first_and_its_own_decides() {
+fn a_via_ir_build_confirms_the_findings_of_the_fast_build() {
     // Without via-IR, `y` is initialised before the constructor of the base runs.
     let mut editor = Editor::open(
         "//- foundry.toml\n[profile.default]\nvia_ir = true\n//- src/B.sol

@@ -71,7 +71,7 @@ fn a_setter_gets_the_key_that_another_call_looks_up() {
 }
 
 #[test]
-fn a_callback_pays_each_token_what_it_is_told() {
+fn a_callback_pays_the_requested_amount_of_each_token() {
     let source = "//- src/A.sol\npragma solidity ^0.8.0;
         interface IERC20 { function balanceOf(address) external view returns (uint); function transfer(address, uint) external returns (bool); }
         interface Payer { function pay(uint first, uint second) external; }

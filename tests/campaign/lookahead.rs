@@ -1,5 +1,5 @@
-//! Lookahead on what compilers make of Solidity: every jump is known, what is declared unreachable is never entered, and
-//! paths are told apart by what is ahead of them.
+//! Lookahead analysis on compiled Solidity: every jump is resolved, no block declared unreachable is entered, and paths
+//! differ by the targets that they can still reach.
 
 use crate::support::{campaign, projects, sandbox::Sandbox};
 use alloy_primitives::{U256, keccak256};
@@ -22,7 +22,7 @@ const EXECUTIONS: u64 = 250;
 
 type Place = (ProgramId, BlockId);
 
-/// Looks ahead, and fails if the path is cut before it enters a target.
+/// Runs the analysis, and fails if it cuts the path before a target that the path enters.
 fn sound(lookahead: &mut Lookahead, observation: &Observation, targets: &BTreeSet<Place>) -> Ahead {
     lookahead.set_targets(targets.iter().copied());
     let ahead = lookahead.analyze(observation);
@@ -86,8 +86,8 @@ fn configured(configure: impl Fn(&mut Project)) -> Vec<Arc<Build>> {
         .collect()
 }
 
-/// Whether a function that is called lies in storage, where anybody may have put another: through the IR it is a number,
-/// before that a place to jump to.
+/// Whether storage holds an internal function pointer, whose destination cannot be resolved statically. It is an id
+/// with via-IR, and a jump destination otherwise.
 fn stores_functions(harness: &Harness) -> bool {
     let layout = harness.compiled().storage.as_ref();
     layout.is_some_and(|layout| {
@@ -115,7 +115,7 @@ fn check_fixtures(configure: impl Fn(&mut Project)) {
                 if path.is_empty() {
                     return;
                 }
-                // What came last, anything, and all that was never seen before.
+                // Targets: the last block, a random block, and all new blocks.
                 let any = path[rng.random_range(0..path.len() as u64) as usize];
                 let fresh: BTreeSet<Place> = path.iter().copied().filter(|place| !seen.contains(place)).collect();
                 for targets in [path.last().copied().into_iter().collect(), [any].into(), fresh] {
@@ -140,20 +140,20 @@ fn nothing_declared_unreachable_is_entered_with_the_optimizer() {
 
 #[test]
 #[ignore = "slow"]
-fn nothing_declared_unreachable_is_entered_through_the_ir() {
+fn nothing_declared_unreachable_is_entered_via_ir() {
     check_fixtures(|project| project.compiler.via_ir = true);
 }
 
 #[test]
 #[ignore = "slow"]
-fn nothing_declared_unreachable_is_entered_through_the_optimized_ir() {
+fn nothing_declared_unreachable_is_entered_via_optimized_ir() {
     check_fixtures(|project| {
         project.compiler.via_ir = true;
         project.compiler.optimizer = Some(true);
     });
 }
 
-/// A contract `A`, whose blocks are told apart by what they push: the block of `mark = 0xbad1` is 0xbad1.
+/// A contract `A` whose blocks are identified by a constant: the block of `mark = 0xbad1` is 0xbad1.
 struct Marked {
     harness: Harness,
     executor: Executor,
@@ -191,7 +191,7 @@ impl Marked {
             for (index, block) in (0..).zip(&program.blocks) {
                 let pushes =
                     |word| program.instructions_of(block).iter().any(|i| i.pushed(&program.code) == Some(word));
-                // Data behind the code is none: runtime code stands in creation code.
+                // Skips the data section: creation code embeds the runtime code.
                 if pushes(U256::from(mark)) && block.instructions.start < program.mapped_instructions() as u32 {
                     blocks.push((id, BlockId(index)));
                 }
@@ -201,12 +201,12 @@ impl Marked {
         blocks
     }
 
-    /// Whether a frame that begins anywhere may enter the blocks of a mark.
+    /// Whether any call can enter the blocks of a mark.
     fn is_reachable(&mut self, mark: u64) -> bool {
         self.blocks(mark).into_iter().any(|(program, block)| self.lookahead.is_reachable(program, block))
     }
 
-    /// Calls a function with words for arguments, which succeeds.
+    /// Calls a function, which must succeed.
     fn call(&mut self, signature: &str, arguments: &[u64]) {
         let mut data = keccak256(signature)[..4].to_vec();
         arguments.iter().for_each(|word| data.extend(U256::from(*word).to_be_bytes::<32>()));
@@ -217,7 +217,7 @@ impl Marked {
         assert_eq!(outcome.status, Status::Success, "{signature} {arguments:?}");
     }
 
-    /// What is ahead of a call, for the blocks of these marks.
+    /// Analyses a call, with the blocks of these marks as targets.
     fn ahead(&mut self, signature: &str, arguments: &[u64], marks: &[u64]) -> Ahead {
         let targets: BTreeSet<Place> = marks.iter().flat_map(|mark| self.blocks(*mark)).collect();
         self.call(signature, arguments);
@@ -226,14 +226,14 @@ impl Marked {
         ahead
     }
 
-    /// How many different prefixes calls have.
+    /// The number of distinct lookahead ids among these calls.
     fn prefixes(&mut self, signature: &str, calls: &[&[u64]], marks: &[u64]) -> usize {
         let ids: BTreeSet<_> = calls.iter().map(|arguments| self.ahead(signature, arguments, marks).id).collect();
         ids.len()
     }
 }
 
-/// Figure 2 of the paper; an assertion is written as what it compiles to.
+/// Figure 2 of the paper, with each assertion written as a branch.
 const BAR: &str = "contract A { uint256 mark;
     function bar(uint256 w, uint256 x, uint256 y, uint256 z, uint256 a) external returns (uint256 ret) { unchecked {
         if (x % 2 == 0) {
@@ -263,11 +263,11 @@ fn the_papers_example() {
     assert!(a.is_reachable(0xbad22));
     // Once x is even nothing leads to the last target, whatever the loops do.
     assert_eq!(a.prefixes(BAR_SIGNATURE, &EVEN, &[0xbad14, 0xbad19, 0xbad22]), 1);
-    // What ret is has to be known for the third one, and then is.
+    // The third target depends on `ret`, so the prefix extends until that is known.
     let with_y_odd: &[u64] = &[9, 2, 5, 250, 1];
     assert_eq!(a.prefixes(BAR_SIGNATURE, &[EVEN[0], EVEN[1], EVEN[2], EVEN[3]], &[0xbad20, 0xbad22]), 1);
     assert_eq!(a.prefixes(BAR_SIGNATURE, &[EVEN[0], EVEN[1], with_y_odd], &[0xbad20, 0xbad22]), 2);
-    // With an odd x the path comes to the comparison, and ends behind it.
+    // With an odd x the prefix ends after the comparison.
     let odd = a.ahead(BAR_SIGNATURE, &[0, 1, 0, 0, 7], &[0xbad22]);
     let even = a.ahead(BAR_SIGNATURE, EVEN[0], &[0xbad22]);
     assert!(odd.is_cut && even.is_cut);
@@ -282,7 +282,7 @@ fn the_papers_example_where_constants_are_not_enough() {
         .replace("if (ret != z) { mark = 0xbad19; }", "if (x == 42 - w * z) { mark = 0xbad19; }");
     let mut a = Marked::new(&source);
     assert!(a.is_reachable(0xbad19));
-    // Each number of rounds is a prefix of its own, but the blocks along them are the same.
+    // Each iteration count gives its own prefix, but the split points are the same.
     assert_eq!(a.prefixes(BAR_SIGNATURE, &EVEN, &[0xbad19, 0xbad22]), 4);
     let [one, other] = [EVEN[0], EVEN[1]].map(|call| a.ahead(BAR_SIGNATURE, call, &[0xbad19, 0xbad22]));
     assert_eq!(one.split_points, other.split_points);
@@ -291,7 +291,7 @@ fn the_papers_example_where_constants_are_not_enough() {
 }
 
 #[test]
-fn how_many_blocks_away_a_target_is() {
+fn the_distance_to_a_target_is_counted_in_blocks() {
     let mut a = Marked::new(
         "contract A { uint256 mark; uint256 sum;
             function f(uint256 x) external { unchecked {
@@ -315,7 +315,7 @@ fn how_many_blocks_away_a_target_is() {
 }
 
 #[test]
-fn the_called_function_is_known() {
+fn internal_calls_return_to_their_caller() {
     let mut a = Marked::new(
         "contract A { uint256 mark; uint256 n;
             function f(uint256 x) external { step(x); if (x == 3) { mark = 0xf001; } }
@@ -331,7 +331,7 @@ fn the_called_function_is_known() {
 }
 
 #[test]
-fn what_the_transaction_stored_is_known() {
+fn constants_propagate_through_storage() {
     let mut a = Marked::new(
         "contract A { uint256 mark; uint256 mode; bool locked; mapping(address => uint256) balances;
             modifier lock() { require(!locked); locked = true; _; locked = false; }
@@ -348,7 +348,7 @@ fn what_the_transaction_stored_is_known() {
 }
 
 #[test]
-fn calls_come_back_to_anything_and_transfers_to_receive() {
+fn a_call_can_reenter_anywhere_and_a_transfer_only_receive() {
     let mut a = Marked::new(
         "interface I { function ping() external; }
         contract A { uint256 mark; uint256 mode;
@@ -359,13 +359,13 @@ fn calls_come_back_to_anything_and_transfers_to_receive() {
             function asks(uint256 x) external { bytes32 h = sha256(abi.encode(x)); if (h == 0) { mark = 0xf004; } }
         }",
     );
-    // `pays` may come to `receive`, and to nothing else.
+    // `pays` can reenter only `receive`.
     assert!(a.ahead("pays(address,uint256)", &[0x1234, 0], &[0xf002]).is_cut);
     let other = a.ahead("pays(address,uint256)", &[0x1234, 0], &[0xf002]);
     let receive = a.ahead("pays(address,uint256)", &[0x1234, 0], &[0xf001]);
     assert!(other.split_points.len() < receive.split_points.len());
     assert_eq!(a.prefixes("asks(uint256)", &[&[1], &[2]], &[0xf001, 0xf002]), 1);
-    // A call may come to any function; without it, what was stored is known.
+    // An external call can reenter any function. Without one, stored values stay known.
     assert!(a.is_reachable(0xf003));
     assert!(a.ahead("calls(address,uint256)", &[0x1234, 1], &[0xf002, 0xf003]).is_cut);
 }
@@ -387,12 +387,12 @@ fn function_pointers_are_known_where_they_are_set() {
     assert!(first.is_cut);
     a.call("keep()", &[]);
     a.deployed = a.executor.commit();
-    // What is called is known once it was called.
+    // The pointer's destination is known once the path has jumped there.
     assert!(a.ahead("run()", &[], &[0xf002]).is_cut);
 }
 
 #[test]
-fn creation_code_is_looked_at_as_well() {
+fn creation_code_is_analysed() {
     let mut a = Marked::new(
         "contract A { uint256 immutable limit; uint256 mark;
             constructor() { limit = 5; if (block.timestamp == 1) { mark = 0xf001; } mark = 2; }

@@ -1,4 +1,4 @@
-//! Several campaigns in one pool: threads and memory are shared fairly, and what becomes of one is none of the others' business.
+//! Several campaigns in one pool share threads and memory fairly, and do not affect each other.
 
 use crate::support::{campaign::Events, running::until_quiet, sandbox::Sandbox};
 use bellwether::{
@@ -13,7 +13,7 @@ const SLOTS: &str = "contract Slots {
     function set(uint256 at, uint256 to) external { slots[at % 1000] = to; }
 }";
 
-/// A campaign in a pool, and what it tells.
+/// A campaign in a pool, with its events.
 struct Member {
     campaign: Campaign,
     events: Events,
@@ -22,7 +22,7 @@ struct Member {
 }
 
 impl Member {
-    /// It rests until it is told to run.
+    /// Joins the pool, paused.
     fn join(pool: &Pool, source: &str, options: Options) -> Self {
         let mut sandbox = Sandbox::single(source);
         let (send, events) = Events::channel();
@@ -47,12 +47,12 @@ impl Member {
     }
 }
 
-/// Lets all of them run at once, until the last one has spent its budget of so many transactions; how many the others had by then.
+/// Runs `others` beside a new campaign until that has spent `budget` transactions. Returns how many each of them ran
+/// meanwhile.
 fn race(pool: &Pool, others: &[Member], budget: u64) -> Vec<u64> {
     let options = Options { workers: 1, executions: Some(budget), ..Options::default() };
     let last = Member::join(pool, SLOTS, options);
-    // The pool has one thread, which cannot take anything before it is asked for with a lock that all of this holds in turn: so the
-    // first one to run has a slice or two more.
+    // The campaigns are resumed one by one, so the first may get a slice or two more.
     others.iter().for_each(|member| member.campaign.set_paused(false));
     last.campaign.set_paused(false);
     let start: Vec<u64> = others.iter().map(Member::executions).collect();
@@ -64,17 +64,17 @@ fn race(pool: &Pool, others: &[Member], budget: u64) -> Vec<u64> {
 }
 
 #[test]
-fn campaigns_that_have_something_to_do_get_the_same_share() {
+fn active_campaigns_get_equal_shares() {
     let pool = Pool::new(false);
     let two_contracts = format!("{SLOTS} contract Other {{ uint256 public n; function up() external {{ n++; }} }}");
     let others = [Member::of_one_worker(&pool, SLOTS), Member::of_one_worker(&pool, &two_contracts)];
     assert_eq!(pool.workers(), 1);
-    // Whoever joins later has as much from then on, not what the others had before.
+    // A late joiner gets an equal share from then on, and does not catch up.
     for _ in 0..2 {
         let had = race(&pool, &others, 60_000);
         assert!(had.iter().all(|had| (50_000..75_000).contains(had)), "{had:?}");
     }
-    // Who is paused takes nothing.
+    // A paused campaign gets nothing.
     let before = others[0].executions();
     let had = race(&pool, &others[1..], 60_000);
     assert!((50_000..75_000).contains(&had[0]), "{had:?}");
@@ -82,18 +82,18 @@ fn campaigns_that_have_something_to_do_get_the_same_share() {
 }
 
 #[test]
-fn the_project_that_somebody_looks_at_goes_first() {
+fn the_focused_project_has_priority() {
     let pool = Pool::new(false);
     let (one, two) = (Member::of_one_worker(&pool, SLOTS), Member::of_one_worker(&pool, SLOTS));
     let focus = Focus { looked: one.file(), changed: None };
     [&one, &two].iter().for_each(|member| member.campaign.focus(focus.clone()));
-    // Of eight slices seven are for the file that is looked at, and half of one for each of the two others.
+    // The focused file gets seven of eight slices. The two other campaigns share the eighth.
     let had = race(&pool, &[one, two], 5_000);
     assert!((50_000..100_000).contains(&had[0]) && (3_500..7_500).contains(&had[1]), "{had:?}");
 }
 
 #[test]
-fn the_campaign_that_asks_for_most_decides_how_many_threads_there_are() {
+fn the_largest_request_sets_the_thread_count() {
     let pool = Pool::new(false);
     let asks = |workers| Member::join(&pool, SLOTS, Options { workers, ..Options::default() });
     let (one, three) = (asks(1), asks(3));
@@ -107,10 +107,10 @@ fn the_campaign_that_asks_for_most_decides_how_many_threads_there_are() {
 }
 
 #[test]
-fn a_campaign_that_falls_or_ends_leaves_the_others_alone() {
+fn a_panicking_or_stopped_campaign_does_not_affect_others() {
     let pool = Pool::new(false);
     let mut sandbox = Sandbox::single("contract Falls { function f(uint8 x) external pure { assert(x != 3); } }");
-    // Who listens runs on the thread that fuzzes, and falls there.
+    // The listener runs on the worker's thread, and panics there.
     let falls = |event: Event| assert!(!matches!(event, Event::Found { .. }), "on purpose");
     let options = Options { workers: 1, seed: 1, ..Options::default() };
     let fallen = Campaign::start_in(&pool, options, Arc::new(falls)).unwrap();
@@ -130,7 +130,7 @@ fn a_campaign_that_falls_or_ends_leaves_the_others_alone() {
     member.campaign.stop();
 }
 
-/// Every call makes a state with a thousand slots more of its own.
+/// Every call adds many new storage slots to the state.
 const HOARD: &str = "contract Hoard {
     mapping(uint => uint) slots; uint public filled;
     function fill(uint8 many) external { for (uint i; i < 100 + many; i++) slots[filled++] = gasleft(); }
@@ -138,7 +138,7 @@ const HOARD: &str = "contract Hoard {
 }";
 
 #[test]
-fn one_bound_of_memory_is_for_all() {
+fn campaigns_share_one_memory_limit() {
     let pool = Pool::new(false);
     let bound = |megabytes| Config { memory: Some(megabytes), ..Config::default() };
     let spend = |member: &Member| {
@@ -152,8 +152,8 @@ fn one_bound_of_memory_is_for_all() {
     one.campaign.configure(&bound(4));
     spend(&one);
     assert!((2 << 20..=4 << 20).contains(&memory(&one)), "{}", memory(&one));
-    // Another one comes, and asks for less: the most that is asked for counts, and each may have half of it. The first one has
-    // nothing to do any more, and lets go all the same.
+    // A second campaign asks for less. The largest limit applies, and each gets half. The first frees memory although
+    // it is idle.
     let two = hoards();
     two.campaign.configure(&bound(1));
     assert!(memory(&one) <= 2 << 20, "{}", memory(&one));

@@ -3,7 +3,7 @@
 use crate::support::{campaign::fuzz_contracts, running::Running, sandbox::Sandbox};
 use alloy_primitives::keccak256;
 
-/// A safe that opens only for what no search guesses, and a test contract with these statements.
+/// A safe whose key the search cannot guess, and a test contract with these statements.
 fn project(set_up: &str, test: &str) -> Sandbox {
     let secret = keccak256(keccak256("sesame"));
     Sandbox::new(&format!(
@@ -39,7 +39,7 @@ fn project(set_up: &str, test: &str) -> Sandbox {
     ))
 }
 
-/// The functions that each failing assertion takes.
+/// The functions called in the counterexample of each failing assertion.
 fn sequences(set_up: &str, test: &str) -> Vec<Vec<String>> {
     let mut sandbox = project(set_up, test);
     let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 2_000, &["Safe"]);
@@ -73,7 +73,7 @@ fn a_failure_that_needs_a_call_as_a_contract_is_not_reported() {
 #[test]
 fn contracts_of_dependencies_and_of_a_wider_pragma_are_callable() {
     let running = Running::start(1);
-    running.turn_to(&mut project("", ""), 1);
+    running.rebase(&mut project("", ""), 1);
     let harness = running.campaign.harnesses().into_iter().find(|it| it.suite().is_some()).unwrap();
     assert_eq!(harness.compiled().solc.patch, 19);
     assert!(harness.calls.calls().iter().any(|call| harness.calls.function(*call).name == "mint"));
@@ -82,16 +82,16 @@ fn contracts_of_dependencies_and_of_a_wider_pragma_are_callable() {
 #[test]
 fn an_assertion_on_a_known_line_is_reported_before_fuzzing_resumes_and_a_new_test_runs() {
     let mut sandbox = project("", "open(address(0xABCDEF));");
-    let running = Running::at_rest(1, &mut sandbox);
+    let running = Running::until_idle(1, &mut sandbox);
     for (file, old, new) in [
         ("src/Safe.sol", "holder = msg", "assert(key == 0); holder = msg"),
         ("test/Safe.t.sol", "function test_open", "function test_new() public { revert(); }\nfunction test_open"),
     ] {
         sandbox.write(file, &std::fs::read_to_string(sandbox.root().join(file)).unwrap().replace(old, new));
     }
-    running.turn_to(&mut sandbox, 2);
+    running.rebase(&mut sandbox, 2);
     assert!(running.findings().iter().any(|(line, _)| *line == 7), "{:?}", running.findings());
-    running.rest(2);
+    running.wait_until_idle(2);
     assert!(running.campaign.findings().iter().any(|finding| finding.message.contains("test_new")));
 }
 
@@ -102,10 +102,10 @@ fn a_sequence_that_reaches_an_edit_is_scaled_to_its_constant() {
         function take(uint amount) external { require(amount > 0 && amount <= held);
             held -= amount; } }";
     let mut sandbox = Sandbox::new(&format!("//- A.sol\n{bank}"));
-    let running = Running::at_rest(1, &mut sandbox);
+    let running = Running::until_idle(1, &mut sandbox);
     sandbox.write("A.sol", &bank.replace("held -=", "assert(amount != 987654321987654321); held -="));
     running.campaign.end();
-    running.turn_to(&mut sandbox, 2);
+    running.rebase(&mut sandbox, 2);
     assert_eq!(running.findings(), [(4, "Bank".to_owned())]);
 }
 

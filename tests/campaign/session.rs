@@ -1,5 +1,5 @@
-//! A campaign over several builds: the same seed does the same, findings that are fixed go, those that are not stay,
-//! and what was learned is carried over.
+//! A campaign over several builds: it is deterministic, drops fixed findings, keeps the others, and carries its corpus
+//! over.
 
 use crate::support::{
     campaign::{Events, fuzz_build, fuzz_with_errors, start},
@@ -20,7 +20,7 @@ const COUNTER: &str = "contract Counter {
 }";
 
 #[test]
-fn the_same_seed_finds_the_same_with_the_same_calls() {
+fn the_same_seed_gives_the_same_findings_and_coverage() {
     let mut sandbox = Sandbox::single(COUNTER);
     let build = sandbox.build();
     let run = |seed| {
@@ -54,10 +54,10 @@ fn executions_are_counted_exactly() {
 }
 
 #[test]
-fn a_finding_is_told_as_it_was_found_and_again_when_it_is_shrunk() {
+fn a_finding_is_reported_before_and_after_shrinking() {
     let mut sandbox = Sandbox::single(COUNTER);
     let (running, mut told) = (Running::start(3), Vec::new());
-    running.turn_to(&mut sandbox, 1);
+    running.rebase(&mut sandbox, 1);
     while !matches!(told.last(), Some(Event::Shrunk { .. })) {
         told.push(running.events.recv());
     }
@@ -74,7 +74,7 @@ fn a_finding_is_told_as_it_was_found_and_again_when_it_is_shrunk() {
 }
 
 #[test]
-fn shrinking_ends_a_run_and_counts_as_none_of_its_executions() {
+fn shrinking_does_not_count_against_the_budget() {
     let build = Sandbox::single(COUNTER).build();
     let found = |executions| {
         let mut ended = fuzz_build(&build, &Config::default(), 3, executions);
@@ -88,7 +88,7 @@ fn shrinking_ends_a_run_and_counts_as_none_of_its_executions() {
     assert_eq!((&last.message, &last.sequence), (&first.message, &first.sequence));
 }
 
-/// A campaign that pauses itself on the thread that found something, before anything is shrunk.
+/// A campaign whose listener pauses it at the first finding, before shrinking.
 fn pausing() -> (Arc<Campaign>, Events) {
     let (send, events) = Events::channel();
     let pauses: Arc<OnceLock<Arc<Campaign>>> = Arc::default();
@@ -105,7 +105,7 @@ fn pausing() -> (Arc<Campaign>, Events) {
 }
 
 #[test]
-fn shrinking_stops_where_it_is_paused_and_goes_on_on_the_next_build() {
+fn paused_shrinking_resumes_on_the_next_build() {
     let mut sandbox = Sandbox::single(COUNTER);
     let (campaign, events) = pausing();
     campaign.rebase(&sandbox.build(), &Config::default(), 1);
@@ -125,14 +125,14 @@ fn shrinking_stops_where_it_is_paused_and_goes_on_on_the_next_build() {
 }
 
 #[test]
-fn who_listens_may_ask_and_steer_while_findings_are_replayed() {
+fn a_listener_can_call_the_campaign_during_a_replay() {
     let mut sandbox = Sandbox::single(COUNTER);
     let asks: Arc<OnceLock<Arc<Campaign>>> = Arc::default();
     let (send, events) = Events::channel();
     let campaign = asks.clone();
     let listener = move |event: Event| {
         if let (Event::Found { generation: 2, .. }, Some(campaign)) = (&event, campaign.get()) {
-            // With a lock held by whoever replays, this would wait for itself.
+            // This would deadlock if the replay held a lock.
             assert_eq!(campaign.progress().len(), 1);
             campaign.focus(Focus::default());
             campaign.set_paused(false);
@@ -150,7 +150,7 @@ fn who_listens_may_ask_and_steer_while_findings_are_replayed() {
 }
 
 #[test]
-fn contracts_that_somebody_works_on_get_most_turns_and_the_others_some() {
+fn focused_contracts_get_most_slices() {
     let mut sandbox = Sandbox::new("");
     let contract = |name: &str, import: &str| {
         format!(
@@ -183,12 +183,12 @@ fn contracts_that_somebody_works_on_get_most_turns_and_the_others_some() {
         campaign.stop();
         shares
     };
-    // A slice may take a little longer to end what it has begun.
+    // A slice may overrun a little.
     let near = |share: u64, expected: u64| share.abs_diff(expected) <= 3;
     let all = |shares: &[u64], expected: [u64; 4]| shares.iter().zip(expected).all(|(share, of)| near(*share, of));
     for (focus, expected) in [
         (None, [10, 10, 10, 10]),
-        (Some(("D.sol", "A.sol")), [3, 3, 3, 30]), // D has the turn of the rest, too: nobody is left
+        (Some(("D.sol", "A.sol")), [3, 3, 3, 30]), // No file is left over, so D gets that share too.
         (Some(("A.sol", "B.sol")), [25, 5, 5, 5]),
         (Some(("none.sol", "none.sol")), [10, 10, 10, 10]),
     ] {
@@ -198,25 +198,30 @@ fn contracts_that_somebody_works_on_get_most_turns_and_the_others_some() {
 }
 
 #[test]
-fn a_finding_goes_when_it_is_fixed_and_stays_when_it_is_not() {
+fn a_finding_stays_until_it_is_fixed() {
     let mut sandbox = Sandbox::single(COUNTER);
     let running = Running::start(3);
     running.campaign.rebase(&sandbox.build(), &Config::default(), 1);
     let found = running.found();
     assert_eq!(found.lines.line, 6);
 
-    // A line above it: the same defect, one line further down, told before any new fuzzing.
+    // After a line is inserted above it, the finding moves without any fuzzing.
     sandbox.write("A.sol", &format!("// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n\n{COUNTER}"));
     running.campaign.rebase(&sandbox.build(), &Config::default(), 2);
     let kept: Vec<_> = running.campaign.findings();
     assert_eq!(kept.len(), 1);
     assert_eq!((kept[0].lines.line, &kept[0].id), (7, &found.id));
-    assert!(!running.told().iter().any(|event| matches!(event, Event::Fixed { .. })));
+    assert!(!running.take_events().iter().any(|event| matches!(event, Event::Fixed { .. })));
 
     let fixed = COUNTER.replace("assert(count != 20)", "assert(count < type(uint256).max)");
     sandbox.write("A.sol", &format!("// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n{fixed}"));
     running.campaign.rebase(&sandbox.build(), &Config::default(), 3);
-    assert!(running.told().iter().any(|event| matches!(event, Event::Fixed { generation: 3, id } if *id == found.id)));
+    assert!(
+        running
+            .take_events()
+            .iter()
+            .any(|event| matches!(event, Event::Fixed { generation: 3, id } if *id == found.id))
+    );
     assert!(running.campaign.findings().is_empty());
     running.campaign.stop();
 }
@@ -237,19 +242,19 @@ fn a_file_that_does_not_compile_keeps_its_last_findings() {
 }
 
 #[test]
-fn a_contract_that_is_gone_takes_its_findings_along() {
+fn deleting_a_contract_clears_its_findings() {
     let mut sandbox = Sandbox::single(COUNTER);
     let running = Running::start(3);
     running.campaign.rebase(&sandbox.build(), &Config::default(), 1);
     let found = running.found();
     sandbox.write("A.sol", "pragma solidity ^0.8.20;\ncontract Other {}");
     running.campaign.rebase(&sandbox.build(), &Config::default(), 2);
-    assert!(running.told().iter().any(|event| matches!(event, Event::Fixed { id, .. } if *id == found.id)));
+    assert!(running.take_events().iter().any(|event| matches!(event, Event::Fixed { id, .. } if *id == found.id)));
     running.campaign.stop();
 }
 
 #[test]
-fn several_workers_find_the_same_place_once() {
+fn several_workers_report_a_finding_once() {
     let mut sandbox = Sandbox::single(COUNTER);
     let options = Options { workers: 3, seed: 1, executions: Some(60_000), ..Options::default() };
     let (campaign, events) = start(options);
@@ -268,7 +273,7 @@ fn several_workers_find_the_same_place_once() {
 }
 
 #[test]
-fn of_many_contracts_none_is_left_out() {
+fn all_of_many_contracts_are_fuzzed() {
     // The worlds of some are planned while others are fuzzed already.
     let contracts = |failing: bool| -> String {
         (0..20)
@@ -278,19 +283,19 @@ fn of_many_contracts_none_is_left_out() {
             .collect()
     };
     let mut sandbox = Sandbox::single(&contracts(true));
-    let running = Running::at_rest(1, &mut sandbox);
+    let running = Running::until_idle(1, &mut sandbox);
     assert_eq!(running.campaign.findings().len(), 20);
-    // Each branch of theirs went both ways.
+    // Every contract was fuzzed.
     assert!(running.campaign.progress().iter().all(|progress| progress.executions >= QUIET_AFTER / 10));
     sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{}", contracts(false)));
-    running.turn_to(&mut sandbox, 2);
-    running.rest(2);
+    running.rebase(&mut sandbox, 2);
+    running.wait_until_idle(2);
     assert_eq!((running.campaign.findings().len(), running.campaign.progress().len()), (0, 20));
     running.campaign.stop();
 }
 
 #[test]
-fn contracts_that_resist_are_told_or_simply_fuzzed() {
+fn awkward_contracts_are_fuzzed_or_reported() {
     let mut sandbox = Sandbox::single(
         "abstract contract Abstract { function f() external virtual; }
          interface Interface { function f() external; }
@@ -316,13 +321,13 @@ fn contracts_that_resist_are_told_or_simply_fuzzed() {
 }
 
 #[test]
-fn a_lane_that_panics_is_reported_and_replaced_until_its_contract_is_left_alone() {
+fn a_panicking_fuzzer_is_replaced_three_times_per_build() {
     let asserts: String =
         (0..8).map(|n| format!("function f{n}(uint8 x) external pure {{ assert(x != {n}); }}")).collect();
     let source = format!("contract Falls {{ {asserts} }} {COUNTER}");
     let mut sandbox = Sandbox::single(&source);
     let (send, events) = mpsc::channel();
-    // Who listens runs on the thread that fuzzes, and falls there at every finding of one contract.
+    // The listener runs on the worker's thread, and panics at every finding of `Falls`.
     let listener = move |event: Event| {
         let fuzzing = std::thread::current().name().is_some_and(|name| name.starts_with("fuzz-"));
         let falls = fuzzing && matches!(&event, Event::Found { finding, .. } if finding.contract == "Falls");
@@ -360,7 +365,7 @@ fn a_lane_that_panics_is_reported_and_replaced_until_its_contract_is_left_alone(
         assert!(!sequence.transactions.is_empty(), "{report}");
     }
 
-    // The next build is a new beginning for it.
+    // The next build fuzzes the contract again.
     sandbox.write(
         "A.sol",
         &format!("// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n{source} contract C {{}}"),
@@ -374,7 +379,7 @@ fn a_lane_that_panics_is_reported_and_replaced_until_its_contract_is_left_alone(
 }
 
 #[test]
-fn what_was_learned_is_carried_to_a_build_with_other_functions() {
+fn the_corpus_survives_interface_changes() {
     let with = |functions: &str| COUNTER.replacen("function add", &format!("{functions} function add"), 1);
     let mut sandbox = Sandbox::single(&with(
         "function aaa(address who, bytes calldata) external {} function zzz() external { count = 0; }",
@@ -389,7 +394,7 @@ fn what_was_learned_is_carried_to_a_build_with_other_functions() {
             .write("A.sol", &format!("// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n{}", with(functions)));
         running.campaign.rebase(&sandbox.build(), &Config::default(), generation);
         assert_eq!(running.campaign.findings().len(), 1, "replayed");
-        running.rest(generation);
+        running.wait_until_idle(generation);
         let progress = &running.campaign.progress()[0];
         assert!(progress.rerun > 0 && progress.awaiting_rerun == 0 && progress.paths >= 4, "{progress:?}");
     }
@@ -398,7 +403,7 @@ fn what_was_learned_is_carried_to_a_build_with_other_functions() {
 }
 
 #[test]
-fn levels_change_while_it_runs_and_nothing_is_forgotten() {
+fn changing_levels_loses_no_finding() {
     let mut sandbox = Sandbox::single(COUNTER);
     let build = sandbox.build();
     let running = Running::start(3);
@@ -411,22 +416,22 @@ fn levels_change_while_it_runs_and_nothing_is_forgotten() {
     assert_eq!(levels(), [Level::Hint]);
     running.campaign.configure(&of_level(Level::Off));
     assert_eq!(levels(), []);
-    // Not even by a new build while it is off.
+    // A rebase while the oracle is off does not lose the finding.
     running.campaign.rebase(&build, &of_level(Level::Off), 2);
     assert_eq!(levels(), []);
     assert!(Campaign::needs_rebase(&of_level(Level::Off), &of_level(Level::Warning)));
     assert!(!Campaign::needs_rebase(&of_level(Level::Warning), &of_level(Level::Off)));
-    running.told();
+    running.take_events();
     running.campaign.rebase(&build, &of_level(Level::Warning), 3);
     assert_eq!(levels(), [Level::Warning]);
-    let told = running.told();
+    let told = running.take_events();
     assert!(matches!(&told[0], Event::Found { generation: 3, finding } if finding.id == found.id), "{told:?}");
     assert!(!told.iter().any(|event| matches!(event, Event::Fixed { .. })));
     running.campaign.stop();
 }
 
 #[test]
-fn workers_come_and_go_and_the_corpus_stays() {
+fn changing_the_worker_count_keeps_the_corpus() {
     let mut sandbox = Sandbox::single(COUNTER);
     let running = Running::start(3);
     running.campaign.rebase(&sandbox.build(), &Config::default(), 1);
@@ -441,13 +446,13 @@ fn workers_come_and_go_and_the_corpus_stays() {
         let after = state();
         assert!(after.0 >= before.0 && after.1 >= before.1 && after.2 == before.2, "{before:?} {after:?}");
     }
-    // It comes to its end with the threads that are left.
+    // The remaining workers finish the campaign.
     while !matches!(running.events.recv(), Event::Quiet { generation: 1 }) {}
     running.campaign.stop();
 }
 
 #[test]
-fn another_seed_goes_on_from_the_same_corpus() {
+fn changing_the_seed_keeps_findings() {
     let mut sandbox = Sandbox::single(COUNTER);
     let build = sandbox.build();
     let running = Running::start(3);
@@ -460,13 +465,13 @@ fn another_seed_goes_on_from_the_same_corpus() {
     running.campaign.stop();
 }
 
-/// What is a product decides who waits, and changes while everything runs.
+/// `include` decides which contracts get the share of production code.
 #[test]
-fn what_is_included_while_it_runs_is_a_product_at_once() {
+fn include_takes_effect_without_a_rebase() {
     let mut sandbox = Sandbox::single(COUNTER);
     sandbox.write("mocks/Mock.sol", "pragma solidity ^0.8.20; contract Mock { function f() external {} }");
     let running = Running::start(3);
-    running.turn_to(&mut sandbox, 1);
+    running.rebase(&mut sandbox, 1);
     let support = || ["Counter", "Mock"].map(|name| running.progress(name).support);
     let including = |patterns: &[&str]| Config {
         include: Some(patterns.iter().map(|pattern| (*pattern).to_owned()).collect()),

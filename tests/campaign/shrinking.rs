@@ -1,4 +1,4 @@
-//! Sequences of findings are short and simple: whoever finds a defect, it has one story.
+//! Shrinking gives a short, canonical counterexample, whatever sequence found the bug.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
 use alloy_primitives::{Address, U256, keccak256};
@@ -15,7 +15,7 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// Settings under which nothing is told of a contract as a whole: most contracts here keep what they are paid.
+/// Turns off `frozen-ether`, which most contracts here would trigger.
 fn config() -> Config {
     Config { oracles: BTreeMap::from([("frozen-ether".to_owned(), Level::Off)]), ..Config::default() }
 }
@@ -36,7 +36,7 @@ fn sequences_are_short_and_simple() {
         ("contract A { function f(uint256 x) external pure { assert(x < 1000); } }", "3: assertion can fail: f(1000)"),
         // Negative numbers go toward zero as well.
         ("contract A { function f(int256 x) external pure { assert(x > -300); } }", "3: assertion can fail: f(-300)"),
-        // Accounts by name, the first that does it.
+        // The first named account that fails.
         (
             "contract A { function f(address who) external view { assert(who != msg.sender); } }",
             "3: assertion can fail: f(owner)",
@@ -55,7 +55,7 @@ fn sequences_are_short_and_simple() {
             "contract A { function f(uint8[] calldata xs) external pure { if (xs.length > 0) assert(xs[xs.length - 1] != 77); } }",
             "3: assertion can fail: f([77])",
         ),
-        // Calls that are not needed are left out; what they counted up is counted down elsewhere.
+        // Needless calls are dropped, and arguments that depend on their count are lowered.
         (
             "contract A { uint256 n; function up() external { n++; } function f(uint256 x) external view { assert(x != n || x == 0); } }",
             "3: assertion can fail: up(), f(1)",
@@ -65,7 +65,7 @@ fn sequences_are_short_and_simple() {
             "contract A { uint256 n; function add(uint256 x) external { require(x < 9); n += x; } function f() external view { assert(n != 8); } }",
             "3: assertion can fail: add(8), f()",
         ),
-        // What fails in the constructor needs no call.
+        // A failure in the constructor needs no call.
         (
             "contract A { constructor(uint256 x) { assert(x < 5); } function f() external {} }",
             "3: assertion can fail: new A(5)",
@@ -80,7 +80,7 @@ fn sequences_are_short_and_simple() {
     }
 }
 
-/// The contract `A` with its oracles, and what draws transactions for it.
+/// The harness of contract `A`, its oracles and a transaction generator.
 fn ready(contract: &str) -> (Arc<Harness>, OracleSet, Generator) {
     let build = Sandbox::single(contract).build();
     let programs = Arc::new(Programs::of(&build));
@@ -123,9 +123,9 @@ fn shrinking_keeps_the_failure() {
     assert!(shrunk >= 20, "only {shrunk} of the random sequences fail");
 }
 
-/// What a token is deployed with and what is burnt of it have to be equal, and become small together.
+/// The constructor's supply and the burnt amount must stay equal.
 #[test]
-fn numbers_of_the_deployment_and_of_calls_shrink_together() {
+fn constructor_and_call_arguments_shrink_together() {
     let contract = "contract A {
         uint256 public supply; constructor(uint256 supply_) { require(supply_ > 6); supply = supply_; }
         function burn(uint256 amount) external { require(amount == supply); supply = 0; }
@@ -146,8 +146,8 @@ fn numbers_of_the_deployment_and_of_calls_shrink_together() {
     assert_eq!(tell(&harness, &small).calls(", "), "burn(7), check()");
 }
 
-/// The story of a sequence that shows an assertion, after it was made simple. Each call has its sender in front.
-fn simple(contract: &str, calls: &[(Address, &str)], change: impl FnOnce(&mut Sequence)) -> String {
+/// Shrinks these `(sender, call)` pairs, which must fail an assertion, and prints the result.
+fn shrunk_calls(contract: &str, calls: &[(Address, &str)], change: impl FnOnce(&mut Sequence)) -> String {
     let (harness, mut oracles, generator) = ready(contract);
     let mut deployment = generator.deployment(&mut ChaCha8Rng::seed_from_u64(1));
     deployment.sender = World::owner();
@@ -162,9 +162,9 @@ fn simple(contract: &str, calls: &[(Address, &str)], change: impl FnOnce(&mut Se
     tell(&harness, &small).calls(", ")
 }
 
-/// Whoever finds it, with whatever people, numbers and texts, and in whatever order: a defect has one story.
+/// Senders, numbers, strings and call order do not affect the result.
 #[test]
-fn one_defect_has_one_story() {
+fn a_bug_shrinks_to_one_counterexample() {
     let [owner, alice, bob, carol] = ACTORS.map(|actor| actor.address);
     let unchanged = |_: &mut Sequence| ();
     let people = "contract A { mapping(address => uint256) paid;
@@ -173,7 +173,7 @@ fn one_defect_has_one_story() {
     for (payer, paid) in [(alice, bob), (carol, alice), (owner, carol), (bob, owner)] {
         let calls = [(payer, format!("pay({paid})")), (carol, format!("check({paid})"))];
         let calls = calls.each_ref().map(|(sender, text)| (*sender, text.as_str()));
-        assert_eq!(simple(people, &calls, unchanged), "pay(owner), check(owner)");
+        assert_eq!(shrunk_calls(people, &calls, unchanged), "pay(owner), check(owner)");
     }
     let sums = "contract A { uint256 sum; uint256 calls;
         function add(uint256 x) external { require(x > 0); unchecked { sum += x; } calls++; }
@@ -182,7 +182,7 @@ fn one_defect_has_one_story() {
     for (one, other) in [(half, half), (half + U256::from(77), half - U256::from(77)), (U256::MAX, U256::from(1))] {
         let calls = [(bob, format!("add({one})")), (alice, format!("add({other})")), (bob, "check()".to_owned())];
         let calls = calls.each_ref().map(|(sender, text)| (*sender, text.as_str()));
-        assert_eq!(simple(sums, &calls, unchanged), "add(1), add(2^256 − 1), check()");
+        assert_eq!(shrunk_calls(sums, &calls, unchanged), "add(1), add(2^256 − 1), check()");
     }
     let rests = "contract A { uint256 open;
         function announce(uint256 x) external { require(x > 900); open = x; }
@@ -190,7 +190,7 @@ fn one_defect_has_one_story() {
     for (one, other) in [(993_u64, 7_u64), (950, 50), (901, 99)] {
         let calls = [(bob, format!("announce({one})")), (alice, format!("take({other})"))];
         let calls = calls.each_ref().map(|(sender, text)| (*sender, text.as_str()));
-        assert_eq!(simple(rests, &calls, unchanged), "announce(1000), take(0)");
+        assert_eq!(shrunk_calls(rests, &calls, unchanged), "announce(1000), take(0)");
     }
     let ratios = "contract A { uint256 net;
         function issue(uint256 x) external { require(x >= 0.001 ether); net = x; }
@@ -199,7 +199,7 @@ fn one_defect_has_one_story() {
         let paid = u128::from(net) + u128::from(net) * 175 / 10_000;
         let calls = [(bob, format!("issue({net})")), (alice, format!("settle({paid})"))];
         let calls = calls.each_ref().map(|(sender, text)| (*sender, text.as_str()));
-        assert_eq!(simple(ratios, &calls, unchanged), "issue(1e15), settle(1017500000000000)");
+        assert_eq!(shrunk_calls(ratios, &calls, unchanged), "issue(1e15), settle(1017500000000000)");
     }
     let numbered = "contract A { address[] guests; mapping(uint256 => uint256) left;
         function book() external { guests.push(msg.sender); }
@@ -210,7 +210,7 @@ fn one_defect_has_one_story() {
         let left = std::iter::repeat_n((alice, format!("leave({others})")), 3);
         let calls: Vec<(Address, String)> = booked.chain(own).chain(left).collect();
         let calls: Vec<(Address, &str)> = calls.iter().map(|(sender, text)| (*sender, text.as_str())).collect();
-        assert_eq!(simple(numbered, &calls, unchanged), "book(), book(), leave(1), leave(1), leave(1)");
+        assert_eq!(shrunk_calls(numbered, &calls, unchanged), "book(), book(), leave(1), leave(1), leave(1)");
     }
     let texts = "contract A { bytes32 answer;
         function ask(string calldata text) external { require(bytes(text).length > 0); answer = keccak256(bytes(text)); }
@@ -218,14 +218,14 @@ fn one_defect_has_one_story() {
     for text in ["7cg?r5/", "z", "Tr.EO🦀"] {
         let calls = [(bob, format!("ask(\"{text}\")")), (bob, format!("guess(\"{text}\")"))];
         let calls = calls.each_ref().map(|(sender, text)| (*sender, text.as_str()));
-        assert_eq!(simple(texts, &calls, unchanged), "ask(\"a\"), guess(\"a\")");
+        assert_eq!(shrunk_calls(texts, &calls, unchanged), "ask(\"a\"), guess(\"a\")");
     }
     let order = "contract A { bool one; bool two;
         function first() external { one = true; } function second() external { two = true; }
         function check() external view { assert(!one || !two); } }";
     for calls in [["first()", "second()"], ["second()", "first()"]] {
         let calls = [(owner, calls[0]), (owner, calls[1]), (owner, "check()")];
-        assert_eq!(simple(order, &calls, unchanged), "first(), second(), check()");
+        assert_eq!(shrunk_calls(order, &calls, unchanged), "first(), second(), check()");
     }
     let ether = "contract A { constructor() payable {} receive() external payable {}
         function out() external { payable(msg.sender).transfer(1 ether); assert(false); } }";
@@ -234,14 +234,17 @@ fn one_defect_has_one_story() {
             sequence.setup.deployments_mut().for_each(|deployment| deployment.value = U256::from(paid));
             sequence.transactions[0].value = U256::from(10).pow(U256::from(18)) - U256::from(paid);
         };
-        assert_eq!(simple(ether, &[(alice, "receive()"), (bob, "out()")], pay), "receive{value: 1 ether}(), out()");
+        assert_eq!(
+            shrunk_calls(ether, &[(alice, "receive()"), (bob, "out()")], pay),
+            "receive{value: 1 ether}(), out()"
+        );
     }
-    // What somebody does who is called is told only where it matters.
+    // A callback is kept only if the failure needs it.
     let refuse = |sequence: &mut Sequence| {
         sequence.transactions[0].reaction = Some(Box::new(Reaction::new(bob, Deed::Refuse)));
     };
     let calls = [(owner, "first()"), (owner, "second()"), (owner, "check()")];
-    assert_eq!(simple(order, &calls, refuse), "first(), second(), check()");
+    assert_eq!(shrunk_calls(order, &calls, refuse), "first(), second(), check()");
     let later = |sequence: &mut Sequence| {
         let call = sequence.transactions.remove(1);
         sequence.transactions[0].reaction = Some(Box::new(Reaction::new(owner, Deed::Call(Box::new(call)))));
@@ -249,12 +252,12 @@ fn one_defect_has_one_story() {
     let called = "contract A { bool one; bool two;
         function first() external { one = true; payable(msg.sender).call(\"\"); } function second() external { two = true; }
         function check() external view { assert(!one || !two); } }";
-    assert_eq!(simple(called, &calls, later), "first(), second(), check()");
+    assert_eq!(shrunk_calls(called, &calls, later), "first(), second(), check()");
 }
 
-/// The same where other numbers, functions or answers serve as well.
+/// Interchangeable numbers, functions and hash preimages do not affect the result.
 #[test]
-fn what_serves_as_well_is_told_alike() {
+fn equivalent_inputs_shrink_alike() {
     let [owner, alice, bob, _] = ACTORS.map(|actor| actor.address);
     let unchanged = |_: &mut Sequence| ();
     let sums = "contract A { uint256 sum; uint256 calls;
@@ -263,13 +266,13 @@ fn what_serves_as_well_is_told_alike() {
     for (one, other) in [(59, 42), (51, 50), (48, 53)] {
         let calls = [(bob, format!("put({one})")), (alice, format!("put({other})")), (bob, "check()".to_owned())];
         let calls = calls.each_ref().map(|(sender, text)| (*sender, text.as_str()));
-        assert_eq!(simple(sums, &calls, unchanged), "put(50), put(51), check()");
+        assert_eq!(shrunk_calls(sums, &calls, unchanged), "put(50), put(51), check()");
     }
     let alike = "contract A { uint256 sum; function put(uint256 x) external { sum += x; }
         function putMany(uint256 x) external { sum += x; }
         function check() external view { assert(sum < 5); } }";
     for call in ["putMany(7)", "put(19)"] {
-        assert_eq!(simple(alike, &[(bob, call), (alice, "check()")], unchanged), "put(5), check()");
+        assert_eq!(shrunk_calls(alike, &[(bob, call), (alice, "check()")], unchanged), "put(5), check()");
     }
     let committed = "contract A { bytes32 answer; function commit(bytes32 hash) external { answer = hash; }
         function reveal(uint256 word) external view { assert(keccak256(abi.encode(word)) != answer); } }";
@@ -277,9 +280,9 @@ fn what_serves_as_well_is_told_alike() {
         let hash = keccak256(U256::from(word).to_be_bytes::<32>());
         let calls = [(bob, format!("commit({hash})")), (alice, format!("reveal({word})"))];
         let calls = calls.each_ref().map(|(sender, text)| (*sender, text.as_str()));
-        assert_eq!(simple(committed, &calls, unchanged), "commit(0x290d…e563), reveal(0)");
+        assert_eq!(shrunk_calls(committed, &calls, unchanged), "commit(0x290d…e563), reveal(0)");
     }
-    // What is due wraps around.
+    // The price wraps around.
     let bought = "contract A { uint256 bought;
         function buy(uint256 amount) external payable {
             unchecked { require(msg.value == amount * 1 ether); } bought = amount; }
@@ -291,13 +294,13 @@ fn what_serves_as_well_is_told_alike() {
         let pay = |sequence: &mut Sequence| {
             sequence.transactions[0].value = U256::from(more) * U256::from(10).pow(U256::from(18));
         };
-        assert_eq!(simple(bought, &calls, pay), "buy(2^238), check()");
+        assert_eq!(shrunk_calls(bought, &calls, pay), "buy(2^238), check()");
     }
 }
 
-/// Interrupted after any number of candidates, it goes on where it was: the same candidates in the same order, none of them twice.
+/// After an interruption, it tries the same candidates in the same order, none twice.
 #[test]
-fn shrinking_that_is_interrupted_tries_the_same() {
+fn interrupted_shrinking_tries_the_same_candidates() {
     let contract = "contract A { uint256 n; function add(uint256 x) external { n += x % 100; }
         function f(int8[] calldata xs) external view { assert(n < 90 || xs.length < 2); } }";
     let found = findings(contract).remove(0);
@@ -305,7 +308,7 @@ fn shrinking_that_is_interrupted_tries_the_same() {
     let mut long = found.sequence.clone();
     let call = long.transactions[0].clone();
     long.transactions.splice(0..0, vec![call; 6]);
-    // Calls of both functions with bytes enough in them: no execution is needed to tell.
+    // A predicate that needs no execution: both functions are called, and the calldata bytes sum to enough.
     let weight = |sequence: &Sequence| -> u32 {
         let calls = sequence.transactions.iter().map(|call| call.calldata(&harness.calls));
         calls.flatten().map(u32::from).sum()

@@ -1,4 +1,4 @@
-//! Targets: which places they are, and how a session ends them.
+//! Targets: how they are chosen, and how a session reaches them or proves them unreachable.
 
 use crate::support;
 use crate::support::{campaign::median, sandbox::Sandbox};
@@ -18,7 +18,7 @@ fn harness(contract: &str) -> Arc<Harness> {
     Arc::new(Harness::new(build, programs, id).unwrap())
 }
 
-/// Lines, those of failures with a minus.
+/// The lines of the targets, negated for failures.
 fn lines(targets: &Targets) -> Vec<i64> {
     let line = |target: &bellwether::fuzz::Target| i64::from(target.line) * if target.fails { -1 } else { 1 };
     targets.list().iter().map(line).collect()
@@ -105,7 +105,7 @@ fn without_lookahead_nothing_is_proved() {
 }
 
 #[test]
-fn a_first_build_tells_failures_first_and_then_all_lines() {
+fn a_first_build_targets_failures_before_lines() {
     let harness = harness(SAFE);
     let targets = Targets::of_first_build(&harness);
     let lines = lines(&targets);
@@ -115,7 +115,7 @@ fn a_first_build_tells_failures_first_and_then_all_lines() {
 }
 
 #[test]
-fn with_a_constructor_go_those_that_read_what_it_sets() {
+fn a_constructor_target_includes_readers_of_its_variables() {
     let harness = harness(SAFE);
     let of = |line: u32| {
         let all = Targets::of_lines(&harness, SourceId(0), line as usize..=line as usize);
@@ -125,12 +125,12 @@ fn with_a_constructor_go_those_that_read_what_it_sets() {
     };
     assert!(of(9).contains(&22), "{:?}", of(9));
     assert!(!of(9).contains(&25), "{:?}", of(9));
-    // Its initial value is set there, too.
+    // The constructor also runs initializers.
     assert!(of(4).contains(&25), "{:?}", of(4));
 }
 
 #[test]
-fn code_that_the_contract_creates_belongs_to_it() {
+fn created_contracts_have_targets_too() {
     let harness = harness(
         "contract B { uint256 x; function set(uint256 y) external {
             if (y == 3) {
@@ -147,7 +147,7 @@ fn code_that_the_contract_creates_belongs_to_it() {
     assert!(matches!(ended.targets.states()[..], [TargetState::Reached { .. }]));
 }
 
-/// Three checks in a row, each of another number, between others that lead elsewhere.
+/// Three nested checks of different arguments, among irrelevant branches.
 const STAIRS: &str = "contract A {
     uint256 sum;
     function climb(uint256 a, uint256 b, uint256 c) external { unchecked {
@@ -164,7 +164,7 @@ const STAIRS: &str = "contract A {
 }";
 
 #[test]
-fn checks_before_a_target_are_solved_one_after_the_other_before_anything_else() {
+fn branches_guarding_a_target_are_solved_first() {
     let harness = harness(STAIRS);
     let reached = |lookahead, seed| {
         let targets = Targets::of_lines(&harness, SourceId(0), 9..=9);
@@ -178,9 +178,9 @@ fn checks_before_a_target_are_solved_one_after_the_other_before_anything_else() 
     assert!(with < 60 && 2 * with < without, "medians: {with} with lookahead, {without} without");
 }
 
-/// What leads nowhere is left alone, and what is behind the rare side found sooner.
+/// Lookahead skips paths that lead to no target, so it reaches the rare branch sooner.
 #[test]
-fn configurations_do_different_things_and_each_the_same_again() {
+fn configurations_differ_and_are_deterministic() {
     let mill = support::fixture("mill").join("src/Mill.sol");
     let text = std::fs::read_to_string(mill).unwrap();
     let harness = harness(&text[text.find("contract Mill").unwrap()..].replace("contract Mill", "contract A"));

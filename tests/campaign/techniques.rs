@@ -1,5 +1,5 @@
-//! What each technique is for: a contract whose defect is found with it, and not without it, in this many transactions. One seed may be
-//! lucky, so what counts is most of several seeds.
+//! For each search technique, a bug that is found with it and missed without it. One seed may be lucky, so the majority
+//! of several decides.
 
 use crate::support::{
     campaign::{SEEDS, start},
@@ -12,10 +12,10 @@ use bellwether::{
 };
 use std::sync::Arc;
 
-/// Transactions of each campaign. Chosen by hand: a few times what it takes with the technique.
+/// Transactions per campaign. Heuristic: a few times what the technique needs.
 const EXECUTIONS: u64 = 20_000;
 
-/// Whether anything is found with this seed without the techniques of these names.
+/// Whether this seed finds anything with the named techniques off.
 fn finds(build: &Arc<Build>, without: &[&str], seed: u64) -> bool {
     let mut techniques = Techniques::default();
     without.iter().for_each(|name| assert!(techniques.switch_off(name), "{name}"));
@@ -48,7 +48,7 @@ fn check(without: &[&str], source: &str) {
 }
 
 #[test]
-fn prediction_solves_what_is_compared_with_a_sum() {
+fn prediction_solves_a_linear_equation() {
     check(
         &["prediction"],
         "contract A { function f(uint256 a, uint256 b) external pure {
@@ -58,7 +58,7 @@ fn prediction_solves_what_is_compared_with_a_sum() {
 }
 
 #[test]
-fn prediction_follows_a_curve() {
+fn prediction_solves_a_cubic() {
     // Approaching the value step by step gets there too, hundreds of times later.
     check(
         &["prediction", "just-missed"],
@@ -82,7 +82,7 @@ fn prediction_flips_the_bits_that_differ() {
 }
 
 #[test]
-fn several_numbers_are_solved_together_also_where_they_wrap() {
+fn prediction_solves_systems_that_wrap() {
     check(
         &["prediction"],
         "contract A { function f(uint64 a, uint64 b, uint64 c) external pure { unchecked {
@@ -92,7 +92,7 @@ fn several_numbers_are_solved_together_also_where_they_wrap() {
 }
 
 #[test]
-fn numbers_that_an_equality_binds_are_moved_together() {
+fn prediction_preserves_an_earlier_equality() {
     check(
         &["prediction"],
         "contract A { function f(uint64 a, uint64 b) external pure { unchecked {
@@ -102,7 +102,7 @@ fn numbers_that_an_equality_binds_are_moved_together() {
 }
 
 #[test]
-fn another_state_is_asked_for_where_no_argument_helps() {
+fn demand_driven_search_finds_the_needed_state() {
     check(
         &["demand-driven"],
         "contract A { uint256 noted; uint256 current;
@@ -114,9 +114,9 @@ fn another_state_is_asked_for_where_no_argument_helps() {
 }
 
 #[test]
-fn words_of_the_setup_are_searched_where_no_transaction_helps() {
+fn demand_driven_search_changes_setup_arguments() {
     for source in [
-        // In a slot, in an immutable, and in a call that initializes.
+        // The argument goes to a slot, to an immutable, and to an initializer.
         "contract A { uint256 public cap; constructor(uint128 n) { cap = n; }
            function f() external view { assert(3 * cap + 11 != 1_000_000_000_000_123_457); } }",
         "contract A { uint128 immutable CAP; bool started; constructor(uint128 n) { CAP = n; }
@@ -130,7 +130,7 @@ fn words_of_the_setup_are_searched_where_no_transaction_helps() {
 }
 
 #[test]
-fn what_is_asked_for_is_one_of_several_variables_in_a_slot() {
+fn demand_driven_search_handles_packed_slots() {
     check(
         &["demand-driven"],
         "contract A { uint64 a; uint64 b; uint128 c;
@@ -141,7 +141,7 @@ fn what_is_asked_for_is_one_of_several_variables_in_a_slot() {
 }
 
 #[test]
-fn a_secret_is_copied_through_its_hash() {
+fn input_to_state_copies_a_hash_preimage() {
     check(
         &["input-to-state"],
         "contract A { bytes32 hash;

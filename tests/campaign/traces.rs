@@ -1,4 +1,4 @@
-//! The trace of a finding, as a text that is compared whole.
+//! A snapshot test of a finding's trace.
 
 use crate::support::sandbox::Sandbox;
 use bellwether::{
@@ -39,7 +39,7 @@ const CONTRACTS: &str = "
     }";
 
 #[test]
-fn every_call_is_told_with_those_inside_of_it() {
+fn a_trace_shows_nested_calls_storage_and_logs() {
     let build = Sandbox::single(CONTRACTS).build();
     assert!(build.failed.is_empty(), "{:?}", build.diagnostics);
     let pool = build.find_contract("", "Pool").unwrap();

@@ -1,4 +1,4 @@
-//! Why lines were not reached, as it is told.
+//! The explanations of why a line was not reached.
 
 use crate::support::{
     campaign::{assert_compiles, start},
@@ -10,7 +10,7 @@ use bellwether::{
 };
 use expect_test::{Expect, expect};
 
-/// Transactions after which proofs are there: `late_proofs` of the tuning, and as many again.
+/// Enough transactions for unreachability proofs: twice the tuning's `late_proofs`.
 const TRANSACTIONS: u64 = 40_000;
 
 /// Fuzzes the files of a sandbox, with this number of transactions for all of its contracts.
@@ -24,7 +24,7 @@ fn campaign(sandbox: &mut Sandbox, executions: u64) -> Campaign {
     campaign
 }
 
-/// Compares what is told of each line that was not reached, below the line.
+/// Compares each unreached line and its explanation.
 fn check(mut sandbox: Sandbox, file: &str, expected: &Expect) {
     let campaign = campaign(&mut sandbox, TRANSACTIONS);
     let path = sandbox.root().join(file);
@@ -41,7 +41,7 @@ fn check(mut sandbox: Sandbox, file: &str, expected: &Expect) {
 }
 
 #[test]
-fn a_condition_that_never_held_or_always_did_is_told_with_the_call_that_came_closest() {
+fn a_blocking_condition_is_shown_with_the_closest_call() {
     let sandbox = Sandbox::single(
         r#"contract A {
             uint256 total;
@@ -85,7 +85,7 @@ fn a_condition_that_never_held_or_always_did_is_told_with_the_call_that_came_clo
 }
 
 #[test]
-fn a_function_whose_calls_all_revert_and_code_behind_calls_that_fail() {
+fn reverting_calls_explain_unreached_code() {
     let sandbox = Sandbox::new(
         r#"//- Base.sol
 pragma solidity ^0.8.20;
@@ -140,7 +140,7 @@ contract A is Base {
 }
 
 #[test]
-fn what_is_proved_to_be_unreachable_is_told_so() {
+fn provably_unreachable_code_is_labelled() {
     let sandbox = Sandbox::single(
         "contract A {
             uint256 stored;
@@ -164,7 +164,7 @@ fn what_is_proved_to_be_unreachable_is_told_so() {
 }
 
 #[test]
-fn nothing_is_told_before_anything_was_run() {
+fn nothing_is_explained_before_the_first_transaction() {
     let mut sandbox = Sandbox::single("contract A { function f(uint256 x) external { if (x == 7)\n revert(); } }");
     let campaign = campaign(&mut sandbox, 0);
     assert_eq!(campaign.survey().why_not_reached(&sandbox.root().join("A.sol"), 4), None);

@@ -45,7 +45,7 @@ const SHOP: &str = "//- foundry.toml\n//- src/Shop.sol\npragma solidity ^0.8.20;
     interface ITill { function ring() external; function count() external view returns (uint); }";
 
 #[test]
-fn a_dependency_from_a_library_comes_before_a_stand_in() {
+fn a_library_contract_is_preferred_to_a_stub() {
     let till =
         "\n//- lib/till/src/Till.sol\ncontract Till { uint public count; function ring() external { count++; } }";
     assert_eq!(failing_lines(&format!("{SHOP}{till}"), "Shop"), [6]);
@@ -73,7 +73,7 @@ fn a_script_that_needs_a_key_is_named() {
         interface Vm { function envUint(string calldata) external returns (uint); }
         contract Deploy { function run() external { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).envUint('UNSET_DEPLOYER_KEY'); new Gate(); } }",
     );
-    let running = Running::at_rest(1, &mut sandbox);
+    let running = Running::until_idle(1, &mut sandbox);
     let remarks = Vec::from_iter(running.campaign.remarks().into_iter().map(|it| it.message));
     let is_named =
         |it: &str| it.contains("`Deploy` is not used as a world: run() fails") && it.contains("UNSET_DEPLOYER_KEY");

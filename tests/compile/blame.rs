@@ -1,5 +1,4 @@
-//! Who is to blame for an error: a file is left out of a build only for an error of its own, or of what it imports. What is left
-//! out is told by its reason, one line for each.
+//! A file is left out of a build only for an error in itself or its imports. Each cause is reported once.
 
 use crate::support::sandbox::Sandbox;
 use bellwether::compile::{Build, Severity};
@@ -25,7 +24,7 @@ fn left_out(build: &Build) -> Vec<String> {
 }
 
 #[test]
-fn an_error_that_an_importer_causes_in_its_base_leaves_out_the_importer_alone() {
+fn a_bad_override_leaves_out_only_the_importer() {
     let mut sandbox = Sandbox::new(
         "//- Base.sol\npragma solidity 0.8.37;\nabstract contract Base { function f() public view returns (uint) { return 1; } }\n\
          //- Good.sol\npragma solidity 0.8.37;\nimport \"./Base.sol\";\ncontract Good is Base {}\n\
@@ -42,14 +41,14 @@ fn an_error_that_an_importer_causes_in_its_base_leaves_out_the_importer_alone() 
     let error = build.diagnostics.iter().find(|said| said.severity == Severity::Error).unwrap();
     let text = std::fs::read_to_string(sandbox.root().join("spec/Harness.sol")).unwrap();
     assert!(error.span.unwrap().text(&text).starts_with("function f()"), "{error:?}");
-    // Once it is known, nothing is searched for again, and the answer is the same.
+    // The result is cached.
     assert_eq!(left_out(&sandbox.build()), [expected]);
     sandbox.restart();
     assert_eq!(sandbox.build().id, build.id);
 }
 
 #[test]
-fn a_broken_base_leaves_out_all_that_import_it_and_is_told_once() {
+fn a_broken_base_is_reported_once_for_all_importers() {
     let mut sandbox = Sandbox::new(
         "//- Base.sol\npragma solidity 0.8.37;\ncontract Base { uint x = \"text\"; }\n\
          //- A.sol\npragma solidity 0.8.37;\nimport \"./Base.sol\";\ncontract A is Base {}\n\
@@ -68,7 +67,7 @@ fn a_broken_base_leaves_out_all_that_import_it_and_is_told_once() {
     assert_eq!(names(&sandbox.build()), ["A", "B", "Base", "C"]);
 }
 
-/// So many variables that are all needed at the end, more than the stack reaches.
+/// A function with more live variables than the stack can reach.
 fn deep(body: &str) -> String {
     let declared: String = (0..17).map(|n| format!("uint v{n} = x + {n}; ")).collect();
     let summed: Vec<String> = (0..17).map(|n| format!("v{n}")).collect();
@@ -76,7 +75,7 @@ fn deep(body: &str) -> String {
 }
 
 #[test]
-fn where_the_stack_is_too_deep_the_optimizer_and_then_the_ir_are_tried_and_that_is_said() {
+fn stack_too_deep_retries_with_the_optimizer_then_via_ir() {
     let mut sandbox = Sandbox::new(&format!(
         "//- Flat.sol\npragma solidity 0.8.37;\ncontract Flat {{ uint public x; }}\n\
          //- Deep.sol\npragma solidity 0.8.37;\ncontract Deep {{ {} }}\n",
@@ -100,7 +99,7 @@ fn where_the_stack_is_too_deep_the_optimizer_and_then_the_ir_are_tried_and_that_
 }
 
 #[test]
-fn where_nothing_helps_only_the_file_with_the_deep_stack_is_left_out() {
+fn an_unfixable_stack_too_deep_leaves_out_only_its_file() {
     let mut sandbox = Sandbox::new(&format!(
         "//- Flat.sol\npragma solidity 0.6.12;\ncontract Flat {{ uint public x; }}\n\
          //- Deep.sol\npragma solidity 0.6.12;\ncontract Deep {{ {} }}\n\
@@ -128,7 +127,7 @@ fn an_open_pragma_falls_back_to_the_newest_series_that_compiles_the_file() {
     assert_eq!(errors(&build), Vec::<String>::new());
     assert_eq!(versions(&build), ["New 0.8.37", "Old 0.7.6"]);
     assert_eq!(build.notes, ["Old.sol: solc 0.8.37 reports errors, so compiled with solc 0.7.6"]);
-    // The release that the project installs is the one that it was written for.
+    // The release in `package.json` takes precedence.
     sandbox.write("package.json", "{\"devDependencies\": {\"solc\": \"0.5.17\"}}");
     let build = sandbox.build();
     assert_eq!(versions(&build), ["New 0.5.17", "Old 0.5.17"]);
@@ -136,7 +135,7 @@ fn an_open_pragma_falls_back_to_the_newest_series_that_compiles_the_file() {
 }
 
 #[test]
-fn an_error_of_an_open_pragma_is_told_as_the_newest_compiler_tells_it() {
+fn an_open_pragma_gets_the_newest_compilers_error() {
     let mut sandbox = Sandbox::new("//- A.sol\npragma solidity >=0.7.0;\ncontract A { uint x = \"text\"; }\n");
     let expected = "A.sol: Type literal_string \"text\" is not implicitly convertible to expected type uint256.";
     assert_eq!(errors(&sandbox.build()), [expected]);
@@ -155,7 +154,7 @@ fn a_file_that_another_compiler_only_imports_keeps_its_own_code() {
 }
 
 #[test]
-fn what_is_missing_is_told_once_with_what_to_do() {
+fn a_missing_import_is_reported_once_with_a_remedy() {
     let importer = |name: &str| {
         format!(
             "//- src/{name}.sol\npragma solidity ^0.8.20;\nimport \"@openzeppelin/contracts/{name}.sol\";\ncontract {name} {{}}\n"

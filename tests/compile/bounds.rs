@@ -1,4 +1,4 @@
-//! What is read of a workspace: regular files of bounded size, and where nobody trusts it, none from outside.
+//! Sources must be regular files of bounded size, and must lie inside the workspace unless it is trusted.
 
 use crate::support::sandbox::Sandbox;
 use bellwether::compile::{Build, Severity};
@@ -9,7 +9,7 @@ fn errors(build: &Build) -> Vec<String> {
     errors.map(|error| format!("{}: {}", error.file.file_name().unwrap().to_string_lossy(), error.message)).collect()
 }
 
-/// The contracts that have code; of dependencies, only what can be called is known.
+/// The contracts that have code. Dependencies have only an ABI.
 fn names(build: &Build) -> Vec<&str> {
     let with_code = build.contracts.iter().filter(|contract| !contract.creation.code.is_empty());
     with_code.map(|contract| contract.name.as_str()).collect()
@@ -23,7 +23,7 @@ fn importing(path: &str) -> String {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn an_import_of_a_file_without_end_is_refused_where_it_stands() {
+fn an_endless_import_is_rejected() {
     let mut sandbox = Sandbox::new(&importing("/proc/self/pagemap"));
     let build = sandbox.build();
     assert_eq!(names(&build), ["B"]);
@@ -36,7 +36,7 @@ fn an_import_of_a_file_without_end_is_refused_where_it_stands() {
 }
 
 #[test]
-fn a_huge_file_and_a_pipe_hold_nothing_up() {
+fn a_huge_file_or_a_pipe_does_not_block_the_build() {
     let mut sandbox = Sandbox::new(&importing("./Pipe.sol"));
     let pipe = sandbox.root().join("Pipe.sol");
     assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
@@ -56,7 +56,7 @@ fn a_huge_file_and_a_pipe_hold_nothing_up() {
 }
 
 #[test]
-fn where_nobody_trusts_the_workspace_no_import_leads_out_of_it() {
+fn imports_cannot_leave_an_untrusted_workspace() {
     let outside = tempfile::tempdir().unwrap();
     std::fs::write(outside.path().join("Secret.sol"), "pragma solidity ^0.8.20;\ncontract Secret {}\n").unwrap();
     let secret = outside.path().canonicalize().unwrap().join("Secret.sol");
@@ -77,7 +77,7 @@ fn where_nobody_trusts_the_workspace_no_import_leads_out_of_it() {
 }
 
 #[test]
-fn a_changed_digit_in_a_cached_contract_hides_nothing() {
+fn a_corrupt_cache_entry_is_recompiled() {
     let mut sandbox = Sandbox::single("contract A { function f() external pure { assert(false); } }");
     let first = sandbox.build();
     let mut changed = 0;

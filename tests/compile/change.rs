@@ -1,5 +1,5 @@
-//! What changes between two builds, as the compiler's own code shows it: each case is a source before and after an edit.
-//! `//~` marks the lines whose blocks are changed by it, `//~?` those of which some are.
+//! The bytecode diff between two builds. Each case is a source before and after an edit. `//~` marks the lines that
+//! must have changed blocks, `//~?` those that may.
 
 use crate::support::{
     edit::{Built, Edit, PIPELINES, PRAGMA, Pipeline, pipelines},
@@ -21,7 +21,7 @@ fn check(via_ir: bool, old: &str, new: &str) {
     check_in(pipelines(via_ir), old, new);
 }
 
-/// Nothing at all is changed, generated code included.
+/// Asserts that no block changes, generated code included.
 #[track_caller]
 fn check_same_in(pipelines: &[Pipeline], old: &str, new: &str) {
     for pipeline in pipelines {
@@ -190,7 +190,7 @@ fn reading_another_immutable_is_a_change(via_ir: bool) {
     }
 }";
     check_in(without_optimized_ir(via_ir), old, &old.replace("a * 3;", "b * 3; //~"));
-    // One place more to fill is no change of the constructor.
+    // Another reference to an immutable does not change the constructor.
     if !via_ir {
         check_in(&PIPELINES[..2], old, &old.replace("a * 3;", "a * 3 + a; //~"));
     }
@@ -219,7 +219,7 @@ fn editing_a_child_does_not_change_its_factory(via_ir: bool) {
 }
 
 #[test]
-fn contracts_are_known_by_name_and_then_by_what_they_do() {
+fn contracts_are_matched_by_name_then_by_code() {
     let renamed = FACTORY.replace("Factory", "Works");
     let edit = Edit::of(PIPELINES[0], FACTORY, &renamed);
     let works = edit.new.find("Works");
@@ -239,7 +239,7 @@ fn contracts_are_known_by_name_and_then_by_what_they_do() {
 }
 
 #[test]
-fn a_contract_in_another_file_is_the_same() {
+fn a_moved_contract_is_unchanged() {
     let child = format!("{PRAGMA}\n{}", &FACTORY[..FACTORY.find("contract Factory").unwrap()]);
     let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n{}", PIPELINES[0].settings()));
     sandbox.write("src/A.sol", &child);
@@ -277,7 +277,7 @@ contract Base {
         let old = Built::new(sandbox.build());
         sandbox.write("src/Base.sol", &base.replace("x / 2;", "x / 4; //~"));
         let edit = Edit::between(old, Built::new(sandbox.build()));
-        // Where the optimizer takes the function in, the source map tells of its callers alone.
+        // Where the optimizer inlines the function, the source map shows only its callers.
         if *pipeline != PIPELINES[3] {
             assert_eq!(edit.mistakes(*pipeline), Vec::<String>::new(), "{pipeline:?}");
         }

@@ -1,5 +1,5 @@
-//! Verdicts on pairs of storage layouts, each compared with that of `@openzeppelin/upgrades-core`, pair by pair; and the places of
-//! variables, compared with the compiler's.
+//! Upgrade safety of storage layouts, compared with `@openzeppelin/upgrades-core`, and computed layouts, compared with
+//! solc's.
 
 use crate::support::{
     forge::{cache, lock},
@@ -13,12 +13,12 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// The judge, and the compiler that it runs with.
+/// The reference implementation, and its compiler.
 const JUDGE: &str = "@openzeppelin/upgrades-core@1.46.0";
 const SOLC: &str = "0.8.30";
 
-/// Pairs of layouts: a name, the members of the contract `Vault` before and after, and the changes that stored words do not survive.
-/// What stands before a line of dashes belongs above the contract.
+/// Each case has a name, the members of `Vault` before and after, and the unsafe changes. Text before `---` goes above
+/// the contract.
 const PAIRS: &[(&str, &str, &str, &[&str])] = &[
     ("nothing", "address owner; bool paused;", "address owner; bool paused;", &[]),
     ("append", "address owner;", "address owner; bool paused; uint256 fee;", &[]),
@@ -208,7 +208,7 @@ const PAIRS: &[(&str, &str, &str, &[&str])] = &[
         "struct P { bool a; bool c; uint256 b; } P p;",
         &[],
     ),
-    // Enums, mappings, lists, value types, functions.
+    // Enums, mappings, arrays, value types, functions.
     ("member that is appended to an enum", "enum S { A, B } S s;", "enum S { A, B, C } S s;", &[]),
     ("member that is inserted into an enum", "enum S { A, B } S s;", "enum S { C, A, B } S s;", &["s retyped"]),
     ("member of an enum that is gone", "enum S { A, B } S s;", "enum S { A } S s;", &["s retyped"]),
@@ -289,7 +289,7 @@ fn source(members: &str) -> String {
     format!("{pragma}={SOLC};\n{above}\ncontract Vault {head} {{\n{members}\n}}\n")
 }
 
-/// The layouts of `Vault` in these sources, each of which stands alone.
+/// The layout of `Vault` in each of these independent sources.
 fn layouts<'a>(sources: impl Iterator<Item = &'a String>) -> Vec<Layout> {
     let files: Vec<String> = (0..).zip(sources).map(|(at, source)| format!("//- {at:03}.sol\n{source}")).collect();
     let build = Sandbox::new(&files.concat()).build();
@@ -321,7 +321,7 @@ fn told(before: &Layout, after: &Layout) -> Vec<String> {
     changes.collect()
 }
 
-/// The folder with the judge's package, fetched the first time.
+/// The folder of the upgrades-core package, fetched on first use.
 fn judge() -> PathBuf {
     let folder = cache().join("upgrades-core-1.46.0");
     let _lock = lock("upgrades-core");
@@ -340,7 +340,7 @@ fn judge() -> PathBuf {
     folder
 }
 
-/// What the judge says of each pair.
+/// The complaints of upgrades-core about each pair.
 fn judged(pairs: &[(String, String)]) -> Vec<Vec<String>> {
     let script = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/layouts/judge.js");
     let mut node = Command::new("node")
@@ -393,7 +393,7 @@ fn a_struct_may_grow_where_no_stored_byte_moves() {
 
 #[test]
 fn structs_that_contain_themselves_are_compared() {
-    // The judge refuses them.
+    // upgrades-core rejects recursive structs.
     let node = "struct N { uint256 v; N[] next; } N root;";
     let sources =
         [node, &format!("{node} uint256 z;"), "struct N { address o; uint256 v; N[] next; } N root;"].map(source);
@@ -402,8 +402,8 @@ fn structs_that_contain_themselves_are_compared() {
     assert_eq!(told(&layouts[0], &layouts[2]), ["root retyped"]);
 }
 
-/// What a compiler tells of the storage of `Vault`, without its numbers for definitions.
-fn told_storage(solc: &str) -> Value {
+/// The storage layout of `Vault` under this solc release, without AST ids.
+fn storage_layout(solc: &str) -> Value {
     let mut sandbox = Sandbox::new("");
     sandbox.write("foundry.toml", &format!("[profile.default]\nsolc = \"{solc}\"\n"));
     let pragma = "pragma solidity >=0.4.26 <0.6.0;\n";
@@ -436,17 +436,17 @@ fn told_storage(solc: &str) -> Value {
     assert!(!build.has_errors(), "{solc}: {:?}", build.diagnostics);
     let contract = build.contract(build.find_contract("src/Vault.sol", "Vault").unwrap());
     assert!(contract.solc.to_string().starts_with(solc), "{}", contract.solc);
-    without_numbers(&serde_json::to_value(contract.storage.as_deref()).unwrap())
+    without_ast_ids(&serde_json::to_value(contract.storage.as_deref()).unwrap())
 }
 
-/// A layout without the numbers of definitions, which differ from release to release, and the contracts that declare something.
-fn without_numbers(told: &Value) -> Value {
+/// Removes AST ids, which differ between releases, and the declaring contracts.
+fn without_ast_ids(told: &Value) -> Value {
     match told {
         Value::Object(members) => {
             let kept = members.iter().filter(|(key, _)| !matches!(key.as_str(), "astId" | "contract"));
-            kept.map(|(key, value)| (plain(key), without_numbers(value))).collect()
+            kept.map(|(key, value)| (plain(key), without_ast_ids(value))).collect()
         }
-        Value::Array(items) => items.iter().map(without_numbers).collect(),
+        Value::Array(items) => items.iter().map(without_ast_ids).collect(),
         Value::String(text) => json!(plain(text)),
         other => other.clone(),
     }
@@ -460,10 +460,10 @@ fn plain(identifier: &str) -> String {
 }
 
 #[test]
-fn what_an_older_compiler_does_not_tell_of_storage_is_what_later_ones_tell() {
-    let told = told_storage("0.5.17");
+fn layouts_computed_for_old_compilers_match_solcs() {
+    let told = storage_layout("0.5.17");
     assert_eq!(told["storage"].as_array().unwrap().len(), 22);
     for older in ["0.4.26", "0.5.0", "0.5.12"] {
-        assert_eq!(told_storage(older), told, "{older}");
+        assert_eq!(storage_layout(older), told, "{older}");
     }
 }

@@ -1,5 +1,5 @@
-//! Compilers that die, hang, are stopped or rest, and projects that share them. The compilers are scripts that do so at will and otherwise
-//! run a real one.
+//! Solc processes that crash, hang, are stopped or idle, and projects that share them. The compiler is a mock, so that
+//! no timeout depends on the speed of solc.
 
 #![cfg(target_os = "linux")]
 
@@ -67,7 +67,7 @@ impl Scripted {
         self.compiler.build(&self.sandbox.project())
     }
 
-    /// The number of a process that the script wrote into a file.
+    /// The process id that the script wrote to a file.
     fn process(&self, file: &str) -> u32 {
         let text = poll(format_args!("a number in {file}"), || {
             std::fs::read_to_string(self.sandbox.root().join(file)).ok().filter(|text| text.ends_with('\n'))
@@ -106,7 +106,7 @@ fn errors(build: &Build) -> Vec<&str> {
 }
 
 #[test]
-fn a_compiler_that_dies_is_asked_once_more() {
+fn a_crashed_compiler_is_retried_once() {
     let mut scripted = Scripted::new("if [ ! -e died ]; then touch died; kill -9 $$; fi", Timeouts::default());
     let build = scripted.build();
     assert_eq!((errors(&build), build.contracts.len()), (vec![], 1));
@@ -114,7 +114,7 @@ fn a_compiler_that_dies_is_asked_once_more() {
 }
 
 #[test]
-fn a_compiler_that_dies_again_is_told_with_its_version_and_what_to_do_and_tried_at_the_next_build() {
+fn a_second_crash_is_reported_and_the_next_build_retries() {
     let mut scripted = Scripted::new("if [ ! -e well ]; then kill -9 $$; fi", Timeouts::default());
     let build = scripted.build();
     let told = format!(
@@ -129,7 +129,7 @@ fn a_compiler_that_dies_again_is_told_with_its_version_and_what_to_do_and_tried_
 }
 
 #[test]
-fn a_compiler_that_says_nothing_is_ended_with_all_that_it_started_and_told_with_its_file() {
+fn a_hung_compiler_is_killed_with_its_children_and_reported() {
     let hang = "if [ ! -e well ]; then echo $$ > parent; sleep 3600 & echo $! > child; wait; fi";
     let mut scripted = Scripted::new(hang, short_answers());
     let build = scripted.build();
@@ -146,7 +146,7 @@ fn a_compiler_that_says_nothing_is_ended_with_all_that_it_started_and_told_with_
 }
 
 #[test]
-fn through_the_ir_contracts_are_compiled_before_tests_so_that_a_test_that_takes_too_long_holds_up_only_itself() {
+fn a_via_ir_test_that_times_out_does_not_block_contracts() {
     let hang = "echo x >> asked; if [ ! -e well ] && [ \"$(wc -l < asked)\" -gt 1 ]; then exec sleep 3600; fi";
     let mut scripted = Scripted::new(hang, short_answers());
     scripted.sandbox.write("foundry.toml", "[profile.default]\nsrc = \".\"\nvia_ir = true\n");
@@ -170,7 +170,7 @@ fn through_the_ir_contracts_are_compiled_before_tests_so_that_a_test_that_takes_
 }
 
 #[test]
-fn a_compiler_that_does_not_tell_its_version_holds_nothing_up_for_each_file() {
+fn a_hung_version_query_is_not_repeated_per_file() {
     let limits = Timeouts { start: Duration::from_millis(200), ..Timeouts::default() };
     let mut scripted = Scripted::new("", limits);
     let solc = scripted.sandbox.root().join("tools/solc");
@@ -185,7 +185,7 @@ fn a_compiler_that_does_not_tell_its_version_holds_nothing_up_for_each_file() {
 }
 
 #[test]
-fn what_hangs_ends_when_everything_is_stopped() {
+fn stopping_the_toolchain_kills_hung_compilers() {
     let hang = "echo $$ > parent; sleep 3600 & echo $! > child; kill -STOP $$";
     let mut scripted = Scripted::new(hang, Timeouts::default());
     let toolchain = scripted.toolchain.clone();
@@ -215,7 +215,7 @@ fn sharing(toolchain: &Toolchain, cache: &Path, sandbox: &Sandbox, trusted: bool
 }
 
 #[test]
-fn a_package_that_was_stopped_is_ended_and_starts_afresh() {
+fn a_suspended_worker_is_killed_and_restarted() {
     let (sandbox, toolchain) = (plain("contract A {}"), Toolchain::waiting(short_answers()));
     let mut compiler = sharing(&toolchain, &mock_cache(&sandbox), &sandbox, true);
     assert_eq!(errors(&compiler.build(&sandbox.project())), [] as [&str; 0]);
@@ -230,7 +230,7 @@ fn a_package_that_was_stopped_is_ended_and_starts_afresh() {
 }
 
 #[test]
-fn a_package_that_was_killed_while_it_rested_is_started_again() {
+fn a_worker_killed_while_idle_is_restarted() {
     let (sandbox, toolchain) = (plain("contract A {}"), Toolchain::waiting(Timeouts::default()));
     let mut compiler = sharing(&toolchain, &mock_cache(&sandbox), &sandbox, true);
     compiler.build(&sandbox.project());
@@ -241,7 +241,7 @@ fn a_package_that_was_killed_while_it_rested_is_started_again() {
 }
 
 #[test]
-fn projects_share_one_process_and_those_that_are_not_trusted_another() {
+fn projects_share_one_worker_per_trust_level() {
     let toolchain = Toolchain::waiting(Timeouts::default());
     let sandboxes = ["contract A {}", "contract AA {}", "contract AAA {}"].map(plain);
     let cache = mock_cache(&sandboxes[0]);
@@ -258,7 +258,7 @@ fn projects_share_one_process_and_those_that_are_not_trusted_another() {
 }
 
 #[test]
-fn a_package_that_nobody_asks_ends_and_the_next_build_starts_it_again() {
+fn an_idle_worker_exits_and_restarts_on_demand() {
     let toolchain = Toolchain::waiting(Timeouts { rest: Duration::from_millis(50), ..Timeouts::default() });
     let sandbox = plain("contract A {}");
     let mut compiler = sharing(&toolchain, &mock_cache(&sandbox), &sandbox, true);
@@ -270,7 +270,7 @@ fn a_package_that_nobody_asks_ends_and_the_next_build_starts_it_again() {
 }
 
 #[test]
-fn without_trust_the_next_best_compiler_is_used() {
+fn an_untrusted_projects_own_compiler_is_not_run() {
     let scripted = Scripted::new("touch sprung", Timeouts::default());
     let mut project: Project = scripted.sandbox.project();
     project.distrust("");

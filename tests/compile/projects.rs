@@ -1,5 +1,4 @@
-//! Compilation as a project meets it: versions, imports, libraries, errors that stop only what needs them, and a cache
-//! that keeps what did not change.
+//! Compiling projects: versions, imports, libraries, error isolation and the cache.
 
 use crate::support;
 use crate::support::sandbox::Sandbox;
@@ -28,7 +27,7 @@ fn each_file_gets_the_compiler_that_its_pragma_asks_for() {
 }
 
 #[test]
-fn a_bad_file_stops_only_what_needs_it() {
+fn a_bad_file_affects_only_its_importers() {
     let mut sandbox = Sandbox::new(
         "//- Good.sol\npragma solidity ^0.8.20;\ncontract Good {}\n\
          //- Broken.sol\npragma solidity ^0.8.20;\ncontract Broken { uint x = \"text\"; }\n\
@@ -58,7 +57,7 @@ fn an_error_points_at_its_bytes_in_a_file_with_crlf_and_emoji() {
 }
 
 #[test]
-fn what_did_not_change_is_not_compiled_again_and_keeps_its_warnings() {
+fn an_unchanged_file_keeps_its_code_and_warnings() {
     let mut sandbox = Sandbox::new(
         "//- A.sol\npragma solidity ^0.8.20;\ncontract A { function f(uint unused) public {} }\n\
          //- B.sol\npragma solidity ^0.8.20;\ncontract B {}\n",
@@ -80,7 +79,7 @@ fn what_did_not_change_is_not_compiled_again_and_keeps_its_warnings() {
 }
 
 #[test]
-fn code_of_an_import_that_did_not_change_keeps_its_places_and_its_tree() {
+fn a_cached_import_keeps_its_source_map_and_ast() {
     for solc in ["0.4.26", "0.5.17", "0.8.37"] {
         let imported =
             format!("pragma solidity {solc};\ncontract Base {{ function f() public {{ assert(1 == 2); }} }}\n");
@@ -168,7 +167,7 @@ fn kinds_and_immutables_are_known() {
 }
 
 #[test]
-fn the_oldest_and_the_newest_compilers_give_code_and_places() {
+fn every_solc_series_gives_code_and_source_maps() {
     for (version, creation) in [
         ("0.4.11", "function A() {}"),
         ("0.4.26", "constructor() public {}"),
@@ -189,7 +188,7 @@ fn the_oldest_and_the_newest_compilers_give_code_and_places() {
 }
 
 #[test]
-fn whatever_a_file_is_only_what_needs_it_is_left_out() {
+fn unusable_files_affect_only_their_importers() {
     let mut sandbox = Sandbox::new(
         "//- foundry.toml\n[profile.default]\n\
          //- src/Good.sol\npragma solidity ^0.8.20;\ncontract Good { function f() external pure { assert(false); } }\n\
@@ -234,7 +233,7 @@ fn whatever_a_file_is_only_what_needs_it_is_left_out() {
         let said = |error: &String| error.starts_with(&format!("{name}: ")) && error.contains(words);
         assert!(errors.iter().any(said), "{name}: {words}: {errors:#?}");
     }
-    // What did compile is in the cache, and is fuzzed.
+    // The files that compiled are cached and fuzzed.
     sandbox.restart();
     assert_eq!(sandbox.build().id, build.id);
     let ended = support::campaign::fuzz_with_errors(&build, &bellwether::project::Config::default(), 1, 200, &[]);
@@ -242,7 +241,7 @@ fn whatever_a_file_is_only_what_needs_it_is_left_out() {
 }
 
 #[test]
-fn warnings_are_still_said_after_a_restart() {
+fn warnings_survive_a_restart() {
     let mut sandbox = Sandbox::new("");
     let text = "pragma solidity ^0.8.20;\r\n// é\r\ncontract A { function f() external pure { uint unused; } }\r\n";
     sandbox.write("A.sol", text);
@@ -258,7 +257,7 @@ fn warnings_are_still_said_after_a_restart() {
 }
 
 #[test]
-fn tests_come_later_where_a_contract_changed_that_they_use() {
+fn tests_of_a_changed_contract_are_deferred() {
     let contract = |body: &str| format!("pragma solidity ^0.8.20;\ncontract Vault {{ {body} }}\n");
     let test = |name: &str, body: &str| {
         format!("pragma solidity ^0.8.20;\nimport \"../src/Vault.sol\";\ncontract {name} {{ {body} }}\n")
@@ -291,7 +290,7 @@ fn tests_come_later_where_a_contract_changed_that_they_use() {
 }
 
 #[test]
-fn through_the_ir_tests_come_later_in_the_first_build_too() {
+fn via_ir_tests_are_deferred_in_the_first_build_too() {
     let mut sandbox = Sandbox::new("//- foundry.toml\n[profile.default]\nvia_ir = true\n");
     sandbox.write("src/Vault.sol", "pragma solidity ^0.8.20;\ncontract Vault {}");
     sandbox.write(

@@ -1,4 +1,4 @@
-//! What a random edit of one line changes: the blocks of what it touches, and little else.
+//! A random one-line edit changes the blocks of that line, and few others.
 
 use crate::support::{
     edit::{Built, Edit, PIPELINES, Pipeline},
@@ -18,7 +18,7 @@ enum Kind {
     Delete,
 }
 
-/// Of which kind, on which line (from 0), and the line afterwards.
+/// The kind of edit, its zero-based line, and the line's new text.
 type LineEdit = (Kind, usize, String);
 
 /// Every small edit of a text.
@@ -67,7 +67,7 @@ fn edits(text: &str) -> Vec<LineEdit> {
     edits
 }
 
-/// Copies the Solidity files of a fixture; their names in the build, with their texts.
+/// Copies the Solidity files of a fixture, and adds their texts to `files` by source name.
 fn copy(folder: &Path, to: &str, sandbox: &Sandbox, files: &mut BTreeMap<String, String>) {
     for entry in std::fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
@@ -82,8 +82,8 @@ fn copy(folder: &Path, to: &str, sandbox: &Sandbox, files: &mut BTreeMap<String,
     }
 }
 
-/// Whether some changed block is for this line of this file: for a place that begins and ends near it, or if that is
-/// `enough`, for one in its function, or for none.
+/// Whether a changed block maps to a short span around this line. With `enough`, a block in the same function or
+/// without any line also counts.
 fn covers(edit: &Edit, file: &str, line: u32, enough: bool) -> bool {
     let new = &edit.new;
     let function = new.function_of(file, line);
@@ -100,7 +100,7 @@ fn covers(edit: &Edit, file: &str, line: u32, enough: bool) -> bool {
     })
 }
 
-/// What one pipeline showed: of each edit that changed code, the changed blocks of each contract in thousandths.
+/// The share of changed blocks, in thousandths, for each edit and each contract that it changed.
 fn random_edits(pipeline: Pipeline, rounds: u32) -> Vec<u64> {
     let mut sandbox = Sandbox::new(&format!("//- foundry.toml\n{}", pipeline.settings()));
     let mut files = BTreeMap::new();
@@ -130,7 +130,7 @@ fn random_edits(pipeline: Pipeline, rounds: u32) -> Vec<u64> {
                 (name, *kind, *line as u32 + 1, new.trim().to_owned())
             })
             .collect();
-        // An edit that does not compile takes its file along, and nothing else.
+        // An edit that does not compile leaves out only its file.
         let build = sandbox.build();
         let new = Built { programs: Arc::new(Programs::of(&build)), build };
         let edit = Edit::between(old.clone(), new);
@@ -166,7 +166,7 @@ fn random_edits(pipeline: Pipeline, rounds: u32) -> Vec<u64> {
     shares
 }
 
-/// In thousandths: what the median edit and the worst one may change. `--nocapture` prints the measured values.
+/// `usual` and `most` bound the median and the largest share of changed blocks, in thousandths.
 #[track_caller]
 fn check(pipeline: Pipeline, usual: u64, most: u64) {
     let shares = random_edits(pipeline, 3);
@@ -179,23 +179,23 @@ fn check(pipeline: Pipeline, usual: u64, most: u64) {
 }
 
 #[test]
-fn an_edit_changes_what_it_touches_and_little_else() {
+fn edits_stay_local() {
     check(PIPELINES[0], 30, 120);
 }
 
 #[test]
-fn through_the_optimizer() {
+fn edits_stay_local_with_the_optimizer() {
     check(PIPELINES[1], 60, 250);
 }
 
 #[test]
 #[ignore = "slow"]
-fn through_the_ir() {
+fn edits_stay_local_via_ir() {
     check(PIPELINES[2], 30, 120);
 }
 
 #[test]
 #[ignore = "slow"]
-fn through_the_optimized_ir() {
+fn edits_stay_local_via_optimized_ir() {
     check(PIPELINES[3], 120, 500);
 }

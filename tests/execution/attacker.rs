@@ -1,4 +1,4 @@
-//! The attacker's code is what solc makes of its source, and it makes its call once.
+//! The attacker contract: its bytecode matches its source, and it calls back once.
 
 use crate::support::sandbox::Sandbox;
 use alloy_primitives::{Address, Bytes, U256, hex};
@@ -9,7 +9,7 @@ use bellwether::{
 use std::sync::Arc;
 
 #[test]
-fn the_code_is_that_of_the_source() {
+fn the_bytecode_matches_the_source() {
     let mut project = Sandbox::new(&format!(
         "//- bellwether.toml\nsolc = \"0.8.30\"\n\
          //- foundry.toml\n[profile.default]\nevm_version = \"byzantium\"\noptimizer = true\noptimizer_runs = 200\n\
@@ -18,12 +18,12 @@ fn the_code_is_that_of_the_source() {
     ));
     let build = project.build();
     let made = &build.contracts[0].runtime.code;
-    // Behind the code that was made just now stands metadata.
+    // Freshly compiled code ends with metadata.
     let kept = attacker::code().bytes();
     assert!(!kept.is_empty() && made.starts_with(&kept), "{made}");
 }
 
-/// Pays the attacker with this much gas for each of so many calls, and returns what it did: slot 0, and the ether that it passed on.
+/// Pays the attacker `times` times with this much gas. Returns its slot 0 and the ether that it forwarded.
 fn paid(gas: u16, times: usize) -> (U256, U256) {
     let [attacker, payer, heir] = [0xa7, 0xca, 0x4e].map(Address::repeat_byte);
     let [high, low] = gas.to_be_bytes();
@@ -52,13 +52,13 @@ fn paid(gas: u16, times: usize) -> (U256, U256) {
 }
 
 #[test]
-fn it_makes_its_call_once() {
+fn the_attacker_calls_back_once() {
     assert_eq!(paid(60_000, 1), (U256::from(3), U256::from(5)));
     assert_eq!(paid(60_000, 3), (U256::from(3), U256::from(5)));
 }
 
 #[test]
-fn it_takes_what_a_transfer_pays_without_a_word() {
-    // Two thousand three hundred come on top.
+fn the_attacker_accepts_a_transfer_without_calling_back() {
+    // The call gets only the stipend of 2,300 gas.
     assert_eq!(paid(0, 1), (U256::from(1), U256::ZERO));
 }

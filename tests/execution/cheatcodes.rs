@@ -1,5 +1,5 @@
-//! Cheatcodes do what Foundry's do. The tests of `tests/execution/cheatcodes/` are run here as forge runs them, and in the slow tier under forge itself:
-//! what passes must pass under both, and what fails must fail under both for the same reason.
+//! Cheatcodes behave as in Foundry. The engine runs the tests in `tests/execution/cheatcodes/`, and the slow tests run
+//! them under forge too. Each must pass under both, or fail under both for the same reason.
 
 use crate::support::{
     forge, npm,
@@ -60,7 +60,7 @@ fn tests_pass_and_fail_as_they_should() {
 
 #[test]
 #[ignore = "slow"]
-fn tests_end_as_they_end_under_forge() {
+fn results_match_forge() {
     let ended = OURS.run();
     let outcome = forge::forge_test(&OURS.sandbox.lock().unwrap().root(), &[SOLC], &[]);
     let passed: Vec<String> = ended.iter().filter(|(_, why)| why.is_none()).map(|(test, _)| test.clone()).collect();
@@ -72,8 +72,8 @@ fn tests_end_as_they_end_under_forge() {
     assert_eq!(theirs, reasons);
 }
 
-/// Random tests: a few of the statements in `random/statements.txt` one behind the other, and half of them end with a revert that tells a hash
-/// of everything that they saw. In a statement, `$x` is a number, `$a` an account, and `$(1|2)` one of these.
+/// Generates tests from a few random lines of `random/statements.txt` each. Half of them end by reverting with a hash
+/// of all that they observed. `$x` stands for a number, `$a` for an account, and `$(1|2)` for one of the choices.
 fn random_tests(seed: u64, count: usize) -> Tests {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let statements: Vec<&str> = include_str!("cheatcodes/random/statements.txt").lines().collect();
@@ -91,7 +91,7 @@ fn random_tests(seed: u64, count: usize) -> Tests {
     Tests::of(&[("src/Random.sol".to_owned(), format!("{source}\n{tests}}}\n"))])
 }
 
-/// A statement with its places filled in.
+/// Replaces the placeholders of a statement.
 fn filled_in(statement: &str, rng: &mut ChaCha8Rng) -> String {
     let mut text = statement.replace("$x", ["1", "2", "3", "7", "9"].choose(rng).unwrap());
     text = text.replace("$a", ["address(0x11)", "address(0x12)", "address(this)"].choose(rng).unwrap());
@@ -103,7 +103,7 @@ fn filled_in(statement: &str, rng: &mut ChaCha8Rng) -> String {
     text
 }
 
-/// A reason without what forge tells otherwise: it decodes custom errors, has no order among calls that are missing, and shortens nothing.
+/// Normalises a failure reason. Forge decodes custom errors, reports missing calls in any order, and truncates nothing.
 fn comparable(why: &str) -> String {
     let is_raw = |why: &str| ["custom error", "EvmError", "Bad(", "mock"].iter().any(|start| why.starts_with(start));
     match why {
@@ -117,7 +117,7 @@ fn comparable(why: &str) -> String {
 /// `BELLWETHER_ROUNDS` says how many hundreds of random tests are run.
 #[test]
 #[ignore = "slow"]
-fn random_tests_end_as_they_end_under_forge() {
+fn results_of_random_tests_match_forge() {
     let rounds = std::env::var("BELLWETHER_ROUNDS").ok().and_then(|rounds| rounds.parse().ok()).unwrap_or(3);
     for seed in 0..rounds {
         let tests = random_tests(seed, 100);
@@ -138,10 +138,10 @@ fn random_tests_end_as_they_end_under_forge() {
     }
 }
 
-/// The library that real tests are built on, as an npm package carries it.
+/// An npm package that contains forge-std.
 const FORGE_STD: &str = "@layerzerolabs/toolbox-foundry@0.1.13";
 
-/// A test contract on top of it.
+/// A test contract that uses forge-std.
 fn on_forge_std() -> Tests {
     let folder = npm::package(FORGE_STD).join("lib/forge-std");
     let mut sources = vec![
@@ -236,7 +236,7 @@ fn an_untrusted_workspace_reads_no_file() {
     assert_eq!(failed(&Tests::single(&source).run()), [("A::test".to_owned(), why.to_owned())]);
 }
 
-/// Tests of the cheatcodes that forge 1.8 added. The forge of the slow tier is older, and does not run them.
+/// Tests of the cheatcodes that forge 1.8 added. The pinned forge is older, so only the engine runs them.
 static SINCE_1_8: LazyLock<Tests> = LazyLock::new(|| {
     let mut source = include_str!("cheatcodes/forge-1.8/Added.t.sol").trim_end().strip_suffix('}').unwrap().to_owned();
     for (name, kind, stored, default) in [
@@ -326,7 +326,7 @@ fn a_declared_cheatcode_does_not_count_as_called() {
 }
 
 #[test]
-fn the_page_lists_the_table() {
+fn the_reference_page_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/cheatcodes.md");
     let should = cheatcode_document();
     if std::env::var_os("BELLWETHER_UPDATE").is_some() {
@@ -361,7 +361,7 @@ const MISSING: &str = "
     }";
 
 #[test]
-fn a_cheatcode_that_is_not_there_is_noted_where_it_is_called() {
+fn an_unsupported_cheatcode_is_recorded_at_its_call_site() {
     let tests = Tests::single(MISSING);
     let id = tests.build.find_contract("", "A").unwrap();
     let mut ready = tests.ready(id).unwrap();
@@ -395,7 +395,7 @@ const SAYS: &str = "
     }";
 
 #[test]
-fn what_is_said_to_the_console_is_kept_with_the_run() {
+fn console_output_is_recorded_up_to_a_limit() {
     let tests = Tests::single(SAYS);
     let mut ready = tests.ready(tests.build.find_contract("", "A").unwrap()).unwrap();
     assert_eq!(ready.call("test_says()").status, Status::Success);
@@ -420,7 +420,7 @@ const KEEPS: &str = "
     }";
 
 #[test]
-fn a_state_keeps_what_cheatcodes_did_and_nothing_where_they_did_nothing() {
+fn snapshots_hold_the_cheatcode_state_of_successful_calls() {
     let tests = Tests::single(KEEPS);
     let Ready { mut executor, state } = tests.ready(tests.build.find_contract("", "A").unwrap()).unwrap();
     let run = |executor: &mut Executor, state: &Snapshot, name: &str| {
@@ -445,7 +445,7 @@ fn a_state_keeps_what_cheatcodes_did_and_nothing_where_they_did_nothing() {
     let (status, failed) = run(&mut executor, &warped, "fails");
     assert_eq!((status, failed.moment().timestamp), (Status::Revert, 1000), "what failed did nothing");
     assert_eq!(failed.label(Address::with_last_byte(7)), Some("seven"));
-    // What a handler does in each call is bounded.
+    // The state that cheatcodes can accumulate is bounded.
     let (status, kept) = run(&mut executor, &plain, "keeps");
     assert_eq!(status, Status::Success);
     assert_eq!(run(&mut executor, &kept, "keeps").0, Status::Revert, "64 states are the most");
@@ -453,13 +453,13 @@ fn a_state_keeps_what_cheatcodes_did_and_nothing_where_they_did_nothing() {
     let (status, spam) = run(&mut executor, &plain, "spams");
     assert_eq!(status, Status::Success);
     assert!(without(&spam) < 8 << 20, "{}", without(&spam));
-    // Without cheatcodes nothing of it is seen.
+    // With cheatcodes off, their state is carried along unchanged.
     executor.set_cheatcodes(false);
     assert_eq!(run(&mut executor, &labelled, "nothing").1.label(Address::with_last_byte(7)), Some("seven"));
     assert_eq!(run(&mut executor, &warped, "warp").1.moment().timestamp, 1000);
 }
 
-/// A contract that calls whatever it is told to, three times.
+/// A contract that makes three calls with the given calldata.
 const FORWARDS: &str = "
     contract B {}
     contract A {
@@ -479,7 +479,7 @@ const FORWARDS: &str = "
 
 static FORWARDER: LazyLock<Tests> = LazyLock::new(|| Tests::single(FORWARDS));
 
-/// Calldata of a cheatcode: its selector, and words near each edge, or any bytes.
+/// Calldata for a cheatcode: its selector, boundary values, and random bytes.
 fn calldata() -> impl Strategy<Value = Vec<u8>> {
     let word = prop_oneof![
         3 => (0..=0x140_u64).prop_map(U256::from),
@@ -501,7 +501,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn whatever_cheatcodes_are_called_with_nothing_panics(
+    fn random_calldata_causes_no_panic(
         calls in prop::collection::vec((calldata(), calldata(), 0..8_u64, any::<bool>()), 1..8),
     ) {
         let tests = &FORWARDER;

@@ -1,5 +1,4 @@
-//! Contracts that resist: each is fuzzed, or told with the reason why it is not; and no contract makes a run take for ever, or
-//! more memory than it may.
+//! Hostile contracts are either fuzzed or reported with a reason. None makes a run hang or exceed its memory limit.
 
 use crate::support::{
     campaign::{Ended, fuzz_build, fuzz_with_errors, start},
@@ -13,7 +12,7 @@ use bellwether::{
 use expect_test::expect;
 use std::sync::Arc;
 
-/// Whether ether comes out again is another question.
+/// Turns off `frozen-ether`, which is not the subject here.
 fn config() -> Config {
     Config { oracles: [("frozen-ether".to_owned(), Level::Off)].into(), ..Config::default() }
 }
@@ -44,7 +43,7 @@ fn fuzzed(ended: &Ended) -> Vec<String> {
 }
 
 #[test]
-fn constructors_that_resist_are_told() {
+fn failing_constructors_are_reported() {
     let mut sandbox = Sandbox::single(
         "contract Burns { constructor(uint x) { while (true) { x++; } } function f() external {} }
          contract Ether { constructor() payable { require(msg.value >= 1 ether); } function f() external pure { assert(false); } }
@@ -64,7 +63,7 @@ fn constructors_that_resist_are_told() {
 }
 
 #[test]
-fn what_a_chain_would_not_take_is_fuzzed_and_told() {
+fn oversized_contracts_are_fuzzed_and_reported() {
     let long = "x".repeat(25_000);
     let contracts = format!(
         "contract Big {{ function text() external pure returns (string memory) {{ return \"{long}\"; }}
@@ -91,14 +90,14 @@ fn what_a_chain_would_not_take_is_fuzzed_and_told() {
          contract Small {{\n/// #if_succeeds keccak256(\"{long}\") != keccak256(abi.encode(x, \"{long}\"));\nfunction f(uint x) external {{}} }}"
     ));
     assert_eq!(fuzz_build(&annotated.build(), &Config::default(), 1, 100).errors, [] as [&str; 0]);
-    // Nobody deploys what was compiled without the optimizer.
+    // Size limits are not reported without the optimizer, since such a build is not deployed.
     let ended = fuzz(&contracts, 4_000);
     assert_eq!(found(&ended), [("Big".to_owned(), 4), ("Starts".to_owned(), 6)]);
 }
 
-/// Contracts that call what resists, with all oracles: each is run to its end, and nothing is told but that anyone can have one of them destroyed.
+/// With all oracles on, every contract is fuzzed, and the only finding is the real self-destruct.
 #[test]
-fn callees_that_resist_are_nobodys_defect() {
+fn hostile_callees_cause_no_false_findings() {
     let mut sandbox = Sandbox::new(
         "//- foundry.toml\n[profile.default]\nsrc = '.'\nevm_version = 'shanghai'\n//- A.sol\n// SPDX-License-Identifier: MIT\npragma solidity 0.8.20;\n\
          // Precompiles, accounts without code and the address of forge's cheatcodes.
@@ -135,10 +134,10 @@ fn callees_that_resist_are_nobodys_defect() {
     }
 }
 
-/// People who call back, contracts that call themselves or create each other until their gas is gone, and one that is gone in its own call: with
-/// all oracles, each ends, and what is told is true.
+/// Endless reentrancy, recursion and mutual creation, and a self-destruct during a call. Every run ends, with only true
+/// findings.
 #[test]
-fn attackers_that_never_stop_are_stopped() {
+fn unbounded_recursion_terminates() {
     let mut sandbox = Sandbox::new(
         "//- foundry.toml\n[profile.default]\nsrc = '.'\nevm_version = 'shanghai'\n//- A.sol\n// SPDX-License-Identifier: MIT\npragma solidity 0.8.20;\n\
          // Whoever is paid may call the same again, which pays them again; or it calls itself, until there is no gas.
@@ -183,7 +182,7 @@ fn three_thousand_functions_are_fuzzed() {
 }
 
 #[test]
-fn code_that_runs_until_its_gas_is_gone_ends() {
+fn unbounded_loops_terminate() {
     let ended = fuzz(
         "contract Loops {
             uint[] list; mapping(uint => uint) map;
@@ -212,7 +211,7 @@ fn code_that_runs_until_its_gas_is_gone_ends() {
 }
 
 #[test]
-fn what_is_caught_again_and_again_does_not_hide_what_fails_afterwards() {
+fn many_caught_failures_do_not_hide_a_later_one() {
     let ended = fuzz(
         "contract Catches {
             function no() external pure { assert(false); }
@@ -241,12 +240,12 @@ fn odd_interfaces_are_fuzzed() {
     );
     let mut lines: Vec<u32> = found(&ended).into_iter().map(|(_, line)| line).collect();
     lines.sort_unstable();
-    // Anyone destroys the contract of the fifth line, which has an assertion as well.
+    // Line 5 has both a self-destruct and an assertion.
     assert_eq!(lines, [3, 4, 5, 5, 9, 11]);
 }
 
 #[test]
-fn constructors_of_the_fourth_version_are_called() {
+fn named_constructors_of_solc_0_4_are_called() {
     let mut sandbox = Sandbox::new(
         "//- A.sol\npragma solidity 0.4.21;\ncontract Named { address owner; function Named(uint8 x) public payable { require(x > 3); owner = msg.sender; }\n\
          function f(uint8 y) public view { assert(owner == 0 || y != 4); } function() public payable {} }\n",
@@ -271,7 +270,7 @@ fn an_assertion_event_is_known_by_its_name() {
     assert_eq!(found(&ended), [("A".to_owned(), 7)]);
 }
 
-/// Every call makes a state with a thousand slots more of its own.
+/// Every call adds many new storage slots to the state.
 const HOARD: &str = "contract Hoard {
     mapping(uint => uint) slots; uint public filled; uint public last;
     function fill(uint8 many) external { for (uint i; i < 100 + many; i++) slots[filled++] = gasleft(); }
@@ -280,7 +279,7 @@ const HOARD: &str = "contract Hoard {
 }";
 
 #[test]
-fn what_is_kept_stays_below_its_bound() {
+fn the_corpus_respects_its_memory_limit() {
     let build = Sandbox::single(HOARD).build();
     let keep = |memory: u64| {
         let config = Config { memory: Some(memory), ..Config::default() };
@@ -298,7 +297,7 @@ fn what_is_kept_stays_below_its_bound() {
 }
 
 #[test]
-fn a_smaller_bound_counts_while_it_runs() {
+fn a_lower_memory_limit_applies_while_running() {
     let build = Sandbox::single(HOARD).build();
     let options = Options { workers: 2, seed: 1, executions: Some(40_000), until_quiet: true, ..Options::default() };
     let (campaign, events) = start(options);
@@ -309,9 +308,9 @@ fn a_smaller_bound_counts_while_it_runs() {
     while !matches!(events.recv(), Event::Quiet { .. }) {}
     campaign.pause_and_wait();
     let progress = campaign.progress();
-    // Beside what the session keeps, each of two fuzzers may hold on to what went since its last turn.
+    // Each of the two fuzzers may still hold entries that were evicted since its last slice.
     assert!(progress[0].memory <= 6 << 20, "{} bytes", progress[0].memory);
-    // And on the next build.
+    // The finding survives a rebase.
     campaign.rebase(&build, &config, 2);
     assert_eq!(campaign.findings().len(), 1);
     campaign.stop();

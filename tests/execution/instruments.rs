@@ -1,5 +1,5 @@
-//! Instruments note what a transaction does and change nothing of it: with none, with some and with all of them it ends the same. What
-//! they note of calls is told by one transaction with calls of each kind.
+//! Instruments record a transaction without changing its outcome. One transaction with calls of every kind checks the
+//! call tree.
 
 use crate::support::{campaign, fixture, sandbox::Sandbox};
 use alloy_primitives::{Address, U256, keccak256};
@@ -20,8 +20,8 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
-/// Fixture and contract: storage and transfers, loops, calls between contracts, logs, assembly, the checks of an old compiler, arithmetic that nobody
-/// checks, and slots that two have.
+/// `(fixture, contract)` pairs that cover storage, transfers, loops, external calls, logs, assembly, an old compiler's
+/// checks, unchecked arithmetic and slot collisions.
 const CONTRACTS: [(&str, &str); 10] = [
     ("vault", "Vault"),
     ("token", "Token"),
@@ -58,7 +58,7 @@ fn executors(harness: &Harness) -> Vec<Executor> {
     executors[3].set_detailed(true);
     let contests = Some(harness.programs.contests(&harness.build).clone());
     executors[4].set_instruments(&Instruments { arithmetic, contests, ..Instruments::ALL });
-    // Of which nobody calls one.
+    // The contracts call no cheatcode.
     executors[5].set_cheatcodes(true);
     executors
 }
@@ -87,7 +87,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
     #[test]
-    fn a_run_ends_the_same_whatever_is_noted_of_it(contract in 0..CONTRACTS.len(), seed: u64) {
+    fn instruments_do_not_change_the_outcome(contract in 0..CONTRACTS.len(), seed: u64) {
         let harness = &HARNESSES[contract];
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let generator = Generator::new(harness.calls.clone(), World::senders(), World::senders());
@@ -159,7 +159,7 @@ fn tell(call: &CallNode, names: &BTreeMap<Address, &str>) -> String {
 }
 
 #[test]
-fn calls_are_told_with_what_happened_inside() {
+fn the_call_tree_has_storage_accesses_and_logs() {
     let build = Sandbox::single(CALLS).build();
     let harness = harness(&build, "A");
     let mut executor = harness.executor();
@@ -223,7 +223,7 @@ const CALLER: &str = "
     }";
 
 #[test]
-fn cheatcodes_are_there_only_where_they_are_switched_on() {
+fn cheatcodes_work_only_when_enabled() {
     let mut sandbox = Sandbox::single(CALLER);
     let harness = harness(&sandbox.build(), "Caller");
     let mut executor = harness.executor();

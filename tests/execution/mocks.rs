@@ -173,7 +173,7 @@ fn a_function_that_never_succeeds_costs_the_check_mark() {
         "contract C { bool open; uint256 n; function f() external { require(open, 'closed'); n++; }
            function permit(bytes32 r, bytes32 s) external { require(open); n++; } }",
     );
-    let (running, mut report) = (Running::at_rest(1, &mut sandbox), Report::new(1, 1));
+    let (running, mut report) = (Running::until_idle(1, &mut sandbox), Report::new(1, 1));
     report.add_campaign(".", &running.campaign, &Config::default().products(), Duration::ZERO, "");
     let text = report.to_text(false);
     assert!(text.starts_with("! ") && text.contains("`f` never succeeded (revert \"closed\"), `permit`"), "{text}");
@@ -195,7 +195,7 @@ fn a_function_that_only_a_test_gets_through_is_covered_but_never_succeeded() {
          interface Vm {{ function prank(address) external; }}
          contract CTest {{ bool public IS_TEST = true;
            function test_f() external {{ C c = new C(); bytes32 key = sha256(abi.encode(c)); {prank} c.f(key); }} }}"));
-        let survey = Running::at_rest(1, &mut sandbox).campaign.survey();
+        let survey = Running::until_idle(1, &mut sandbox).campaign.survey();
         let contract = survey.contracts.iter().find(|it| it.harness.compiled().name == "C").unwrap();
         let function = &contract.functions[0];
         assert_eq!((function.branches.covered, function.branches.known), (2, 2));

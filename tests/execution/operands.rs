@@ -1,24 +1,22 @@
-//! Branch costs are exact: for every comparison that a condition makes, a run records a branch with the very operands that
-//! the source compares, which goes the way that the comparison says, and costs what turning it around costs.
+//! Branch costs are exact. For every comparison in a condition, a run records a branch with the source's operands, the
+//! right direction, and the cost of flipping it.
 //!
-//! The tables in `operands/table.rs` become one contract for each compiler, pipeline and optimizer setting, with a function for
-//! each condition in each place where a condition may stand. Every function is run, and what was recorded is compared with
-//! what the source says. A branch counts if it is in code that a person wrote, and says `l OP r` in either orientation,
-//! negated or not, or the same in other words where a constant is involved: `x < 10` as `!(x > 9)`, `x > 0` as `x != 0`,
-//! and of `bool`, `x == true` as `x != false`.
+//! The tables in `operands/table.rs` become one contract per compiler, pipeline and optimizer setting, with a function
+//! for each condition in each context. A recorded branch matches if it is in user code and states `l OP r`, possibly
+//! swapped or negated. With a constant, an equivalent form matches too: `x < 10` as `!(x > 9)`, `x > 0` as `x != 0`, `x
+//! == true` as `x != false`.
 //!
-//! What is not exact, and what is recorded instead:
-//! - A result that was kept in memory, in storage or in an array: the word, against zero. In every version.
-//! - A result of an earlier turn of a loop, when the same comparison has run again since: the word, against zero.
-//! - A result that more than 128 blocks of the same frame lie behind: the word, against zero.
-//! - Assembly in which a test meets the literal 0 or 1, as in `xor(gt(a, b), 1)`, in the IR pipeline, where the literal may
-//!   come from another block: the word, against zero.
-//! - `==` and `!=` of two results, `(a < b) == (c < d)`: the two truth values, not the comparisons behind them.
-//! - In the IR pipeline the jump of a `require` or `assert` is in code that the compiler adds, without a place in the source, and
-//!   without optimizer all of them share one jump. Operands are exact there, too.
+//! In these cases only the result is recorded, compared with zero:
+//! - The result passed through memory, storage or an array.
+//! - The result is from an earlier loop iteration, and the comparison has run again since.
+//! - More than 128 blocks of the same frame ran since the comparison.
+//! - With via-IR, assembly combines the result with a literal 0 or 1 from another block, as in `xor(gt(a, b), 1)`.
 //!
-//! The IR pipeline of 0.7 and of 0.8 before 0.8.13 was an experiment, without modifiers; 0.7.6 gives no deployed code from it. That of
-//! 0.8.13 without optimizer has too little stack for these functions.
+//! `(a < b) == (c < d)` records the two booleans. With via-IR, the jump of a `require` or `assert` is in generated
+//! code, and without the optimizer all share one jump; their operands are still exact.
+//!
+//! Via-IR before 0.8.13 is not tested: it lacks modifiers, and 0.7.6 emits no runtime code. In 0.8.13 these functions
+//! need the optimizer to fit the stack.
 
 mod table;
 
@@ -39,7 +37,7 @@ use table::{BODIES, CONDITIONS, CONSTANTS, LITERALS, PLACES, PLACES_OF_CONSTANTS
 /// A function of the contract, and what its runs must record.
 struct Case {
     name: String,
-    /// The condition and its place, or the statements.
+    /// The condition and its context, or the statements.
     text: String,
     /// Types of its parameters.
     types: Vec<String>,
@@ -48,8 +46,8 @@ struct Case {
 }
 
 impl Case {
-    /// Whether the jump may be in code that has no place: the IR pipeline makes functions of its own for `require` and
-    /// `assert`, and its optimizer loses the places of other jumps as well, before 0.8.37 even those of an `if`.
+    /// Whether the jump may lack a source location. Via-IR generates functions for `require` and `assert`, and its
+    /// optimizer drops other locations too, before 0.8.37 even that of an `if`.
     fn is_tested_elsewhere(&self, solc: &str, via_ir: bool) -> bool {
         via_ir && (solc != "0.8.37" || !self.text.starts_with("if "))
     }
@@ -141,7 +139,7 @@ impl Table {
     }
 }
 
-/// A word as the tables write it.
+/// Parses a value of the tables.
 fn word(text: &str, kind: &str) -> U256 {
     let highest = (U256::from(1) << 255) - U256::from(1);
     match text {
@@ -161,7 +159,7 @@ fn word(text: &str, kind: &str) -> U256 {
     }
 }
 
-/// A relation of two words in which all ways to say the same are one.
+/// A comparison in normal form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Relation {
     /// The smaller word first.
@@ -189,15 +187,15 @@ impl Relation {
     }
 }
 
-/// What a comparison in the source says.
-struct Said {
+/// A comparison as the source states it.
+struct SourceComparison {
     relation: Relation,
     cost: U256,
-    /// The same in other words.
+    /// Equivalent relations.
     others: Vec<Relation>,
 }
 
-impl Said {
+impl SourceComparison {
     fn new(text: &str, case: &Case) -> Self {
         let parts: Vec<&str> = text.split(' ').collect();
         let [left, operator, right] = parts[..] else { panic!("{text}") };
@@ -212,7 +210,7 @@ impl Said {
         };
         let mut others = Vec::new();
         if case.has_constants {
-            others.extend(in_other_words(relation));
+            others.extend(equivalents(relation));
         }
         if case.has_constants && kind == "bool" {
             let one = U256::from(1);
@@ -221,13 +219,13 @@ impl Said {
         Self { cost: cost(relation), relation, others }
     }
 
-    fn is_said_by(&self, branch: &Branch) -> bool {
+    fn matches(&self, branch: &Branch) -> bool {
         let relation = Relation::of(branch);
         (relation == self.relation || self.others.contains(&relation)) && branch.cost() == self.cost
     }
 }
 
-/// The formulas of HARVEY §IV-C, in numbers that neither wrap nor end.
+/// The cost formulas of HARVEY §IV-C, without wrapping.
 fn cost(relation: Relation) -> U256 {
     let (one, half) = (U256::from(1), U256::from(1) << 255);
     match relation {
@@ -240,8 +238,8 @@ fn cost(relation: Relation) -> U256 {
     }
 }
 
-/// The same about integers: `l < r` is `!(r - 1 < l)` and `!(r < l + 1)`; what is not over 0 is 0.
-fn in_other_words(relation: Relation) -> Vec<Relation> {
+/// Equivalent integer relations: `l < r` is `!(r - 1 < l)` and `!(r < l + 1)`, and unsigned `!(x > 0)` is `x == 0`.
+fn equivalents(relation: Relation) -> Vec<Relation> {
     let Relation::Less { signed, left, right } = relation else { return Vec::new() };
     let (zero, one, half) = (U256::ZERO, U256::from(1), U256::from(1) << 255);
     let (lowest, highest) = if signed { (half, half - one) } else { (zero, U256::MAX) };
@@ -295,25 +293,25 @@ impl Ready {
         self.executor.run(&self.state, &call).status
     }
 
-    /// What the last call recorded, in code that a person wrote or also in code that the compiler adds.
+    /// The branches of the last call in user code, and with `added` also in generated code.
     fn branches(&self, added: bool) -> Vec<Branch> {
         let programs = &self.harness.programs;
         let branches = &self.executor.observation().branches;
         for branch in branches {
             assert_eq!(branch.operator.holds(branch.left, branch.right), branch.held(), "{branch:?}");
         }
-        let counts = |branch: &&Branch| added || is_written(programs.get(branch.program), branch.pc);
+        let counts = |branch: &&Branch| added || is_user_code(programs.get(branch.program), branch.pc);
         branches.iter().filter(counts).copied().collect()
     }
 }
 
 /// Generated code has no source, or that of the whole contract.
-fn is_written(program: &Program, pc: u32) -> bool {
+fn is_user_code(program: &Program, pc: u32) -> bool {
     let whole = program.element(0).map(|element| element.span);
     program.element(pc).is_some_and(|element| element.source.is_some() && Some(element.span) != whole)
 }
 
-/// Compiles the table, in a folder that stays, so that compiled code is kept.
+/// Compiles the table in a fixed folder, so that the build is cached.
 fn build(table: &Table, solc: &str, via_ir: bool, optimizer: bool) -> Arc<Build> {
     let root = bellwether::compile::default_cache()
         .join("tests")
@@ -334,7 +332,7 @@ fn write(path: &Path, text: &str) {
     }
 }
 
-/// Runs all cases and returns what was not recorded.
+/// Runs all cases and returns the comparisons that were not recorded.
 fn missing(table: &Table, solc: &str, via_ir: bool, optimizer: bool) -> Vec<String> {
     let mut ready = Ready::new(build(table, solc, via_ir, optimizer), "Table");
     let mut missing = Vec::new();
@@ -345,8 +343,8 @@ fn missing(table: &Table, solc: &str, via_ir: bool, optimizer: bool) -> Vec<Stri
             ready.call(&case.name, &words);
             let branches = ready.branches(case.is_tested_elsewhere(solc, via_ir));
             for text in expected {
-                let said = Said::new(text, case);
-                if !branches.iter().any(|branch| said.is_said_by(branch)) {
+                let said = SourceComparison::new(text, case);
+                if !branches.iter().any(|branch| said.matches(branch)) {
                     let seen: Vec<_> = branches
                         .iter()
                         .map(|b| {
@@ -427,7 +425,7 @@ fn a_branch_evaluated_a_million_times_is_counted_and_not_kept() {
     assert!(length >= 40_000, "{length}");
     assert_eq!(kept, MAX_BRANCHES);
     assert!(capacity <= 2 * MAX_BRANCHES, "{capacity}");
-    // The costs of those that are kept are exact to the last.
+    // Every kept branch has its exact cost.
     let turns = ready.branches(false).into_iter().filter(|branch| branch.right == U256::from(20_000));
     for (turn, branch) in turns.enumerate() {
         assert_eq!(branch.cost(), U256::from(20_000 - turn), "{branch:?}");
@@ -442,7 +440,7 @@ fn words_tested(ready: &Ready) -> Vec<(U256, U256)> {
 }
 
 #[test]
-fn a_condition_that_nothing_compared_is_the_word_itself() {
+fn a_condition_without_a_comparison_is_compared_with_zero() {
     let mut ready = ready(
         "bool kept;
          function calldata_(uint256) public pure { assembly { if calldataload(4) { stop() } } }
@@ -472,7 +470,7 @@ fn a_condition_that_nothing_compared_is_the_word_itself() {
 }
 
 #[test]
-fn a_jump_in_the_assembly_of_old_is_the_word_itself() {
+fn a_jumpi_in_0_4_assembly_is_compared_with_zero() {
     let mut ready = Ready::new(
         Sandbox::new(
             "//- A.sol\npragma solidity 0.4.26;\ncontract A {
@@ -496,9 +494,9 @@ fn a_jump_in_the_assembly_of_old_is_the_word_itself() {
     assert!(ready.branches(false).iter().any(said), "{:#?}", ready.branches(false));
 }
 
-/// A comparison whose operands were replaced by those of its next turn is not mistaken for that.
+/// A result is not attributed to the operands of the next iteration.
 #[test]
-fn a_result_of_an_earlier_turn_is_the_word_itself() {
+fn a_result_of_an_earlier_iteration_is_compared_with_zero() {
     let mut ready = ready(
         "function f(uint256 a) public pure returns (uint256) {
             bool before = false;

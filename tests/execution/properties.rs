@@ -1,4 +1,4 @@
-//! What people wrote for Foundry, Echidna and Medusa: which of it holds, as these tools say, and what is told of it.
+//! Properties written for Foundry, Echidna and Medusa get those tools' verdicts, and are reported clearly.
 
 use crate::support::{
     campaign::{assert_ran, fuzz, fuzz_with_errors},
@@ -24,7 +24,7 @@ const SOLC: &str = "0.8.37";
 /// Transactions for each contract that can be deployed, handlers included: enough for the property that takes seven calls in order.
 const EXECUTIONS: u64 = 10_000;
 
-/// The fixture of test contracts with what is found in it.
+/// The `harness` fixture and the findings in its test contracts.
 static FOUND: LazyLock<(Project, Vec<Arc<Finding>>)> = LazyLock::new(|| {
     let project = Project::load(&fixture("harness")).unwrap();
     let findings = fuzz(&project, 1, EXECUTIONS).findings;
@@ -49,7 +49,7 @@ fn copy(name: &str) -> Sandbox {
     sandbox
 }
 
-/// The properties of test contracts that are broken, as `Contract::property`. What breaks in a call of a handler breaks all invariants.
+/// The broken properties, as `Contract::property`. A failure in a handler breaks all invariants.
 fn broken(findings: &[Arc<Finding>]) -> BTreeSet<String> {
     let mut broken = BTreeSet::new();
     for finding in findings {
@@ -86,7 +86,7 @@ fn properties_are_broken_where_forge_breaks_them() {
     let sandbox = copy("harness");
     let ours = broken(&FOUND.1);
     let mut theirs = failing_under_forge(&sandbox, &["--fuzz-seed", "1"]);
-    // These fail at the assert of `AssertInHandler`, which is told once.
+    // These fail at the assert of `AssertInHandler`, which is reported once.
     theirs.retain(|test| {
         !test.starts_with("AssertPassedOn:") && !test.starts_with("AssertInHandlerWithoutFailOnRevert:")
     });
@@ -94,7 +94,7 @@ fn properties_are_broken_where_forge_breaks_them() {
     assert_eq!(ours, theirs);
 }
 
-/// Compares what is told of test contracts, as errors, and as level, oracle, line and message of findings.
+/// Compares the errors, and the level, oracle, line and message of each finding.
 fn check(sandbox: &mut Sandbox, expected: Expect) {
     let ended = fuzz_with_errors(&sandbox.build(), &sandbox.project().config, 1, EXECUTIONS, &[]);
     assert_ran(&ended.findings, &ended.progress);
@@ -109,7 +109,7 @@ fn check(sandbox: &mut Sandbox, expected: Expect) {
 }
 
 #[test]
-fn test_contracts_that_cannot_run_say_why_and_the_others_go_on() {
+fn a_broken_test_contract_is_reported_and_others_still_run() {
     let mut sandbox = copy("harness");
     for entry in fs::read_dir(sandbox.root().join("test")).unwrap().map(Result::unwrap) {
         if entry.file_name() != "Base.sol" {
@@ -133,7 +133,7 @@ fn test_contracts_that_cannot_run_say_why_and_the_others_go_on() {
 
 #[test]
 #[ignore = "slow"]
-fn a_property_becomes_a_test_that_fails_until_the_contract_is_mended() {
+fn a_propertys_regression_test_fails_until_the_fix() {
     let sandbox = copy("harness");
     let (project, found) = &*FOUND;
     let mut files: BTreeMap<PathBuf, String> = BTreeMap::new();
@@ -155,9 +155,9 @@ fn a_property_becomes_a_test_that_fails_until_the_contract_is_mended() {
     let failing = || failing_under_forge(&sandbox, &["--match-test", "test_regression_"]);
     assert_eq!(failing(), written);
 
-    mend(&sandbox, "src/StakingVault.sol", "uint256 received = sharesOf[to];\n", "");
-    mend(&sandbox, "src/StakingVault.sol", "sharesOf[to] = received + shares;", "sharesOf[to] += shares;");
-    mend(
+    fix(&sandbox, "src/StakingVault.sol", "uint256 received = sharesOf[to];\n", "");
+    fix(&sandbox, "src/StakingVault.sol", "sharesOf[to] = received + shares;", "sharesOf[to] += shares;");
+    fix(
         &sandbox,
         "src/LendingMarket.sol",
         "if (totalScaled == 0) return;\n        index = currentIndex();",
@@ -173,14 +173,14 @@ fn a_property_becomes_a_test_that_fails_until_the_contract_is_mended() {
     .assert_eq(&mended);
 }
 
-fn mend(sandbox: &Sandbox, file: &str, defect: &str, repair: &str) {
+fn fix(sandbox: &Sandbox, file: &str, defect: &str, repair: &str) {
     let text = fs::read_to_string(sandbox.root().join(file)).unwrap();
     assert!(text.contains(defect), "{file} has {defect}");
     sandbox.write(file, &text.replace(defect, repair));
 }
 
 #[test]
-fn the_test_of_a_property_is_in_a_contract_that_inherits_the_tests() {
+fn a_propertys_regression_test_inherits_the_test_contract() {
     let (project, found) = &*FOUND;
     let finding = found.iter().find(|finding| finding.harness.compiled().name == "VaultInvariants").unwrap();
     let TestChange::Create(text) = regression_test(finding, project, None).unwrap().change else { unreachable!() };
@@ -240,7 +240,7 @@ fn the_test_of_a_property_is_in_a_contract_that_inherits_the_tests() {
 }
 
 #[test]
-fn tests_that_have_to_fail_hold_if_they_do() {
+fn test_fail_functions_must_revert() {
     let mut sandbox = Sandbox::new(
         "//- foundry.toml\n[profile.default]\n//- test/A.t.sol\n// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\ncontract A {\n\
          \x20   function testFailAlways() external pure { revert(); }\n    function testFailNever() external pure {}\n\
@@ -257,7 +257,7 @@ fn tests_that_have_to_fail_hold_if_they_do() {
     );
 }
 
-/// A contract that counts to three at most, as far as its harness lets it.
+/// A counter that its harness never takes beyond three.
 const LIMITED: &str = "// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 contract Counter { uint256 public count; function add(uint256 by) external { count += by; } }
@@ -270,7 +270,7 @@ contract CounterHarness {
 ";
 
 #[test]
-fn what_a_contract_with_properties_creates_is_called_within_its_limits() {
+fn contracts_of_a_harness_are_called_only_with_all_contracts() {
     let with =
         |files: &str| Sandbox::new(&format!("//- foundry.toml\n[profile.default]\n//- src/A.sol\n{LIMITED}{files}"));
     check(&mut with(""), expect![[""]]);
@@ -284,7 +284,7 @@ fn what_a_contract_with_properties_creates_is_called_within_its_limits() {
 }
 
 #[test]
-fn reverts_of_the_test_itself_are_expected_where_the_configuration_allows_it_and_what_is_not_there_breaks_nothing() {
+fn internal_expect_revert_needs_its_setting_and_ffi_is_no_finding() {
     let test = "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\ninterface Vm {\n    function expectRevert(bytes calldata data) external;\n\
                 \x20   function ffi(string[] calldata command) external returns (bytes memory);\n}\ncontract A {\n\
                 \x20   Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);\n\
@@ -302,7 +302,7 @@ fn reverts_of_the_test_itself_are_expected_where_the_configuration_allows_it_and
 }
 
 #[test]
-fn what_there_is_to_say_beside_findings() {
+fn ineffective_tests_get_remarks() {
     let mut sandbox = Sandbox::new("//- foundry.toml\n[profile.default]\n");
     sandbox.write(
         "src/Vault.sol",
@@ -334,7 +334,7 @@ contract AloneTest {
 }
 ",
     );
-    let running = Running::at_rest(1, &mut sandbox);
+    let running = Running::until_idle(1, &mut sandbox);
     let remarks = running.campaign.remarks().into_iter();
     let told: String = remarks.map(|remark| format!("{}:{} {}\n", remark.file, remark.line, remark.message)).collect();
     expect![[r#"

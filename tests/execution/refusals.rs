@@ -1,5 +1,5 @@
-//! Why a constructor refuses, as it is told: how it ends, and which parameters have to be contracts. Each of the contracts cannot be
-//! deployed with what is there, and each sentence about a parameter was shown by running.
+//! The explanation of a reverting constructor: its revert reason, and the parameters that a replay shows must be
+//! contracts.
 
 use crate::support::{
     campaign::{fuzz_build, fuzz_with_errors},
@@ -18,7 +18,7 @@ library Check {
 }
 ";
 
-/// The reason that is told of a contract with this constructor.
+/// The reported reason why a contract with this constructor cannot be deployed.
 fn why(constructor: &str) -> String {
     let mut sandbox = Sandbox::single(&format!("{TOKEN}contract C {{ {constructor} function f() external {{}} }}"));
     let ended = fuzz_with_errors(&sandbox.build(), &Config::default(), 1, 100, &[]);
@@ -33,23 +33,23 @@ fn why(constructor: &str) -> String {
     }
 }
 
-/// What no address passes.
+/// A check that always fails.
 const NEVER: &str = "require(keccak256(msg.data) == 0, \"never\");";
 
 #[test]
-fn a_parameter_that_has_to_be_a_contract_is_one() {
+fn a_parameter_that_needs_code_gets_a_contract() {
     for constructor in [
         "constructor(address token_) { require(token_.code.length > 0, \"token is not a contract\"); }",
-        // The compiler's own checks, of what is there and of what comes back.
+        // The compiler's checks of code size and return data.
         "uint8 d; constructor(address owner, IToken token_) { require(owner != address(0)); d = token_.decimals(); }",
         "constructor(IToken token_) { require(token_.isToken(), \"no token\"); token_.name(); }",
-        // What is called on it is known from what was tried.
+        // The interface is inferred from the failed deployments.
         "constructor(address token_) { (bool ok, bytes memory word) = token_.staticcall(abi.encodeWithSignature(\"isToken()\"));
             require(ok && abi.decode(word, (bool))); }",
         "constructor(address a, uint256 n, address b) { Check.contractAt(a); Check.contractAt(b); }",
         "struct Feeds { uint256 fee; IToken[2] sides; } constructor(Feeds memory feeds) {
             require(address(feeds.sides[1]).code.length > 0, \"feed\"); }",
-        // In order, as pairs of tokens are.
+        // Sorted addresses, as in a token pair.
         "constructor(IToken a, IToken b) { require(address(a) < address(b), \"order\"); require(address(b).code.length > 0); }",
     ] {
         let mut sandbox = Sandbox::single(&format!("{TOKEN}contract C {{ {constructor} function f() external {{}} }}"));
@@ -65,7 +65,7 @@ fn a_parameter_that_has_to_be_a_contract_is_named() {
             "constructor(address token_) { require(token_.code.length > 0, \"token is not a contract\"); NEVER }",
             "token_ must be a contract: revert \"token is not a contract\"",
         ),
-        // An error of a library, and two places that the same check looks at.
+        // A library's error, from one check of two parameters.
         (
             "constructor(address a, uint256 n, address b) { Check.contractAt(a); Check.contractAt(b); NEVER }",
             "a and b must be contracts: revert NotAContract(bob)",
@@ -81,14 +81,14 @@ fn a_parameter_that_has_to_be_a_contract_is_named() {
 }
 
 #[test]
-fn nothing_is_said_of_a_parameter_that_was_not_shown() {
+fn no_parameter_is_blamed_without_proof() {
     for (constructor, told) in [
         ("constructor() { revert(\"never\"); }", "its constructor always fails: revert \"never\""),
         (
             "constructor(uint256 n) { require(n * 0 == 1, \"odd\"); }",
             "its constructor refused all … deployments that were tried: revert \"odd\"",
         ),
-        // It looks at the code, and fails for another reason.
+        // It reads the code size, but reverts for another reason.
         (
             "uint256 size; constructor(IToken token_) { size = address(token_).code.length;
                 (bool ok,) = address(token_).call(\"\"); if (ok) size++; require(keccak256(abi.encode(token_)) == 0, \"hash\"); }",

@@ -1,5 +1,4 @@
-//! Contracts in the world that the `setUp()` of a test contract makes: what is called there and by whom, what is found, and how it is told
-//! and tested.
+//! Fuzzing in the state that a test's `setUp()` leaves: targets, senders, findings and their regression tests.
 
 use crate::support::{
     campaign::{Ended, fuzz_build, fuzz_contracts},
@@ -23,7 +22,7 @@ const SOLC: &str = "0.8.37";
 
 const FOUNDRY: &str = "[profile.default]\nsrc = \"src\"\ntest = \"test\"\nlibs = []\n";
 
-/// A vault whose owner has to open it, for a token that only its minter can make.
+/// A vault that its owner must configure, and a token that only its minter can mint.
 const VAULT: &str = r#"// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 
@@ -144,7 +143,7 @@ fn made(sandbox: &mut Sandbox, file: &str, contract: &str) -> Harness {
     Harness::made_in(&suite, of(file, contract)).unwrap()
 }
 
-/// Compares the findings, as contract and line, message and reason, with those in the world of a test contract marked.
+/// Compares the contract, test contract, line, message and explanation of each finding.
 fn check(findings: &[Arc<Finding>], expected: Expect) {
     let mut told = String::new();
     for finding in findings {
@@ -156,7 +155,7 @@ fn check(findings: &[Arc<Finding>], expected: Expect) {
 }
 
 #[test]
-fn what_a_setup_makes_is_fuzzed_there_as_well() {
+fn contracts_are_fuzzed_in_the_state_of_set_up() {
     let ended = fuzz(&mut sandbox());
     check(
         &ended.findings,
@@ -177,7 +176,7 @@ fn what_a_setup_makes_is_fuzzed_there_as_well() {
 }
 
 #[test]
-fn a_helper_that_cheats_is_a_plain_contract_when_others_call_it() {
+fn a_helper_cannot_use_cheatcodes_outside_tests() {
     let safe = "pragma solidity ^0.8.20;
         contract Safe {
             uint256 public opened;
@@ -218,7 +217,7 @@ fn a_helper_that_cheats_is_a_plain_contract_when_others_call_it() {
 }
 
 #[test]
-fn the_world_is_told_by_the_test_contract_that_makes_it() {
+fn the_world_is_named_after_its_test_contract() {
     let harness = made(&mut sandbox(), "src/Vault.sol", "Vault");
     let members = harness.members();
     let others = members.iter().skip(1).map(|member| format!("  {member}\n"));
@@ -233,7 +232,7 @@ fn the_world_is_told_by_the_test_contract_that_makes_it() {
 }
 
 #[test]
-fn whatever_cannot_cheat_is_called_by_everyone_whom_the_test_knows() {
+fn the_tests_accounts_call_every_contract_without_cheatcodes() {
     let harness = made(&mut sandbox(), "src/Vault.sol", "Vault");
     let called = |call: &CallId| {
         let instance = harness.calls.instance(call.target);
@@ -260,7 +259,7 @@ fn whatever_cannot_cheat_is_called_by_everyone_whom_the_test_knows() {
 }
 
 #[test]
-fn a_contract_that_only_a_setup_can_make_is_fuzzed_there_and_not_told_to_be_left_out() {
+fn a_contract_that_only_set_up_can_deploy_is_fuzzed() {
     let mut sandbox = sandbox();
     let only_by_tests = "require(msg.sender == 0x7FA9385bE102ac3EAc297483Dd6233D62b3e1496);";
     sandbox.write("src/Vault.sol", &VAULT.replace("token = token_;", &format!("{only_by_tests} token = token_;")));
@@ -271,7 +270,7 @@ fn a_contract_that_only_a_setup_can_make_is_fuzzed_there_and_not_told_to_be_left
 }
 
 #[test]
-fn a_finding_there_is_a_test_that_inherits_the_test_contract() {
+fn the_regression_test_inherits_the_test_contract() {
     let mut sandbox = sandbox();
     let found = fuzz(&mut sandbox).findings;
     let finding = found.iter().find(|finding| finding.harness.suite().is_some()).unwrap();
@@ -332,7 +331,7 @@ fn a_finding_there_is_a_test_that_inherits_the_test_contract() {
 }
 
 #[test]
-fn such_tests_fail_under_forge_until_the_contract_is_mended() {
+fn regression_tests_fail_under_forge_until_the_fix() {
     let mut sandbox = sandbox();
     let found = fuzz(&mut sandbox).findings;
     let project = sandbox.project();
@@ -365,10 +364,10 @@ fn such_tests_fail_under_forge_until_the_contract_is_mended() {
 }
 
 #[test]
-fn a_finding_there_follows_its_contract_and_its_test_contract() {
+fn a_finding_follows_edits_of_its_contract_and_test() {
     let mut sandbox = sandbox();
-    let running = Running::at_rest(1, &mut sandbox);
-    // The assertion fails in the other world, too, once it is fuzzed for long.
+    let running = Running::until_idle(1, &mut sandbox);
+    // With enough fuzzing, the assertion also fails in the inferred world.
     let is_theft_there =
         |finding: &&Arc<Finding>| finding.harness.suite().is_some() && finding.violation.oracle == "ether-theft";
     let lines = || {
@@ -377,51 +376,51 @@ fn a_finding_there_follows_its_contract_and_its_test_contract() {
     };
     assert_eq!(lines(), [49]);
     let of_theft = running.campaign.findings().iter().find(is_theft_there).unwrap().id.clone();
-    running.told();
+    running.take_events();
 
     // A comment moves it.
     sandbox.write("src/Vault.sol", &VAULT.replace("contract Vault {", "// Opened by its owner.\ncontract Vault {"));
-    running.turn_to(&mut sandbox, 2);
+    running.rebase(&mut sandbox, 2);
     assert_eq!(lines(), [50]);
 
-    // While the file of the test contract does not compile, what is known of the same contract stays.
+    // The finding stays while the test file does not compile.
     sandbox.write("test/Vault.t.sol", &TEST.replace("vault.configure(777);", "vault.configure(777"));
     running.campaign.rebase(&sandbox.build(), &sandbox.project().config, 3);
     assert_eq!(lines(), [50]);
 
-    // In another world it may be none.
+    // Another `setUp()` can make it disappear.
     sandbox.write("test/Vault.t.sol", &TEST.replace("vault.deposit(1_200);", "vault.deposit(900);"));
-    running.turn_to(&mut sandbox, 4);
+    running.rebase(&mut sandbox, 4);
     assert_eq!(lines(), [0; 0]);
-    assert!(running.told().iter().any(|event| matches!(event, Event::Fixed { id, .. } if *id == of_theft)));
+    assert!(running.take_events().iter().any(|event| matches!(event, Event::Fixed { id, .. } if *id == of_theft)));
 
-    // And when that is taken back, it is there again.
+    // Undoing that edit brings it back.
     sandbox.write("test/Vault.t.sol", TEST);
-    running.turn_to(&mut sandbox, 5);
+    running.rebase(&mut sandbox, 5);
     assert_eq!(lines(), [50]);
 
     // Without the test contract there is no such world.
     fs::remove_file(sandbox.root().join("test/Vault.t.sol")).unwrap();
-    running.turn_to(&mut sandbox, 6);
+    running.rebase(&mut sandbox, 6);
     assert_eq!(lines(), [0; 0]);
     assert_eq!(running.progress("Vault").suite, None);
 }
 
 #[test]
-fn a_world_of_a_test_contract_stays_until_that_is_compiled_later() {
+fn a_world_stays_until_its_test_is_recompiled() {
     let mut sandbox = sandbox();
-    let running = Running::at_rest(1, &mut sandbox);
+    let running = Running::until_idle(1, &mut sandbox);
     let is_there = |finding: &&Arc<Finding>| finding.harness.suite().is_some();
     let thefts = || {
         let findings = running.campaign.findings();
         let thefts = findings.iter().filter(is_there).filter(|finding| finding.violation.oracle == "ether-theft");
         thefts.map(|finding| finding.lines.line).collect::<Vec<_>>()
     };
-    let is_fixed = || running.told().iter().any(|event| matches!(event, Event::Fixed { .. }));
+    let is_fixed = || running.take_events().iter().any(|event| matches!(event, Event::Fixed { .. }));
     assert_eq!(thefts(), [49]);
-    running.told();
+    running.take_events();
 
-    // The contract is another one, and its test has still the code of before.
+    // The contract has changed, but its test is not recompiled yet.
     let changed = VAULT.replace("contract Vault {", "// Opened by its owner.\ncontract Vault { uint256 public added;");
     sandbox.write("src/Vault.sol", &changed);
     let before_tests = sandbox.build_before_tests();
@@ -430,12 +429,12 @@ fn a_world_of_a_test_contract_stays_until_that_is_compiled_later() {
     assert_eq!(thefts(), [49], "as it was told of the last good code");
     assert!(!is_fixed(), "nobody looked yet");
 
-    running.turn_to(&mut sandbox, 3);
+    running.rebase(&mut sandbox, 3);
     assert_eq!(thefts(), [50], "replayed in the world of the new test");
 }
 
 #[test]
-fn of_several_setups_the_one_that_is_named_after_the_contract_makes_its_world() {
+fn the_test_named_after_a_contract_is_preferred() {
     let mut sandbox = sandbox();
     let other = |name: &str, more: &str| {
         format!(
@@ -460,7 +459,7 @@ fn of_several_setups_the_one_that_is_named_after_the_contract_makes_its_world() 
 }
 
 #[test]
-fn a_contract_that_is_named_is_fuzzed_in_the_world_of_a_test_contract_that_is_not() {
+fn a_selected_contract_uses_the_world_of_an_unselected_test() {
     let mut sandbox = sandbox();
     let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 100, &["Vault"]);
     let told = ended.progress.iter().map(|it| (it.harness.compiled().name.as_str(), it.suite.as_deref()));

@@ -1,4 +1,4 @@
-//! A snapshot holds what revm's own database holds: both run the same random transactions, each committed before the next.
+//! A differential test of snapshots against revm's own database, on the same random transactions.
 
 use crate::support;
 use crate::support::{fixture, sandbox::Sandbox};
@@ -23,7 +23,7 @@ use std::sync::Arc;
 
 type Database = CacheDB<EmptyDB>;
 
-/// More accounts and slots than a table holds: it writes a few dozen of each, and clears some.
+/// Writes a few dozen accounts and slots, more than a small table holds, and clears some.
 const CROWD: &str = "contract Member {
     uint256[40] slots;
     function set(uint256 at, uint256 word) external payable { slots[at % 40] = word % 3; }
@@ -36,7 +36,7 @@ contract A {
     function put(uint256 at, uint256 word) external { words[at % 64] = word % 2; }
 }";
 
-/// What both hold of the accounts and slots that a transaction can have reached.
+/// Asserts that both have the same balances and storage.
 fn assert_same(snapshot: &Snapshot, database: &Database, what: &str) {
     for (address, account) in &database.cache.accounts {
         assert_eq!(snapshot.balance(*address), account.info.balance, "{what}: balance of {address}");
@@ -115,7 +115,7 @@ fn check(harness: &Harness, seed: u64, transactions: usize) {
 }
 
 #[test]
-fn a_snapshot_holds_what_revms_own_database_holds() {
+fn snapshots_match_revms_database() {
     let project = bellwether::project::Project::load(&fixture("token")).unwrap();
     let fixtures = support::campaign::build(&project);
     let crowd = Sandbox::single(CROWD).build();

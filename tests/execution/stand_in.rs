@@ -1,4 +1,4 @@
-//! The stand-in's code is what solc makes of its source, and it answers what was chosen for it.
+//! The stub contract: its bytecode matches its source, and it returns the data that was set.
 
 use crate::support::sandbox::Sandbox;
 use alloy_primitives::{Address, Bytes, U256};
@@ -12,7 +12,7 @@ use std::sync::Arc;
 const CREATION: usize = 0x1d;
 
 #[test]
-fn the_code_is_that_of_the_source() {
+fn the_bytecode_matches_the_source() {
     let mut project = Sandbox::new(&format!(
         "//- bellwether.toml\nsolc = \"0.8.30\"\n\
          //- foundry.toml\n[profile.default]\nevm_version = \"byzantium\"\noptimizer = true\noptimizer_runs = 200\n\
@@ -21,12 +21,12 @@ fn the_code_is_that_of_the_source() {
     ));
     let build = project.build();
     let made = &build.contracts[0].runtime.code;
-    // Behind the code that was made just now stands metadata.
+    // Freshly compiled code ends with metadata.
     assert!(made.starts_with(&stand_in::creation()[CREATION..]), "{made}");
 }
 
 #[test]
-fn it_answers_what_was_said_last_and_zeros_before() {
+fn the_stub_returns_the_last_data_set_or_zeros() {
     let at = Address::repeat_byte(0x51);
     // Calls `at` with its calldata and returns what that returns.
     let caller = Address::repeat_byte(0xca);
@@ -56,7 +56,7 @@ fn it_answers_what_was_said_last_and_zeros_before() {
     assert_eq!(answer.to_vec(), [0; 256]);
     state = call(&state, at, [price.clone(), words.clone()].concat()).1;
     assert_eq!(call(&state, caller, price.clone()).0.to_vec(), words);
-    // A shorter answer takes the place of the longer one.
+    // Shorter return data replaces the longer.
     state = call(&state, at, [price.clone(), words[..32].to_vec()].concat()).1;
     assert_eq!(call(&state, caller, price).0.to_vec(), words[..32]);
     assert_eq!(call(&state, caller, vec![1, 2, 3, 4]).0.to_vec(), [0; 256], "of another function nothing was said");

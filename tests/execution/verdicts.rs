@@ -77,7 +77,7 @@ fn a_sequence_of_an_inferred_world_is_converted_to_the_tools_accounts() {
     let source = "contract Latch { address owner = msg.sender; bool isOpen; function lift() external { isOpen = msg.sender == owner; }
         function echidna_shut() external view returns (bool) { return !isOpen; } }";
     let mut sandbox = Sandbox::single(source);
-    let finding = Running::at_rest(1, &mut sandbox).campaign.findings().remove(0);
+    let finding = Running::until_idle(1, &mut sandbox).campaign.findings().remove(0);
     let (now, earlier) = (finding.to_json(".").to_string(), format!("{:#x}", World::owner()));
     let stored = now.replace("0x0000000000000000000000000000000000030000", &earlier);
     assert_ne!(stored, now);
@@ -172,7 +172,7 @@ fn only_an_assertion_fails_a_symbolic_test() {
 }
 
 #[test]
-fn before_0_8_a_symbolic_test_tells_an_assert_from_a_compiler_check() {
+fn before_0_8_a_compiler_check_does_not_fail_a_symbolic_test() {
     let source = "pragma solidity ^0.6.0;\ncontract Old {
         function check_divides(uint a, uint b) public pure { assert(a / b <= a); } //= passed
         function check_small(uint a) public pure { assert(a < 9); } } //= failed";

@@ -1,5 +1,5 @@
-//! Which world a contract gets: what its parameters want is deployed beside it, connected and funded, and what stands in the way
-//! of one companion does not stand in the way of the contract.
+//! World inference: a contract's dependencies are deployed, wired and funded, and a failing dependency does not block
+//! it.
 
 use crate::support::{campaign::fuzz_contracts, sandbox::Sandbox};
 use bellwether::{
@@ -39,9 +39,9 @@ fn calls(source: &str) -> Vec<String> {
 }
 
 #[test]
-fn parameters_are_given_what_they_want() {
+fn parameters_get_matching_contracts() {
     for (source, expected) in [
-        // By the type, by an interface that it has without inheriting it, and by what the source uses an address as.
+        // Matched by type, by a structurally implemented interface, and by a cast of the address.
         ("contract T { } contract C { constructor(T t) {} }", &["C = C(t)", "t = T()"][..]),
         (
             "interface I { function f() external; } contract T { function f() external {} } contract C { constructor(I i) {} }",
@@ -58,7 +58,7 @@ fn parameters_are_given_what_they_want() {
              contract C is B { constructor(address z) B(z) {} }",
             &["C = C(t)", "t = T()"],
         ),
-        // By `using Safe for I`, the first argument of a function of the library is what stands before the dot.
+        // With `using Safe for I`, the receiver is the library function's first argument.
         (
             "interface I { function f(address to) external; } contract T { function f(address) external {} }
              library Safe { function safely(I i, address to) internal { i.f(to); } }
@@ -66,13 +66,13 @@ fn parameters_are_given_what_they_want() {
                function g(address i) external { I(i).safely(owner); } }",
             &["C = C(owner)", "t = T()"],
         ),
-        // Two of one type are two instances, and in lists and structs they are found, too.
+        // Two parameters of one type get two instances. Struct members are matched too.
         ("contract T { } contract C { constructor(T a, T b) {} }", &["C = C(t, t2)", "t = T()", "t2 = T()"]),
         (
             "contract T { } contract C { struct S { T t; uint8 n; } constructor(S memory s) {} }",
             &["C = C(C.S({t: t, n: 18}))", "t = T()"],
         ),
-        // What nothing implements is stood in for, and a companion has companions.
+        // An interface without an implementation gets a stub. Dependencies are resolved recursively.
         (
             "interface I { function f() external view returns (uint256); } contract C { constructor(I i) {} }",
             &["C = C(i)", "i = a stand-in for I"],
@@ -81,7 +81,7 @@ fn parameters_are_given_what_they_want() {
             "contract U { } contract T { constructor(U u) {} } contract C { constructor(T t) {} }",
             &["C = C(t)", "t = T(u)", "u = U()"],
         ),
-        // Of functions as of constructors; an address that nobody uses as a contract is somebody's.
+        // Function parameters count too. An address that is never called gets an EOA.
         ("contract T { } contract C { function f(T t) external {} }", &["C = C()", "t = T()"]),
         ("contract C { constructor(address a) {} }", &["C = C(owner)"]),
     ] {
@@ -90,8 +90,8 @@ fn parameters_are_given_what_they_want() {
 }
 
 #[test]
-fn parameters_of_old_compilers_are_given_what_they_want() {
-    // The ABI of solc 0.4 says `address` of a contract.
+fn parameters_get_matching_contracts_with_solc_0_4() {
+    // In solc 0.4, the ABI gives a contract type only as `address`.
     let sandbox = Sandbox::new(
         "//- A.sol\npragma solidity 0.4.26;
         contract T { function f() public view returns (uint256) { return 1; } }
@@ -113,7 +113,7 @@ fn configured(source: &str, config: &str) -> Result<(Vec<String>, Vec<String>), 
 }
 
 #[test]
-fn a_world_is_made_as_it_is_configured() {
+fn the_world_follows_the_configuration() {
     const SOURCE: &str = "interface I { function price() external view returns (uint256); }
         contract A { function price() external view returns (uint256) { return 1; } }
         contract B { uint256 public price; constructor() { price = 2; } function set(uint256 n) external { price = n; } }
@@ -152,7 +152,7 @@ fn a_world_is_made_as_it_is_configured() {
 }
 
 #[test]
-fn a_companion_that_cannot_be_deployed_is_replaced() {
+fn an_undeployable_dependency_is_replaced() {
     let interface = "interface I { function f() external view returns (uint256); }";
     for (companion, expected) in [
         ("constructor() { revert(\"never\"); }", "i = a stand-in for I"),
@@ -170,7 +170,7 @@ fn a_companion_that_cannot_be_deployed_is_replaced() {
 }
 
 #[test]
-fn instances_that_want_each_other_know_each_other() {
+fn circular_dependencies_are_wired() {
     assert_eq!(
         world("contract T { C c; constructor(C c_) { c = c_; } } contract C { T t; constructor(T t_) { t = t_; } }"),
         ["C = C(t)", "t = T(C)"]
@@ -194,13 +194,13 @@ fn the_setup_connects_initializes_and_funds() {
             "contract T { } contract C { T t; function set(T t_) external { require(address(t) == address(0)); t = t_; } }".to_owned(),
             &["set(t)"],
         ),
-        // What takes a contract and does not keep it connects nothing.
+        // A function that does not store its contract argument is no setter.
         ("contract T { } contract C { uint256 n; function use(T) external { n++; } }".to_owned(), &[]),
         (
             "contract C { bool done; function initialize() external { require(!done); done = true; } }".to_owned(),
             &["initialize()"],
         ),
-        // It can be called again and again, and so the fuzzer does.
+        // A repeatable `init` is left to the fuzzer.
         ("contract C { uint256 n; function init() external { n++; } }".to_owned(), &[]),
         (
             format!("{token} contract C {{ constructor(Token t) {{}} }}"),
@@ -221,8 +221,8 @@ fn the_setup_connects_initializes_and_funds() {
 }
 
 #[test]
-fn what_is_looked_up_by_name_is_registered() {
-    // By a list of names, and copied from there by those who ask.
+fn registries_are_filled() {
+    // Registered in a batch, then cached by the consumer.
     let registry = "contract Registry {
         mapping(bytes32 => address) public at; address owner = msg.sender;
         function set(bytes32[] calldata names, address[] calldata all) external {
@@ -241,7 +241,7 @@ fn what_is_looked_up_by_name_is_registered() {
     assert_eq!(world(&source), ["C = C(registry)", "registry = Registry()", "priceFeed = PriceFeed()"]);
     assert_eq!(calls(&source), ["registry.set([\"PriceFeed\"], [priceFeed])", "refresh()"]);
 
-    // One by one, under a name that is not that of the contract, given on by a getter.
+    // Registered singly, under a key other than the contract's name, and read through a getter.
     let source = "interface IFeed { function price() external view returns (uint256); }
         contract Feed { uint256 public price = 3; }
         contract Provider {
@@ -255,14 +255,14 @@ fn what_is_looked_up_by_name_is_registered() {
     assert_eq!(world(source), ["C = C(provider)", "provider = Provider()", "feed = Feed()"]);
     assert_eq!(calls(source), ["provider.set(\"FEED\", feed)"]);
 
-    // Without a registry nobody is looked up, and who stores an address under a number of his own is none.
+    // A contract's own mapping without a setter is no registry.
     let source = "contract Feed { } contract C { mapping(bytes32 => address) all; bytes32 constant FEED = 'Feed';
         function feed() external view returns (address) { return all[FEED]; } }";
     assert_eq!(world(source), ["C = C()"]);
 }
 
 #[test]
-fn what_is_expected_at_an_address_is_there() {
+fn hard_coded_addresses_get_code() {
     let source = "interface IRegistry { function set(address who) external; }
         contract Registry { mapping(address => bool) public known; function set(address who) external { known[who] = true; } }
         contract C {
@@ -274,14 +274,14 @@ fn what_is_expected_at_an_address_is_there() {
     assert_eq!(told, ["C = C()", "registry = Registry()"]);
     let registry = harness.calls.instance(bellwether::input::InstanceId(1));
     assert_eq!(registry.address.to_string(), "0x1820a4B7618BdE71Dce8cdc73aAB6C95905faD24");
-    // Where the project has none, it is a stand-in; what the code does not have is not expected.
+    // Without an implementation, the address gets a stub. An address in unused code is ignored.
     let source = "interface IRouter { function fee() external view returns (uint256); }
         library Mainnet { address constant OTHER = 0x7a250d5630B4cF539739dF2C5dAcb4c659F2488D;
             function other() internal pure returns (IRouter) { return IRouter(OTHER); } }
         contract C { address r = 0xE592427A0AEce92De3Edee1F18E0157C05861564;
             function pay() external view returns (uint256) { return IRouter(r).fee(); } }";
     assert_eq!(world(source), ["C = C()", "router = a stand-in for IRouter"]);
-    // Neither a precompile nor what stands for ether is a contract of a project.
+    // Precompiles and the placeholder address for ether get no contract.
     let source = "interface IToken { function pay() external; }
         contract C { IToken constant ETH = IToken(0xEeeeeEeeeEeEeeEeEeEeeEEEeeeeEeeeeeeeEEeE);
             function pay(IToken t) external { if (t != ETH && t != IToken(address(2))) t.pay(); } }";
@@ -289,7 +289,7 @@ fn what_is_expected_at_an_address_is_there() {
 }
 
 #[test]
-fn a_setter_takes_what_the_getter_is_used_as() {
+fn a_setters_type_is_inferred_from_uses_of_the_getter() {
     let source = "interface IFeed { function price() external view returns (uint256); }
         contract Feed { uint256 public price = 3; }
         contract Provider { address feed; function setFeed(address to) external { feed = to; }
@@ -300,7 +300,7 @@ fn a_setter_takes_what_the_getter_is_used_as() {
 }
 
 #[test]
-fn what_locks_itself_is_put_behind_a_proxy() {
+fn a_contract_with_disabled_initializers_gets_a_proxy() {
     let locked = "contract C { bool done; uint256 n; constructor() { done = true; }
         function initialize() external { require(!done); done = true; n = 1; } }";
     assert_eq!(world(locked), ["C = ERC1967Proxy(), a proxy of C", "c2 = C()"]);
@@ -313,7 +313,7 @@ fn what_locks_itself_is_put_behind_a_proxy() {
                function initialize() external {{ require(!done); done = true; n = 1; }} }}"
         )
     };
-    // The project's own, also where that wants to initialize.
+    // The project's own proxy is preferred, even if it requires initializer calldata.
     let own = proxy("if (data.length > 0) { (bool ok, ) = at_.delegatecall(data); require(ok); }");
     assert_eq!(
         (world(&own), calls(&own)),
@@ -327,7 +327,7 @@ fn what_locks_itself_is_put_behind_a_proxy() {
 }
 
 #[test]
-fn what_is_upgraded_through_its_proxy_is_put_behind_one() {
+fn a_uups_contract_gets_a_proxy() {
     let source = "contract C { address immutable self = address(this); uint256 n;
         function proxiableUUID() external view returns (bytes32) { require(address(this) == self); return 0; }
         function up() external { require(address(this) != self); n++; } }";
@@ -335,7 +335,7 @@ fn what_is_upgraded_through_its_proxy_is_put_behind_one() {
 }
 
 #[test]
-fn what_works_only_in_the_place_of_others_is_put_behind_a_proxy() {
+fn a_delegatecall_only_contract_gets_a_proxy() {
     let world_of = |function: &str| {
         world(&format!(
             "contract C {{ address immutable self; uint256 immutable most = 3; constructor() {{ self = address(this); }}
@@ -344,23 +344,23 @@ fn what_works_only_in_the_place_of_others_is_put_behind_a_proxy() {
     };
     let behind_a_proxy = ["C = ERC1967Proxy(), a proxy of C", "c2 = C()"];
     assert_eq!(world_of("require(address(this) != self); n;"), behind_a_proxy);
-    // Data is empty at first, so that what is done for each item of it succeeds.
+    // The default data is empty, so the loop over it succeeds.
     let items = "contract C { address immutable self; constructor() { self = address(this); }
         function all(bytes calldata items) external { require(address(this) != self);
             for (uint256 at = 0; at < items.length; at += 32) { (bool ok, ) = address(bytes20(items[at:])).call(items[at + 20:]); require(ok); } } }";
     assert_eq!(world(items), behind_a_proxy);
-    // Others work by themselves as well, or only there, or nowhere.
+    // No proxy if the function also works directly, works only directly, or never works.
     assert_eq!(world_of("require(address(this) != address(0)); n;"), ["C = C()"]);
     assert_eq!(world_of("require(address(this) == self); n;"), ["C = C()"]);
     assert_eq!(world_of("require(address(this) != self && n == 99);"), ["C = C()"]);
-    // What keeps something of its own is no code for others.
+    // No proxy if the constructor sets storage.
     let keeps = "contract C { address immutable self; uint256 n = 3; constructor() { self = address(this); }
         function all() external view { require(address(this) != self || n == 0); } }";
     assert_eq!(world(keeps), ["C = C()"]);
 }
 
 #[test]
-fn whoever_is_to_own_something_is_the_owner_and_no_contract() {
+fn an_owner_parameter_gets_the_owner_account() {
     let source = "contract C { address owner; address code;
         constructor(address code_, address owner_) { require(code_.code.length > 0 && owner_ != address(0)); (code, owner) = (code_, owner_); } }
         contract D { function f() external {} }";
@@ -368,23 +368,23 @@ fn whoever_is_to_own_something_is_the_owner_and_no_contract() {
 }
 
 #[test]
-fn a_contract_whose_deployer_is_asked_is_made_by_its_factory() {
+fn a_contract_that_calls_its_deployer_is_made_by_its_factory() {
     let source = "contract F { uint256 public parameter; function make(uint256 n) external returns (C c) {
             require(n > 0 && n < 9); parameter = n; c = new C(); parameter = 0; } }
         contract C { uint256 n; constructor() { n = F(msg.sender).parameter(); require(n > 0); } function f() external {} }";
     assert_eq!(world(source), ["C = C, as a call creates it", "f = F()"]);
-    // It may also be asked later.
+    // The deployer may also be called after construction.
     let source = "contract F { function fee() external pure returns (uint256) { return 3; }
             function make() external returns (C) { return new C(); } }
         contract C { F f; constructor() { f = F(msg.sender); } function pay() external view returns (uint256) { return f.fee(); } }";
     assert_eq!(world(source), ["C = C, as a call creates it", "f = F()"]);
-    // Whoever passes a modifier is not the deployer, wherever it is written.
+    // `msg.sender` in a modifier is not the deployer, even if the modifier follows the constructor.
     let source = "contract F { function fee() external pure returns (uint256) { return 3; }
             function make() external returns (C) { return new C(); } }
         contract C { uint256 n; constructor() { n = 1; } modifier paid() { require(F(msg.sender).fee() > 0); _; }
             function f() external paid {} }";
     assert_eq!(world(source)[0], "C = C()");
-    // Where nobody asks it, its deployer is the owner.
+    // If the deployer is never called, it is the owner account.
     let source = "contract F { function make() external returns (C) { return new C(); } }
         contract C { address owner; constructor() { owner = msg.sender; } function f() external view { require(msg.sender == owner); } }";
     assert_eq!(world(source)[0], "C = C()");
@@ -406,7 +406,7 @@ fn a_dependency_that_pulls_tokens_is_approved() {
 }
 
 #[test]
-fn who_is_called_back_is_there_and_may_take_tokens() {
+fn a_callback_implementer_is_deployed_and_approved() {
     let source = "contract Token {
             mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) public allowance;
             function approve(address to, uint256 n) external { allowance[msg.sender][to] = n; }
@@ -432,12 +432,12 @@ fn who_is_called_back_is_there_and_may_take_tokens() {
     assert!(calls(source).contains(&"bob: token.approve(payer, 2^256 − 1)".to_owned()));
     let messages = found(source, 20_000);
     assert!(matches!(&messages[..], [only] if only.contains("payer.buy(c, 1)")), "{messages:?}");
-    // A stand-in calls nobody, and the main contract is not its own partner.
+    // A stub makes no calls, and the main contract is not its own caller.
     let alone = "interface I { function f() external; } contract C { function g() external { I(msg.sender).f(); } function f() external {} }";
     assert_eq!(world(alone), ["C = C()"]);
 }
 
-/// The messages of what is found in `C`.
+/// The messages of the findings in `C`.
 fn found(source: &str, executions: u64) -> Vec<String> {
     let mut sandbox = Sandbox::single(source);
     let ended = fuzz_contracts(&sandbox.build(), &Config::default(), 1, executions, &["C"]);
@@ -445,7 +445,7 @@ fn found(source: &str, executions: u64) -> Vec<String> {
 }
 
 #[test]
-fn what_a_run_creates_is_called() {
+fn contracts_created_by_calls_are_fuzzed() {
     let child =
         "contract D { uint256 n; function up() external { n++; } function check() external view { assert(n < 2); } }";
     let of_new = format!("{child} contract C {{ function make() external returns (D) {{ return new D(); }} }}");
@@ -453,7 +453,7 @@ fn what_a_run_creates_is_called() {
 }
 
 #[test]
-fn what_a_constructor_creates_is_called() {
+fn contracts_created_by_constructors_are_fuzzed() {
     let source =
         "contract D { uint256 n; function up() external { n++; } function check() external view { assert(n < 2); } }
         contract C { D d = new D(); function f() external {} }";
@@ -461,7 +461,7 @@ fn what_a_constructor_creates_is_called() {
 }
 
 #[test]
-fn a_factory_may_create_without_end() {
+fn a_factory_can_create_hundreds_of_contracts() {
     let source = "contract D { } contract C { D[] all; uint256 n;
         function make() external { for (uint256 i = 0; i < 100; i++) all.push(new D()); n++; }
         function check() external view { assert(n < 2); } }";
@@ -469,7 +469,7 @@ fn a_factory_may_create_without_end() {
 }
 
 #[test]
-fn a_stand_in_answers_what_the_search_solves_for() {
+fn the_search_solves_for_a_stubs_return_value() {
     let source = "interface I { function price() external view returns (uint256); }
         contract C { I i; constructor(I i_) { i = i_; } function check() external view { assert(i.price() * 3 + 7 != 30_000_001); } }";
     assert_eq!(found(source, 20_000), ["assertion can fail: i.price() returns 9999998, check()"]);
@@ -483,7 +483,7 @@ fn a_contract_that_hands_control_to_its_argument_is_fuzzed() {
 }
 
 #[test]
-fn a_stand_in_answers_with_a_contract_where_one_is_wanted() {
+fn a_stub_returns_a_contract_where_one_is_needed() {
     let source = "interface I { function implementation() external view returns (address); }
         contract C { address public to; uint256 n;
           constructor(I beacon) { to = beacon.implementation(); require(to.code.length > 0); }
@@ -491,7 +491,7 @@ fn a_stand_in_answers_with_a_contract_where_one_is_wanted() {
     assert_eq!(found(source, 5_000), ["assertion can fail: up(), up(), up()"]);
 }
 
-/// The world of `C` and its setup's calls, planned for the last build as `plans` has it; and planned anew.
+/// The world and setup calls of `C`, planned with the cache `plans` and from scratch.
 fn planned_again(plans: &Plans, source: &str) -> [Vec<String>; 2] {
     let build = Sandbox::single(source).build();
     let programs = Arc::new(Programs::of(&build));
@@ -504,7 +504,7 @@ fn planned_again(plans: &Plans, source: &str) -> [Vec<String>; 2] {
 }
 
 #[test]
-fn worlds_of_one_build_after_another_are_those_of_each_build() {
+fn cached_plans_match_fresh_plans() {
     let plans = Plans::default();
     let of = |companion: &str, own: &str| {
         format!(
@@ -549,13 +549,13 @@ fn a_large_setup_is_kept_as_long_as_it_succeeds() {
     assert_eq!(found.len(), 17 + 15, "{found:?}");
     let [again, _] = planned_again(&plans, &of("revert();", ""));
     assert_eq!(again, found);
-    // The longer setup is known from before.
+    // The longer setup is still cached.
     let [back, _] = planned_again(&plans, &of("", ""));
     assert_eq!(back, whole);
 }
 
 #[test]
-fn a_setup_whose_state_is_known_is_not_run_again() {
+fn a_checkpointed_setup_is_not_rerun() {
     let harness = harness("contract T { } contract C { constructor(T t) {} }");
     let (_, run) = harness.set_up(&mut harness.executor(), &harness.setup, |_| ());
     let (mut executor, mut checkpoints) = (harness.executor(), Checkpoints::default());

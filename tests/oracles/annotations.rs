@@ -1,4 +1,4 @@
-//! Annotations: what is found, what holds, and what is refused.
+//! Annotations that are broken, hold, or are invalid.
 
 use crate::support::{
     campaign::{options, start},
@@ -11,7 +11,7 @@ use bellwether::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-/// By line: `holds`, `broken`, or the label of the doubt. A finding is shown with its message.
+/// The verdicts by line (`holds`, `broken`, or why it is inconclusive), and the findings.
 fn verdicts(build: &Arc<Build>) -> (BTreeMap<u32, String>, Vec<String>) {
     assert!(!build.has_errors(), "{:#?}", build.diagnostics);
     let (campaign, events) = start(options(build, 1, 6_000));
@@ -329,7 +329,7 @@ fn tests_check_annotations_but_cheatcodes_do_not_break_invariants() {
 }
 
 #[test]
-fn the_answers_of_a_stand_in_break_no_annotation() {
+fn a_stubs_return_values_break_no_annotation() {
     check(
         "interface Counter { function bump() external; function count() external view returns (uint64); }
         contract A {

@@ -1,9 +1,9 @@
-//! What people without a role can do to a contract, and near misses that are meant that way.
+//! Delegatecalls, self-destructs and arbitrary writes by unprivileged accounts, and intended near misses.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     check_sources(&[("src/A.sol", &format!("pragma solidity ^0.8.0;\n{contract}"))], expected);
 }
@@ -22,9 +22,9 @@ fn check_sources(sources: &[(&str, &str)], expected: Expect) {
     expected.assert_eq(&told::findings(&mut sandbox));
 }
 
-/// The instruction itself is told, and not what was checked before it.
+/// The finding is at the instruction, not at the check before it.
 #[test]
-fn assembly_runs_code_and_pays() {
+fn calls_in_assembly_are_reported_at_the_instruction() {
     check(
         "contract A { mapping(address => uint256) public balances;
             function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -63,7 +63,7 @@ fn assembly_runs_code_and_pays() {
 }
 
 #[test]
-fn code_that_the_caller_passes_is_delegated_to() {
+fn a_delegatecall_to_an_argument_is_reported() {
     check(
         "contract A { uint256 public total;
             function run(address code, bytes calldata data) external { (bool ok,) = code.delegatecall(data); require(ok); } }",
@@ -75,7 +75,7 @@ fn code_that_the_caller_passes_is_delegated_to() {
 }
 
 #[test]
-fn code_that_only_an_owner_who_pays_can_set_is_meant_that_way() {
+fn a_target_from_a_payable_owner_only_setter_is_no_finding() {
     check(
         "contract A { address owner = msg.sender; address public module; uint256 public total;
             function use(address to) external payable { require(msg.sender == owner && msg.value > 0); module = to; }
@@ -85,7 +85,7 @@ fn code_that_only_an_owner_who_pays_can_set_is_meant_that_way() {
 }
 
 #[test]
-fn code_that_anyone_can_set_is_delegated_to() {
+fn a_target_that_anyone_can_set_is_reported() {
     check(
         "contract A { address public module; uint256 public total;
             function use(address to) external { module = to; }
@@ -98,7 +98,7 @@ fn code_that_anyone_can_set_is_delegated_to() {
 }
 
 #[test]
-fn code_that_was_checked_to_be_there_is_delegated_to() {
+fn a_code_size_check_does_not_protect_a_delegatecall() {
     check(
         "contract A { uint256 public plugins; mapping(address => bool) public known;
             function install(address plugin) external { require(plugin.code.length > 0); known[plugin] = true; plugins++; }
@@ -114,7 +114,7 @@ fn code_that_was_checked_to_be_there_is_delegated_to() {
 }
 
 #[test]
-fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
+fn an_upgrade_after_a_proxy_takeover_is_reported() {
     let mut sandbox = Sandbox::new(
         "//- src/A.sol\npragma solidity ^0.8.0;
         contract Logic { address public curator; function become() external { curator = msg.sender; } }
@@ -134,7 +134,7 @@ fn the_code_of_a_proxy_is_replaced_by_whoever_took_it_over() {
 }
 
 #[test]
-fn whoever_a_proxy_is_made_for_may_replace_its_code() {
+fn a_proxy_admin_may_upgrade() {
     check_recursive(
         "contract A { address admin; address code;
             constructor(address to, address by) { require(to.code.length > 0); code = to; admin = by; }
@@ -145,7 +145,7 @@ fn whoever_a_proxy_is_made_for_may_replace_its_code() {
 }
 
 #[test]
-fn the_owner_chose_the_code_that_the_caller_names_as_well() {
+fn an_owners_target_that_is_also_an_argument_is_no_finding() {
     check(
         "contract A { address owner = msg.sender; address code; mapping(address => bool) public seen;
             function install(address to) external { require(msg.sender == owner && to.code.length > 0); code = to; }
@@ -156,7 +156,7 @@ fn the_owner_chose_the_code_that_the_caller_names_as_well() {
 }
 
 #[test]
-fn code_is_delegated_to_in_assembly() {
+fn a_delegatecall_in_assembly_is_reported() {
     check(
         "contract A { uint256 public total;
             function run(address code) external {
@@ -170,7 +170,7 @@ fn code_is_delegated_to_in_assembly() {
 }
 
 #[test]
-fn only_the_owner_chooses_the_code() {
+fn an_owner_only_delegatecall_is_no_finding() {
     check(
         "contract A { address owner = msg.sender; uint256 public total;
             function run(address code, bytes calldata data) external {
@@ -180,7 +180,7 @@ fn only_the_owner_chooses_the_code() {
 }
 
 #[test]
-fn only_a_user_who_was_given_a_role_chooses_the_code() {
+fn a_role_restricted_delegatecall_is_no_finding() {
     check(
         "contract A { address keeper; uint256 public total;
             constructor(address keeper_) { keeper = keeper_; }
@@ -191,7 +191,7 @@ fn only_a_user_who_was_given_a_role_chooses_the_code() {
 }
 
 #[test]
-fn the_contract_delegates_to_itself() {
+fn a_multicall_is_no_finding() {
     check(
         "contract A { uint256 public total;
             function add() external { total++; }
@@ -202,7 +202,7 @@ fn the_contract_delegates_to_itself() {
 }
 
 #[test]
-fn what_was_delegated_is_always_undone() {
+fn an_always_reverted_delegatecall_is_no_finding() {
     check(
         "contract A { uint256 public total;
             function simulate(address code, bytes calldata data) external {
@@ -213,7 +213,7 @@ fn what_was_delegated_is_always_undone() {
 }
 
 #[test]
-fn only_listed_code_is_delegated_to() {
+fn an_allowlisted_target_is_no_finding() {
     check(
         "contract A { mapping(address => bool) listed; address owner = msg.sender; uint256 public total;
             function list(address code) external { require(msg.sender == owner); listed[code] = true; }
@@ -224,7 +224,7 @@ fn only_listed_code_is_delegated_to() {
 }
 
 #[test]
-fn a_caller_chooses_the_code_of_what_they_create() {
+fn a_user_may_choose_the_code_of_their_own_wallet() {
     check_recursive(
         "contract Wallet { address code;
             constructor(address code_) { code = code_; (bool ok,) = code.delegatecall(\"\"); require(ok); }
@@ -237,7 +237,7 @@ fn a_caller_chooses_the_code_of_what_they_create() {
 }
 
 #[test]
-fn a_beacon_that_is_not_known_chooses_the_code() {
+fn a_target_from_a_stubbed_beacon_is_no_finding() {
     check_recursive(
         "interface Beacon { function implementation() external view returns (address); }
          contract A { Beacon beacon; uint256 public total;
@@ -248,7 +248,7 @@ fn a_beacon_that_is_not_known_chooses_the_code() {
 }
 
 #[test]
-fn a_contract_that_only_runs_in_the_place_of_others_runs_what_they_pass() {
+fn a_delegatecall_only_contract_is_no_finding() {
     check(
         "contract A { address immutable SELF = address(this);
             function simulate(address code, bytes calldata data) external returns (bool ok) {
@@ -283,7 +283,7 @@ fn anyone_becomes_the_owner_and_destroys_the_contract() {
 }
 
 #[test]
-fn what_somebody_else_had_created_is_destroyed_by_anyone() {
+fn destroying_another_users_contract_is_reported() {
     let desk = |check: &str| {
         format!(
             "contract Series {{ address immutable desk = msg.sender; address public immutable writer;
@@ -315,7 +315,7 @@ fn what_somebody_else_had_created_is_destroyed_by_anyone() {
     );
 }
 
-/// Whoever joins first may be the owner, who may do as they like.
+/// The first member may be the owner, whose calls are no attack.
 #[test]
 fn a_member_has_the_contract_destroy_itself() {
     check(
@@ -360,7 +360,7 @@ fn only_the_owner_destroys_the_contract() {
 }
 
 #[test]
-fn what_was_made_for_one_call_destroys_itself() {
+fn a_self_destruct_in_a_constructor_is_no_finding() {
     check(
         "contract Once { constructor(address payable to) payable { selfdestruct(to); } }
          contract A { function pay(address payable to) external payable { new Once{value: msg.value}(to); } }",
@@ -378,7 +378,7 @@ fn only_the_owner_writes_anywhere() {
 }
 
 #[test]
-fn old_compilers_have_other_names_for_it() {
+fn callcode_and_suicide_are_reported() {
     check_sources(
         &[(
             "src/Old.sol",
@@ -396,9 +396,9 @@ fn old_compilers_have_other_names_for_it() {
     );
 }
 
-/// Whose code runs is known before anybody calls, or is chosen among what the deployer listed.
+/// The target is fixed at deployment, or chosen from the deployer's list.
 #[test]
-fn libraries_that_never_change_are_delegated_to() {
+fn a_fixed_target_is_no_finding() {
     check(
         "library Sums { function add(uint256[] storage xs, uint256 x) public { if (xs.length < 10) xs.push(x); } }
          contract Linked { using Sums for uint256[]; uint256[] public xs;
@@ -418,9 +418,9 @@ fn libraries_that_never_change_are_delegated_to() {
     );
 }
 
-/// The place is bounded, hashed with who calls, or a constant.
+/// The slot is bounded, hashed with the sender, or constant.
 #[test]
-fn what_is_written_lies_in_bounds() {
+fn bounded_writes_are_no_finding() {
     check(
         "contract Bounded { uint256[] private scores; mapping(address => uint256) public seat;
             function enlist() external { require(seat[msg.sender] == 0); scores.push(0); seat[msg.sender] = scores.length; }

@@ -1,9 +1,9 @@
-//! Who is paid because of the block that a transaction is in, and what may depend on it.
+//! Payouts that depend on block values, and legitimate uses of them.
 
 use crate::support::{sandbox::Sandbox, token::TOKEN, told};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     check_file(&format!("pragma solidity ^0.8.0;\n{contract}"), expected);
 }
@@ -15,7 +15,7 @@ fn check_file(source: &str, expected: Expect) {
 }
 
 #[test]
-fn the_time_of_a_block_decides_who_wins() {
+fn a_timestamp_lottery_is_reported() {
     check(
         "contract A { constructor() payable {}
             function spin() external payable {
@@ -29,7 +29,7 @@ fn the_time_of_a_block_decides_who_wins() {
 }
 
 #[test]
-fn the_randomness_of_a_block_decides_who_wins() {
+fn a_prevrandao_lottery_is_reported() {
     check(
         "contract A { constructor() payable {}
             receive() external payable {}
@@ -45,7 +45,7 @@ fn the_randomness_of_a_block_decides_who_wins() {
 }
 
 #[test]
-fn a_hash_of_the_block_decides_whose_guess_is_right() {
+fn a_blockhash_guessing_game_is_reported() {
     check(
         "contract A { constructor() payable { require(msg.value == 1 ether); }
             function guess(uint8 n) external payable {
@@ -62,7 +62,7 @@ fn a_hash_of_the_block_decides_whose_guess_is_right() {
 }
 
 #[test]
-fn what_is_earned_with_time_is_no_finding() {
+fn vesting_is_no_finding() {
     check(
         "contract A { address payable owner = payable(msg.sender); address payable heir = payable(address(0xa11ce));
             uint256 start = block.timestamp; uint256 total; uint256 paid; bool over;
@@ -97,7 +97,7 @@ fn a_deadline_is_no_finding() {
 }
 
 #[test]
-fn a_price_that_falls_from_the_start_is_no_finding() {
+fn a_dutch_auction_is_no_finding() {
     check_file(
         "pragma solidity ^0.5.0;
         contract A { uint256 start = now; mapping(address => uint256) public units;
@@ -116,7 +116,7 @@ fn a_price_that_falls_from_the_start_is_no_finding() {
 }
 
 #[test]
-fn the_time_of_a_block_chooses_one_of_those_who_paid() {
+fn a_timestamp_raffle_is_reported() {
     check(
         "contract A { address payable[] players;
             function enter() external payable { require(msg.value == 1 ether); players.push(payable(msg.sender)); }
@@ -132,9 +132,9 @@ fn the_time_of_a_block_chooses_one_of_those_who_paid() {
     );
 }
 
-/// The table is full only where it has no more seats than there are people.
+/// The table fills only if it has no more seats than the fuzzer has accounts.
 #[test]
-fn the_time_of_a_block_chooses_one_of_those_who_sit_at_a_full_table() {
+fn a_timestamp_raffle_with_fixed_seats_is_reported() {
     check(
         "contract A { uint256 public seats; uint256 public stake; address payable[] internal seated; mapping(address => bool) sits;
             constructor(uint256 seats_, uint256 stake_) {
@@ -169,7 +169,7 @@ fn a_bet_that_was_won_is_no_theft() {
 }
 
 #[test]
-fn the_difficulty_of_a_block_before_paris_decides_who_wins() {
+fn a_difficulty_lottery_is_reported() {
     check_file(
         "pragma solidity ^0.5.0;
         contract A { constructor() public payable {}
@@ -185,7 +185,7 @@ fn the_difficulty_of_a_block_before_paris_decides_who_wins() {
 }
 
 #[test]
-fn what_is_only_stored_or_logged_decides_nothing() {
+fn a_stored_blockhash_is_information() {
     check(
         "contract A { uint256 public last; uint256 public height; bytes32 public seed; mapping(address => uint256) public due; event Paid(uint256 at, uint256 number);
             function pay() external payable { due[msg.sender] += msg.value; last = block.timestamp; seed = blockhash(block.number - 1); }
@@ -203,7 +203,7 @@ fn what_is_only_stored_or_logged_decides_nothing() {
 }
 
 #[test]
-fn a_height_after_which_all_are_paid_is_no_finding() {
+fn a_block_number_deadline_is_no_finding() {
     check(
         "contract A { uint256 immutable end = block.number + 100; mapping(address => uint256) paid; mapping(address => uint256) since;
             function pay() external payable { require(block.number < end); paid[msg.sender] += msg.value; since[msg.sender] = block.number; }
@@ -216,9 +216,9 @@ fn a_height_after_which_all_are_paid_is_no_finding() {
     );
 }
 
-/// The block that decides comes after the bet, so that nobody who bets knows it; when somebody settles makes no difference.
+/// The deciding block comes after the bet, so the bettor cannot know it. The time of settlement does not matter.
 #[test]
-fn a_block_that_was_named_beforehand_is_no_finding() {
+fn a_committed_future_block_is_no_finding() {
     check(
         "contract A { struct Bet { uint128 amount; uint64 number; bool even; } mapping(address => Bet) public bets; mapping(uint256 => uint256) public drawn;
             constructor() payable {}
@@ -239,7 +239,7 @@ fn a_block_that_was_named_beforehand_is_no_finding() {
 }
 
 #[test]
-fn the_time_of_a_block_decides_who_wins_tokens() {
+fn a_timestamp_lottery_for_tokens_is_reported() {
     check(
         &format!(
             "{TOKEN}contract Wheel {{ Token token;
@@ -256,7 +256,7 @@ fn the_time_of_a_block_decides_who_wins_tokens() {
 }
 
 #[test]
-fn the_randomness_of_a_block_decides_who_wins_tokens() {
+fn a_prevrandao_lottery_for_tokens_is_reported() {
     check(
         &format!(
             "{TOKEN}contract Wheel {{ Token token;
@@ -274,9 +274,9 @@ fn the_randomness_of_a_block_decides_who_wins_tokens() {
     );
 }
 
-/// A deadline, wages that grow with time, and a stake that is given back less a fee that falls.
+/// A deadline, linear vesting, and a withdrawal fee that decays.
 #[test]
-fn tokens_that_wait_or_are_earned_are_no_finding() {
+fn locked_or_vesting_tokens_are_no_finding() {
     check(
         &format!(
             "{TOKEN}contract Till {{ Token token; uint256 immutable end = block.timestamp + 1 hours; mapping(address => uint256) public paid;

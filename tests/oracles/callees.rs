@@ -1,14 +1,14 @@
-//! Contracts that are called and fail, calls that go on where nobody meant them to, and ether that nobody sends on.
+//! Unchecked reverts of callees, calls that always revert, arbitrary jumps and locked ether.
 
 use crate::support::{pipeline_settings, sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     expected.assert_eq(&found("", &format!("pragma solidity ^0.8.20;\n{contract}")));
 }
 
-/// What is found in a file that is compiled with these settings.
+/// The findings in a file that is compiled with these settings.
 fn found(settings: &str, source: &str) -> String {
     let mut sandbox = Sandbox::new("");
     sandbox.write("foundry.toml", &format!("[profile.default]\n{settings}"));
@@ -16,7 +16,7 @@ fn found(settings: &str, source: &str) -> String {
     told::findings(&mut sandbox)
 }
 
-/// A contract that fails for numbers above ten, and the head of one that calls it.
+/// A contract that reverts for numbers above ten, and the opening of its caller.
 const CALLED: &str = "contract B { uint256 public total;
     function add(uint256 number) external { require(number <= 10, \"too much\"); total += number; } }
 contract A { B private b = new B(); uint256 public count;";
@@ -38,7 +38,7 @@ fn an_unchecked_revert_is_reported(via_ir: bool) {
 }
 
 #[test]
-fn a_contract_that_fails_without_a_word_goes_unnoticed() {
+fn an_unchecked_revert_without_data_is_reported() {
     check(
         "contract B { uint256 public total;
             function add(uint256 number) external { require(number <= 10); total += number; } }
@@ -54,7 +54,7 @@ fn a_contract_that_fails_without_a_word_goes_unnoticed() {
 }
 
 #[test]
-fn a_contract_is_asked_for_something_before_it_fails() {
+fn an_unchecked_revert_after_a_successful_call_is_reported() {
     check(
         "contract Register { mapping(uint256 => address) public patientOf; mapping(uint256 => uint256) public packs; uint256 public count;
             function prescribe(address patient, uint256 amount) external { patientOf[++count] = patient; packs[count] = amount; }
@@ -77,7 +77,7 @@ fn a_contract_is_asked_for_something_before_it_fails() {
 }
 
 #[test]
-fn a_failure_that_is_looked_at_is_no_warning() {
+fn a_handled_revert_is_no_warning() {
     check(
         &format!(
             "{CALLED} uint256 public failed; event Failed(bool success, bytes reason);
@@ -138,7 +138,7 @@ fn a_contract_that_never_fails_is_no_finding() {
 }
 
 #[test]
-fn ether_moves_where_the_code_goes_on() {
+fn a_jump_controlled_by_msg_value_is_reported() {
     check(
         "contract A { struct S { function() internal action; } uint256 public count;
             function act() internal { count++; }
@@ -156,7 +156,7 @@ fn ether_moves_where_the_code_goes_on() {
     );
 }
 
-/// A contract that calls one of two functions, which are written over where the guard lets somebody.
+/// A contract that calls one of two function pointers. A sender who passes `guard` can overwrite them.
 fn chosen_among(variable: &str, guard: &str) -> String {
     format!(
         "contract A {{ uint256 public count; function(uint256) internal[2] private actions;{variable}
@@ -171,7 +171,7 @@ fn chosen_among(variable: &str, guard: &str) -> String {
 }
 
 #[test]
-fn functions_that_are_chosen_among_are_no_finding() {
+fn a_pointer_that_only_the_owner_overwrites_is_no_arbitrary_jump() {
     check(
         &chosen_among(" address owner = msg.sender;", "msg.sender == owner && "),
         expect![[r#"
@@ -182,7 +182,7 @@ fn functions_that_are_chosen_among_are_no_finding() {
 }
 
 #[test]
-fn a_function_that_anyone_overwrites_is_a_finding() {
+fn a_pointer_that_anyone_overwrites_is_an_arbitrary_jump() {
     check(
         &chosen_among("", ""),
         expect![[r#"
@@ -195,7 +195,7 @@ fn a_function_that_anyone_overwrites_is_a_finding() {
 }
 
 #[test]
-fn ether_that_somebody_may_send_on_is_not_frozen() {
+fn ether_that_can_be_sent_is_not_locked() {
     check(
         "interface Sink { function fill() external payable; }
         contract Low { receive() external payable {} function go(address to) external { (bool ok,) = to.call{value: 1}(\"\"); require(ok); } }
@@ -213,7 +213,7 @@ fn ether_that_somebody_may_send_on_is_not_frozen() {
 }
 
 #[test]
-fn ether_is_frozen_where_only_functions_without_ether_are_called() {
+fn a_token_transfer_does_not_unlock_ether() {
     check(
         "interface Token { function transfer(address to, uint256 amount) external returns (bool); }
         contract A { address owner = msg.sender;
@@ -227,7 +227,7 @@ fn ether_is_frozen_where_only_functions_without_ether_are_called() {
 }
 
 #[test]
-fn ether_is_frozen_where_calls_and_creations_never_carry_any() {
+fn calls_and_creations_with_zero_value_do_not_unlock_ether() {
     check(
         "library Calls {
             function run(address to, bytes memory data, uint256 value) internal { (bool ok,) = to.call{value: value}(data); require(ok); } }
@@ -244,7 +244,7 @@ fn ether_is_frozen_where_calls_and_creations_never_carry_any() {
 }
 
 #[test]
-fn ether_is_frozen_where_no_call_reaches_what_sends_it() {
+fn an_unreachable_transfer_does_not_unlock_ether() {
     let chest = |way_out: &str| {
         format!(
             "contract A {{ bool constant OPEN = false; address payable owner = payable(msg.sender);
@@ -269,7 +269,7 @@ fn ether_is_frozen_where_no_call_reaches_what_sends_it() {
             "#]],
         );
     }
-    // What stands in storage, what is paid, and what is passed may be anything.
+    // Storage, `msg.value` and arguments can have any value.
     for way_out in [
         format!("bool open; function take() external {{ require(open); {sends} }}"),
         format!("function take(uint256 day) external {{ require(day > type(uint256).max - 1); {sends} }}"),
@@ -280,7 +280,7 @@ fn ether_is_frozen_where_no_call_reaches_what_sends_it() {
 }
 
 #[test]
-fn ether_is_frozen_where_calls_only_tell_how_much_there_is() {
+fn passing_the_amount_as_an_argument_does_not_unlock_ether() {
     check(
         "contract Book { mapping(address => uint256) public noted;
             function note(address who, uint256 value) external { noted[who] = value; } }
@@ -294,7 +294,7 @@ fn ether_is_frozen_where_calls_only_tell_how_much_there_is() {
 }
 
 #[test]
-fn what_the_caller_can_pass_is_never_always_refused() {
+fn a_requirement_that_the_sender_can_meet_is_no_finding() {
     let shop = "contract Shop { Factory factory = new Factory(); Receiver no = new Receiver(false);
             function open(address a, address b) external { factory.create(a, b); revert(\"closed\"); }
             function share(uint256 part) external { require(part > 99); factory.divide(part / 100 - 1); revert(\"closed\"); }
@@ -313,7 +313,7 @@ fn what_the_caller_can_pass_is_never_always_refused() {
 }
 
 #[test]
-fn bytes_that_have_to_be_long_enough_may_be_passed() {
+fn a_minimum_length_is_no_finding() {
     check(
         "contract Creator { address immutable entry = msg.sender;
             function create(bytes calldata code) external view returns (address) {
@@ -326,7 +326,7 @@ fn bytes_that_have_to_be_long_enough_may_be_passed() {
 }
 
 #[test]
-fn a_word_that_has_to_be_in_a_range_may_be_passed() {
+fn only_an_invalid_constant_violates_a_range_check() {
     check(
         "contract Doses { function volume(uint256 grams, uint256 rate, uint256 strength) external pure returns (uint256) {
                 require(grams >= 20 && grams <= 900000);
@@ -345,7 +345,7 @@ fn a_word_that_has_to_be_in_a_range_may_be_passed() {
 }
 
 #[test]
-fn a_word_that_is_always_refused_is_told_whatever_the_caller_looks_at_before() {
+fn an_invalid_constant_behind_a_guard_is_reported() {
     check(
         "contract Book { address desk = msg.sender; mapping(address => uint8) public level;
             function grant(address who, uint8 to) external { require(to >= 1 && to <= 5); level[who] = to; } }
@@ -361,7 +361,7 @@ fn a_word_that_is_always_refused_is_told_whatever_the_caller_looks_at_before() {
 }
 
 #[test]
-fn who_refuses_everything_is_meant_to() {
+fn a_callee_that_rejects_everything_is_no_finding() {
     check(
         "contract Refusing { error No(); function received(address, uint256) external pure { revert No(); } }
          interface IReceiver { function received(address from, uint256 amount) external; }
@@ -374,7 +374,7 @@ fn who_refuses_everything_is_meant_to() {
 }
 
 #[test]
-fn a_word_that_is_stored_may_be_accepted_one_day() {
+fn an_invalid_argument_from_storage_is_no_finding() {
     check(
         "contract Book { function grant(uint8 to) external pure { require(to >= 1 && to <= 5); } }
          contract Desk { Book book = new Book(); uint8 level = 9;
@@ -385,7 +385,7 @@ fn a_word_that_is_stored_may_be_accepted_one_day() {
 }
 
 #[test]
-fn what_is_rounded_down_to_nothing_may_be_something_one_day() {
+fn an_argument_that_rounds_to_zero_is_no_finding() {
     check(
         "contract Vault { function redeem(uint256 shares) external pure { require(shares > 0, \"no shares\"); } }
          contract Wrapper { Vault vault = new Vault(); uint256 inner; uint256 total;
@@ -396,7 +396,7 @@ fn what_is_rounded_down_to_nothing_may_be_something_one_day() {
 }
 
 #[test]
-fn what_was_queued_by_anybody_is_passed_on() {
+fn forwarded_calldata_is_no_finding() {
     check(
         "contract Book { function grant(uint8 to) external pure { require(to >= 1 && to <= 5); } }
          contract Desk { Book book = new Book(); mapping(bytes32 => bool) queued;

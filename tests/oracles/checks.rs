@@ -1,11 +1,10 @@
-//! Checked arithmetic that refuses a call: where it is told if that is asked for, and where it is not. What else the compiler checks is
-//! weighed in `tests/oracles/weights.rs`.
+//! The opt-in `checked-arithmetic` oracle. The other compiler checks are tested in `tests/oracles/weights.rs`.
 
 use crate::support::{pipeline_settings, sandbox::Sandbox, told};
 use bellwether::project::Config;
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract with `checked-arithmetic` switched on, however it is compiled.
+/// Compares the findings with `checked-arithmetic` on, without and with the optimizer.
 fn check(via_ir: bool, contract: &str, expected: Expect) {
     let (config, warnings) = Config::from_json(&serde_json::json!({ "oracles": { "checked-arithmetic": "warning" } }));
     assert_eq!(warnings, []);

@@ -1,4 +1,4 @@
-//! Variables of proxies that their implementations write as others, and near misses: storage that both declare, and slots of ERC-1967.
+//! Storage collisions between a proxy and its implementation, and near misses: shared declarations and ERC-1967 slots.
 
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
@@ -19,7 +19,7 @@ fn logic(head: &str, variables: &str) -> String {
     )
 }
 
-/// A proxy that keeps its implementation by this, and has these variables.
+/// A proxy with these variables, whose constructor runs `load`.
 fn proxy(head: &str, variables: &str, load: &str) -> String {
     format!(
         "pragma solidity ^0.8.0;\n{head} {{
@@ -50,7 +50,7 @@ fn check(proxy: &str, logic: &str, expected: Expect) {
 }
 
 #[test]
-fn a_proxy_with_a_variable_of_its_own() {
+fn a_proxys_own_variables_collide() {
     check(
         &proxy("contract Proxy", "uint256 public delay = 1 days; uint256 public calls = 7;", STORE),
         &logic("", ""),
@@ -66,7 +66,7 @@ fn a_proxy_with_a_variable_of_its_own() {
 }
 
 #[test]
-fn variables_that_both_declare_are_one() {
+fn shared_variables_do_not_collide() {
     check(
         &proxy("contract Storage { uint256 public delay = 1 days; }\ncontract Proxy is Storage", "", STORE),
         &logic("is Storage", ""),
@@ -86,7 +86,7 @@ fn variables_that_both_declare_are_one() {
 }
 
 #[test]
-fn slots_of_the_standard_are_nobodys() {
+fn erc_1967_slots_do_not_collide() {
     check(
         &proxy("contract Proxy", "", STORE),
         &logic("", ""),
@@ -97,14 +97,14 @@ fn slots_of_the_standard_are_nobodys() {
     );
 }
 
-/// A contract that runs code whose address its constructor takes, in the same source as that code.
+/// Compares the findings in one file that has both the proxy and its implementation.
 fn check_one(source: &str, expected: Expect) {
     let mut sandbox = Sandbox::new("");
     sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.0;\n{source}"));
     expected.assert_eq(&told::findings(&mut sandbox));
 }
 
-/// Passes on whatever it is called with.
+/// A fallback that delegates every call to `target`.
 const PASSES_ON: &str = "fallback() external {
         address code = target;
         assembly {
@@ -116,7 +116,7 @@ const PASSES_ON: &str = "fallback() external {
     }";
 
 #[test]
-fn a_proxy_beside_its_implementation() {
+fn a_collision_within_one_file_is_reported() {
     check_one(
         &format!(
             "contract CounterLogic {{ uint256 public count; function bump() external {{ count++; }} }}
@@ -133,7 +133,7 @@ fn a_proxy_beside_its_implementation() {
 }
 
 #[test]
-fn a_proxy_whose_implementation_leaves_its_slots_alone() {
+fn a_reserved_slot_does_not_collide() {
     check_one(
         &format!(
             "contract CounterLogic {{ address target; uint256 public count; function bump() external {{ count++; }} }}
@@ -158,7 +158,7 @@ fn making_its_own(variables: &str) -> String {
 }
 
 #[test]
-fn a_proxy_that_creates_its_implementation() {
+fn a_created_implementation_is_checked() {
     check_one(
         &making_its_own("address public target;"),
         expect![[r#"
@@ -170,7 +170,7 @@ fn a_proxy_that_creates_its_implementation() {
 }
 
 #[test]
-fn a_library_that_is_kept_by_address() {
+fn a_delegatecall_library_is_checked() {
     check_one(
         "contract Zone { uint256 public time; function store(uint256 to) external { time = to; } }
          contract Clock { address public zone; uint256 public time;
@@ -188,7 +188,7 @@ fn a_library_that_is_kept_by_address() {
 }
 
 #[test]
-fn a_library_that_the_contract_creates() {
+fn a_created_delegatecall_library_is_checked() {
     for (own, expected) in [
         (
             "address public zone; uint256 public time;",
@@ -214,7 +214,7 @@ fn a_library_that_the_contract_creates() {
 }
 
 #[test]
-fn contracts_that_have_nothing_to_do_with_each_other() {
+fn unrelated_contracts_do_not_collide() {
     check_one(
         &format!(
             "contract Token {{ uint256 public count; function bump() external {{ count++; }} }}
@@ -245,7 +245,7 @@ fn check_mapping(variable: &str, expected: Expect) {
 }
 
 #[test]
-fn a_mapping_of_a_proxy_is_another_one_of_its_implementation() {
+fn different_mappings_in_one_slot_collide() {
     check_mapping(
         "mapping(address => bool) public admins",
         expect![[r#"
@@ -256,11 +256,11 @@ fn a_mapping_of_a_proxy_is_another_one_of_its_implementation() {
 }
 
 #[test]
-fn a_mapping_that_both_declare_is_one() {
+fn a_shared_mapping_does_not_collide() {
     check_mapping("mapping(address => uint256) public balances", expect![[""]]);
 }
 
 #[test]
-fn of_a_number_nothing_else_is_written() {
+fn a_mapping_does_not_overwrite_a_value_in_its_slot() {
     check_mapping("uint256 public delay", expect![[""]]);
 }

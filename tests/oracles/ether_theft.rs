@@ -1,10 +1,10 @@
-//! Ether that anyone can take, and what is paid by design: what is told of each, with its reason.
+//! Theft of ether, and intended payouts.
 
 use crate::given;
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     check_file(&format!("pragma solidity ^0.8.0;\n{contract}"), expected);
 }
@@ -16,7 +16,7 @@ fn check_file(source: &str, expected: Expect) {
 }
 
 #[test]
-fn anyone_takes_all() {
+fn an_open_sweep_is_theft() {
     given::check(
         "deposit{value: 1}(); alice: sweep()",
         "contract A { function deposit() external payable {}
@@ -29,7 +29,7 @@ fn anyone_takes_all() {
 }
 
 #[test]
-fn whoever_comes_first_becomes_the_owner() {
+fn an_unclaimed_owner_role_is_a_warning() {
     given::check(
         "receive{value: 1}(); alice: claim(); alice: take()",
         "contract Once { address owner;
@@ -46,7 +46,7 @@ fn whoever_comes_first_becomes_the_owner() {
 }
 
 #[test]
-fn anyone_says_how_much() {
+fn an_open_withdrawal_is_theft() {
     given::check(
         "deposit{value: 1}(); alice: take(1)",
         "contract A { function deposit() external payable {}
@@ -59,7 +59,7 @@ fn anyone_says_how_much() {
 }
 
 #[test]
-fn anyone_becomes_the_owner() {
+fn a_sweep_after_an_open_initializer_is_theft() {
     check(
         "contract A { address owner; constructor() payable { owner = msg.sender; }
             receive() external payable {}
@@ -73,7 +73,7 @@ fn anyone_becomes_the_owner() {
 }
 
 #[test]
-fn what_is_paid_by_design_is_no_theft() {
+fn intended_payouts_are_no_theft() {
     check(
         "contract Faucet { mapping(address => bool) got;
             receive() external payable {}
@@ -91,7 +91,7 @@ fn what_is_paid_by_design_is_no_theft() {
 }
 
 #[test]
-fn what_is_due_to_somebody_else_is_taken() {
+fn claiming_anothers_credit_is_theft() {
     given::check(
         "assign{value: 1}(owner); alice: claimFor(owner)",
         "contract A { mapping(address => uint256) public due;
@@ -109,7 +109,7 @@ fn what_is_due_to_somebody_else_is_taken() {
 }
 
 #[test]
-fn whoever_pays_somebody_their_due_takes_nothing() {
+fn paying_a_credit_to_its_holder_is_no_theft() {
     check(
         "contract A { mapping(address => uint256) public due;
             function assign(address heir) external payable { due[heir] += msg.value; }
@@ -123,7 +123,7 @@ fn whoever_pays_somebody_their_due_takes_nothing() {
 }
 
 #[test]
-fn how_much_was_said_before() {
+fn an_amount_chosen_in_an_earlier_call_is_theft() {
     given::check(
         "receive{value: 1}(); alice: submit(alice, 1); alice: confirm(); alice: execute()",
         "contract A { address to; uint256 value; uint256 votes;
@@ -139,7 +139,7 @@ fn how_much_was_said_before() {
 }
 
 #[test]
-fn all_that_others_paid_in_is_taken() {
+fn collecting_others_deposits_is_theft() {
     given::check(
         "receive{value: 1e15}(); alice: init(); alice: collect()",
         "contract A { address owner; uint256 collected;
@@ -157,7 +157,7 @@ fn all_that_others_paid_in_is_taken() {
     );
 }
 
-/// Homes that are booked, of which each booking has a number.
+/// Numbered bookings. `kept` is the data location of the booking that `cancel` closes.
 fn homes(kept: &str) -> String {
     format!(
         "contract A {{ struct Booking {{ address guest; uint256 deposit; bool open; }} Booking[] bookings;
@@ -172,7 +172,7 @@ fn homes(kept: &str) -> String {
     )
 }
 
-/// It takes two who book, and what the thief booked is named by its number.
+/// The theft needs two bookings, and the id of the attacker's own.
 fn check_homes(kept: &str, expected: Expect) {
     let mut sandbox = Sandbox::new("");
     sandbox.write("src/A.sol", &format!("pragma solidity ^0.8.0;\n{}", homes(kept)));
@@ -180,7 +180,7 @@ fn check_homes(kept: &str, expected: Expect) {
 }
 
 #[test]
-fn a_copy_of_a_booking_is_closed() {
+fn closing_a_memory_copy_allows_theft() {
     check_homes(
         "memory",
         expect![[r#"
@@ -193,7 +193,7 @@ fn a_copy_of_a_booking_is_closed() {
 }
 
 #[test]
-fn a_booking_is_closed() {
+fn closing_in_storage_prevents_theft() {
     check_homes(
         "storage",
         expect![[r#"
@@ -204,7 +204,7 @@ fn a_booking_is_closed() {
 }
 
 #[test]
-fn a_gift_of_one_size_is_no_theft() {
+fn a_fixed_gift_is_no_theft() {
     check(
         "contract A { mapping(address => bool) had;
             receive() external payable {}
@@ -217,7 +217,7 @@ fn a_gift_of_one_size_is_no_theft() {
 }
 
 #[test]
-fn one_payment_is_booked_twice() {
+fn crediting_msg_value_twice_is_theft() {
     given::check(
         "pay{value: 1}(); alice: payTwice{value: 1}(); alice: take()",
         "contract A { mapping(address => uint256) public due;
@@ -235,7 +235,7 @@ fn one_payment_is_booked_twice() {
 }
 
 #[test]
-fn what_was_had_for_nothing_is_paid_back() {
+fn refunding_a_truncated_price_is_theft() {
     check(
         "contract A { mapping(address => uint256) public passes;
             function buy(uint256 quantity) external payable {
@@ -255,7 +255,7 @@ fn what_was_had_for_nothing_is_paid_back() {
 }
 
 #[test]
-fn whoever_was_named_by_nobody_takes_what_another_one_was_named_for() {
+fn a_third_party_taking_an_escrow_is_theft() {
     given::check(
         "fund{value: 1}(bob); bob: dispute(1); alice: award(1, 1)",
         "contract A { struct Deal { address buyer; address seller; uint256 amount; bool open; }
@@ -278,7 +278,7 @@ fn whoever_was_named_by_nobody_takes_what_another_one_was_named_for() {
 }
 
 #[test]
-fn what_an_owner_allowed_one_user_after_the_other_is_no_theft() {
+fn credit_granted_by_the_owner_is_no_theft() {
     check(
         "contract A { address owner = msg.sender; mapping(address => uint256) public due;
             function deposit() external payable {}
@@ -292,7 +292,7 @@ fn what_an_owner_allowed_one_user_after_the_other_is_no_theft() {
 }
 
 #[test]
-fn a_payment_that_is_not_booked_is_made_again() {
+fn a_repeatable_refund_is_theft() {
     given::check(
         "deposit{value: 1}(); alice: deposit{value: 1}(); alice: refund(); alice: refund()",
         "contract A { mapping(address => uint256) balances;
@@ -310,7 +310,7 @@ fn a_payment_that_is_not_booked_is_made_again() {
 }
 
 #[test]
-fn who_invests_first_gets_what_was_donated() {
+fn share_inflation_is_reported_as_profit() {
     check(
         "contract A { mapping(address => uint256) public shares; uint256 public supply;
             receive() external payable {}
@@ -334,7 +334,7 @@ fn who_invests_first_gets_what_was_donated() {
 }
 
 #[test]
-fn whoever_sells_something_is_paid_for_it() {
+fn sale_proceeds_are_no_theft() {
     check(
         "contract A { struct Lot { address seller; uint256 price; } Lot[] lots; mapping(address => uint256) due; mapping(uint256 => address) public holder;
             function list(uint256 price) external { lots.push(Lot(msg.sender, price)); }
@@ -354,7 +354,7 @@ fn whoever_sells_something_is_paid_for_it() {
 }
 
 #[test]
-fn what_somebody_paid_in_is_theirs() {
+fn withdrawing_ones_deposit_is_no_theft() {
     check(
         "contract A { mapping(address => uint256) public due;
             function pay() public payable { due[msg.sender] += msg.value; }
@@ -366,7 +366,7 @@ fn what_somebody_paid_in_is_theirs() {
 }
 
 #[test]
-fn who_sends_a_transaction_is_no_proof_of_who_calls() {
+fn tx_origin_phishing_is_reported() {
     check(
         "contract Wallet { address owner = msg.sender;
             receive() external payable {}
@@ -389,7 +389,7 @@ fn who_sends_a_transaction_is_no_proof_of_who_calls() {
 }
 
 #[test]
-fn whoever_sees_an_answer_can_give_it_first() {
+fn front_running_a_secret_is_reported() {
     check(
         "contract Quiz { bytes32 hash; bool solved;
             constructor(bytes32 answer) payable { hash = answer; }
@@ -406,7 +406,7 @@ fn whoever_sees_an_answer_can_give_it_first() {
 }
 
 #[test]
-fn an_answer_that_is_its_senders_own_cannot_be_copied() {
+fn a_secret_that_is_useless_to_others_is_no_front_running() {
     check(
         "contract Bound { bytes32 hash;
             receive() external payable {}
@@ -442,7 +442,7 @@ fn an_answer_that_is_its_senders_own_cannot_be_copied() {
 }
 
 #[test]
-fn who_sends_a_transaction_may_be_asked_for() {
+fn harmless_uses_of_tx_origin_are_no_finding() {
     check(
         "contract Owned { address owner = msg.sender;
             receive() external payable {}
@@ -457,10 +457,10 @@ fn who_sends_a_transaction_may_be_asked_for() {
     );
 }
 
-/// Wrapped ether, as WETH9 has it and as others do: nobody gets more than was paid in for them, though they are paid whenever they like,
-/// and called when their balance is written down already.
+/// WETH9 and a variant. Users withdraw at any time, but never more than their balance, which is updated before the
+/// call.
 #[test]
-fn ether_that_is_wrapped_and_unwrapped_stays_everybodys_own() {
+fn wrapped_ether_is_no_theft() {
     let head = "mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) public allowance;
             event Transfer(address indexed from, address indexed to, uint256 amount);
             function totalSupply() external view returns (uint256) { return address(this).balance; }
@@ -495,7 +495,7 @@ fn ether_that_is_wrapped_and_unwrapped_stays_everybodys_own() {
 }
 
 #[test]
-fn what_somebody_who_is_called_gives_away_is_not_taken() {
+fn a_gift_during_a_callback_is_no_theft() {
     check(
         "contract Units { address immutable gate = msg.sender; mapping(address => uint256) public balanceOf;
             function mint(address to, uint256 amount) external { require(msg.sender == gate); balanceOf[to] += amount; }
@@ -511,7 +511,7 @@ fn what_somebody_who_is_called_gives_away_is_not_taken() {
     );
 }
 
-/// A sale at a price for each item, which pays for items that are given back.
+/// A sale that charges `pays` for a purchase and refunds `back` per item.
 fn sale(pays: &str, back: &str) -> String {
     format!(
         "contract Sale {{ uint256 constant PRICE = 0.01 ether; mapping(address => uint256) public has;
@@ -522,7 +522,7 @@ fn sale(pays: &str, back: &str) -> String {
 }
 
 #[test]
-fn several_items_are_sold_for_the_price_of_one_and_paid_for_one_by_one() {
+fn refunding_more_items_than_were_paid_for_is_theft() {
     check(
         &sale("PRICE", "PRICE"),
         expect![[r#"

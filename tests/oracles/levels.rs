@@ -123,7 +123,7 @@ fn an_unrealistic_answer_of_a_mock_is_information() {
 }
 
 #[test]
-fn arithmetic_that_needs_a_stand_ins_numbers_is_information() {
+fn an_overflow_that_needs_a_stubs_values_is_information() {
     let source = "interface IRate { function rate() external view returns (uint256); function isOpen() external view returns (bool); }
         contract A { IRate source; uint256 supply; constructor(IRate source_) { source = source_; }
         function mint(uint256 n) external { require(n * source.rate() < type(uint256).max); unchecked { supply += n; } }
@@ -135,7 +135,7 @@ fn arithmetic_that_needs_a_stand_ins_numbers_is_information() {
 }
 
 #[test]
-fn the_books_of_the_attackers_own_token_are_no_gain() {
+fn balances_in_the_attackers_own_token_are_no_gain() {
     let is_gain = |entry: &str| {
         let mut sandbox = Sandbox::single(&format!(
             "interface IToken {{ function balanceOf(address) external returns (uint256); function transfer(address, uint256) external; }}
@@ -222,7 +222,7 @@ fn a_compiler_check_needs_a_call_that_changed_its_operand() {
 }
 
 #[test]
-fn an_overflow_in_the_books_of_a_lying_token_is_information() {
+fn an_overflow_from_a_token_that_misreports_balances_is_information() {
     let found = told::findings(&mut Sandbox::single(
         "contract A { mapping(address => uint) seen; mapping(address => uint) fresh;
             function sync(address it) external {

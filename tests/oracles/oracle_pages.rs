@@ -1,5 +1,5 @@
-//! The pages on oracles: each oracle has one and each page its oracle, the index lists them, and their examples are true: what is
-//! marked is found, and what is mended is silent. `BELLWETHER_UPDATE=1` writes the index anew.
+//! Each oracle has a page that the index lists. Its vulnerable example is reported at the marked line, and its fixed
+//! example is clean. `BELLWETHER_UPDATE=1` regenerates the index.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
 use bellwether::{
@@ -14,7 +14,7 @@ use std::{
     sync::Arc,
 };
 
-/// Marks the line of an example that is found.
+/// Marks the line of an example where the finding must be.
 const FOUND: &str = "// found";
 /// The sections of a page, in order.
 const SECTIONS: [&str; 5] = ["What it means", "Vulnerable", "Fixed", "How it is detected", "When to ignore it"];
@@ -51,7 +51,7 @@ fn each_oracle_has_its_page_and_each_page_its_oracle() {
 }
 
 #[test]
-fn the_index_lists_them() {
+fn the_index_is_up_to_date() {
     let mut index = "# Oracles\n\nAn oracle decides what counts as a finding. Each page has a vulnerable and a fixed example, and says how \
                      the bug is detected and when to ignore it.\n\n| oracle | | registry | default |\n|---|---|---|---|\n"
         .to_owned();
@@ -65,7 +65,8 @@ fn the_index_lists_them() {
     assert_eq!(std::fs::read_to_string(file).unwrap_or_default(), index, "BELLWETHER_UPDATE=1 writes it anew");
 }
 
-/// What is found in an example, as `line: oracle`; what other oracles only tell is left aside, since an example is short.
+/// The findings in an example, as `line: oracle`. Other oracles count only from `warning` up, since examples are
+/// incomplete.
 fn found(oracle: &OracleMeta, example: &str) -> Vec<String> {
     let mut sandbox = Sandbox::new(&format!("//- A.sol\n{example}"));
     let build = sandbox.build();
@@ -84,13 +85,13 @@ fn found(oracle: &OracleMeta, example: &str) -> Vec<String> {
 }
 
 #[test]
-fn what_the_examples_mark_is_found_and_what_is_mended_is_silent() {
+fn vulnerable_examples_are_reported_and_fixed_ones_are_clean() {
     for oracle in OracleMeta::all() {
         let page = page(oracle.id);
         let [defect, mended] = ["Vulnerable", "Fixed"].map(|section| example(&page, section));
         let lines = (1..).zip(defect.lines()).filter(|(_, line)| line.ends_with(FOUND));
         let marked: Vec<String> = lines.map(|(number, _)| format!("{number}: {}", oracle.id)).collect();
-        // What compares builds finds nothing in one; `tests/oracles/upgrades.rs` has several.
+        // This oracle compares two builds, so `tests/oracles/upgrades.rs` tests it.
         let needs_older_build = oracle.id == "layout-change";
         assert_eq!(marked.len(), usize::from(!needs_older_build), "{}: one line ends with `{FOUND}`", oracle.id);
         assert_eq!(found(oracle, defect), marked, "{}", oracle.id);

@@ -1,10 +1,10 @@
-//! Arithmetic that goes around, and near misses that are meant that way or that nobody can do.
+//! Overflows and truncations, and near misses that are intended or unreachable.
 
 use crate::given;
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     check_for("^0.8.0", contract, expected);
 }
@@ -16,7 +16,7 @@ fn check_for(solc: &str, contract: &str, expected: Expect) {
 }
 
 #[test]
-fn a_price_that_is_cut_lets_many_be_had_for_nothing() {
+fn a_truncated_price_allows_free_purchases() {
     check(
         "contract A { mapping(address => uint256) public gems;
             function craft(uint256 amount) external payable {
@@ -34,7 +34,7 @@ fn a_price_that_is_cut_lets_many_be_had_for_nothing() {
 }
 
 #[test]
-fn a_product_of_what_is_passed_lets_a_payment_through() {
+fn a_wrapped_product_passes_a_payment_check() {
     check_for(
         "^0.5.0",
         "contract A { mapping(address => uint256) public sold;
@@ -53,7 +53,7 @@ fn a_product_of_what_is_passed_lets_a_payment_through() {
 }
 
 #[test]
-fn a_difference_is_stored() {
+fn a_stored_underflow_is_reported() {
     check(
         "contract A { mapping(address => uint256) public balances;
             function take(uint256 amount) external {
@@ -66,7 +66,7 @@ fn a_difference_is_stored() {
 }
 
 #[test]
-fn a_count_in_eight_bits_goes_around() {
+fn a_uint8_overflow_is_reported() {
     check(
         "contract A { uint8 public count; uint64 public other;
             function add(uint8 more) external {
@@ -79,7 +79,7 @@ fn a_count_in_eight_bits_goes_around() {
 }
 
 #[test]
-fn a_number_is_cut_before_it_is_stored() {
+fn a_stored_truncation_is_reported() {
     check(
         "contract A { uint64 public until;
             function wait(uint256 time) external {
@@ -92,7 +92,7 @@ fn a_number_is_cut_before_it_is_stored() {
 }
 
 #[test]
-fn a_number_is_cut_before_it_becomes_a_member_of_a_structure() {
+fn a_truncated_struct_member_is_reported() {
     for solc in ["^0.5.0", "^0.8.0"] {
         check_for(
             solc,
@@ -111,7 +111,7 @@ fn a_number_is_cut_before_it_becomes_a_member_of_a_structure() {
 }
 
 #[test]
-fn two_members_are_cut_to_the_same_type() {
+fn only_the_unchecked_of_two_truncations_is_reported() {
     check(
         "contract A { struct Range { uint128 from; uint128 to; }
             mapping(uint256 => Range) ranges;
@@ -128,7 +128,7 @@ fn two_members_are_cut_to_the_same_type() {
 }
 
 #[test]
-fn a_difference_without_a_sign_is_at_least_zero() {
+fn an_unsigned_difference_compared_with_zero_is_reported() {
     for (condition, solc) in
         [("points[msg.sender] - value >= 0", "^0.5.0"), ("0 <= (points[msg.sender] - value)", "^0.6.0")]
     {
@@ -149,7 +149,7 @@ fn a_difference_without_a_sign_is_at_least_zero() {
 }
 
 #[test]
-fn a_difference_with_a_sign_may_be_below_zero() {
+fn a_signed_difference_may_be_negative() {
     check_for(
         "^0.5.0",
         "contract A { mapping(address => int256) public points; mapping(address => bool) public done;
@@ -161,7 +161,7 @@ fn a_difference_with_a_sign_may_be_below_zero() {
 }
 
 #[test]
-fn a_sum_of_assembly_is_stored() {
+fn a_stored_overflow_in_assembly_is_reported() {
     check(
         "contract A { uint256 public total;
             function add(uint256 amount) external { assembly {
@@ -175,7 +175,7 @@ fn a_sum_of_assembly_is_stored() {
 }
 
 #[test]
-fn an_amount_that_is_paid_goes_around() {
+fn a_wrapped_payment_is_reported() {
     let source = "contract A { receive() external payable {}
         function pay(uint256 count) external payable {
             require(msg.value > 100);
@@ -187,7 +187,7 @@ fn an_amount_that_is_paid_goes_around() {
 }
 
 #[test]
-fn only_what_is_logged_goes_around() {
+fn a_logged_overflow_is_a_warning() {
     check(
         "contract A { event Told(uint256 number);
             function tell(uint256 number) external {
@@ -200,7 +200,7 @@ fn only_what_is_logged_goes_around() {
 }
 
 #[test]
-fn nothing_is_done_with_the_result() {
+fn an_unused_overflow_is_no_finding() {
     check(
         "contract A { uint256 public total;
             function add(uint256 amount) external returns (uint256 sum) {
@@ -211,7 +211,7 @@ fn nothing_is_done_with_the_result() {
 }
 
 #[test]
-fn the_result_is_tested() {
+fn a_checked_result_is_no_finding() {
     check_for(
         "^0.6.0",
         "contract A { uint256 public total; uint256 public misses; uint8 public small;
@@ -230,7 +230,7 @@ fn the_result_is_tested() {
 }
 
 #[test]
-fn the_operands_are_tested_before() {
+fn checked_operands_are_no_finding() {
     check_for(
         "^0.7.0",
         "contract A { mapping(address => uint256) public balances;
@@ -245,7 +245,7 @@ fn the_operands_are_tested_before() {
 }
 
 #[test]
-fn only_the_owner_adds() {
+fn an_owner_only_overflow_is_information() {
     given::check(
         "add(1e77); add(1e77)",
         "contract A { address owner = msg.sender; uint256 public total;
@@ -260,7 +260,7 @@ fn only_the_owner_adds() {
 }
 
 #[test]
-fn only_the_owner_hands_out_more_than_anybody_has() {
+fn an_overflow_that_needs_a_huge_grant_is_information() {
     check(
         "contract A { address owner = msg.sender; uint256 public grant; mapping(address => uint256) public balances;
             function set(uint256 amount) external { require(msg.sender == owner); grant = amount; }
@@ -277,7 +277,7 @@ fn only_the_owner_hands_out_more_than_anybody_has() {
 }
 
 #[test]
-fn a_loop_counts_without_checks() {
+fn unchecked_loop_counters_are_no_finding() {
     check(
         "contract A { uint256 public sum;
             function add(uint256[] calldata numbers) external { unchecked {
@@ -289,7 +289,7 @@ fn a_loop_counts_without_checks() {
 }
 
 #[test]
-fn hashes_masks_and_parts_of_words() {
+fn hashing_and_bit_tricks_are_no_finding() {
     check(
         "contract A { uint256 public seed; uint256 public low; uint128 public right; uint128 public left; uint64 public sum = 7;
             function roll(uint256 salt) external { unchecked { seed = seed * 6364136223846793005 + salt; } }
@@ -304,7 +304,7 @@ fn hashes_masks_and_parts_of_words() {
 }
 
 #[test]
-fn a_product_of_two_words_is_computed() {
+fn a_512_bit_product_is_no_finding() {
     check(
         "contract A { uint256 public low; uint256 public high;
             function product(uint256 a, uint256 b) external { unchecked {
@@ -316,7 +316,7 @@ fn a_product_of_two_words_is_computed() {
 }
 
 #[test]
-fn prices_are_added_up_for_their_differences() {
+fn a_price_accumulator_is_no_finding() {
     check_for(
         "^0.5.16",
         "contract A { uint256 public accumulator; uint112 public reserve = 1; uint32 public last;
@@ -347,7 +347,7 @@ const OPERATIONS: &str = "pragma solidity ^0.8.20;
         function wait(uint256 time) external {
             until = uint64(block.timestamp + time); } }";
 
-/// What is found of [`OPERATIONS`] with these settings of the compiler.
+/// The findings in [`OPERATIONS`] with these compiler settings.
 fn found_when_compiled(optimizer: bool, via_ir: bool) -> String {
     let mut sandbox = Sandbox::new("");
     sandbox.write("foundry.toml", &format!("[profile.default]\noptimizer = {optimizer}\nvia_ir = {via_ir}\n"));
@@ -359,17 +359,17 @@ fn found_when_compiled(optimizer: bool, via_ir: bool) -> String {
 }
 
 #[test]
-fn the_operation_is_known_with_and_without_the_optimizer() {
+fn operations_are_identified_with_and_without_the_optimizer() {
     for optimizer in [false, true] {
         expect!["4: sum can wrap around; 6: difference can wrap around; 8: product can wrap around; 12: sum can wrap around; 14: conversion can lose digits"]
             .assert_eq(&found_when_compiled(optimizer, false));
     }
 }
 
-/// Conversions are masks there, like any other.
+/// With via-IR, a conversion is indistinguishable from any other mask.
 #[test]
 #[ignore = "slow"]
-fn the_operation_is_known_through_the_ir() {
+fn operations_are_identified_via_ir() {
     for optimizer in [false, true] {
         expect![
             "4: sum can wrap around; 6: difference can wrap around; 8: product can wrap around; 12: sum can wrap around"
@@ -393,7 +393,7 @@ fn a_comparison_that_the_optimizer_turns_into_a_subtraction_is_no_overflow() {
 }
 
 #[test]
-fn counters_of_which_only_differences_count() {
+fn intentionally_wrapping_counters_are_information() {
     check(
         "contract A { struct Tick { uint256 outside; uint32 last; } mapping(uint256 => Tick) public ticks; uint256 public total;
             function cross(uint256 tick, uint256 global) external { unchecked {
@@ -414,7 +414,7 @@ fn counters_of_which_only_differences_count() {
 }
 
 #[test]
-fn it_happens_in_a_call_without_data() {
+fn an_overflow_in_a_fallback_is_reported() {
     check(
         "contract B { uint256 public total;
             fallback() external {
@@ -429,7 +429,7 @@ fn it_happens_in_a_call_without_data() {
 }
 
 #[test]
-fn a_library_refuses_the_exact_result_by_an_assertion() {
+fn an_overflow_that_bypasses_safe_math_is_reported() {
     check_for(
         "^0.4.24",
         "library SafeMath { function sub(uint256 a, uint256 b) internal pure returns (uint256) { assert(b <= a); return a - b; } }
@@ -449,7 +449,7 @@ fn a_library_refuses_the_exact_result_by_an_assertion() {
 }
 
 #[test]
-fn a_product_of_assembly_that_is_a_price() {
+fn a_wrapped_price_in_assembly_is_reported() {
     check(
         "contract A { mapping(address => uint256) public berths;
             function quote(uint256 units) public pure returns (uint256 cost) {
@@ -467,7 +467,7 @@ fn a_product_of_assembly_that_is_a_price() {
 }
 
 #[test]
-fn a_difference_of_assembly_that_is_an_amount() {
+fn a_wrapped_amount_in_assembly_is_reported() {
     check(
         "contract A { mapping(address => uint256) public balances;
             constructor() { balances[msg.sender] = 1 ether; }
@@ -485,7 +485,7 @@ fn a_difference_of_assembly_that_is_an_amount() {
 }
 
 #[test]
-fn a_difference_of_times_in_assembly_that_is_an_amount() {
+fn a_wrapped_duration_in_assembly_is_reported() {
     check(
         "contract A { mapping(address => uint256) public left; mapping(address => uint256) until;
             function open() external { until[msg.sender] = block.timestamp + 5; }
@@ -502,7 +502,7 @@ fn a_difference_of_times_in_assembly_that_is_an_amount() {
 }
 
 #[test]
-fn assembly_moves_about_in_memory() {
+fn pointer_arithmetic_is_no_finding() {
     check(
         "contract A { bytes32 public last;
             function keep(bytes memory text, uint256 at) external {
@@ -519,7 +519,7 @@ fn assembly_moves_about_in_memory() {
 }
 
 #[test]
-fn what_is_cut_is_a_side_of_arithmetic() {
+fn a_truncated_operand_is_reported() {
     check(
         "contract A { mapping(address => uint96) public balances; mapping(address => uint256) public minted;
             function pay() external payable { balances[msg.sender] += uint96(msg.value); }
@@ -536,7 +536,7 @@ fn what_is_cut_is_a_side_of_arithmetic() {
 }
 
 #[test]
-fn what_is_cut_is_put_in_memory_or_taken_off_something_wider() {
+fn a_truncation_in_memory_or_a_local_is_reported() {
     check(
         "contract A { mapping(address => uint256) public points; mapping(address => uint256) public frames;
             struct Order { address keeper; uint64 frames; uint32 cost; }
@@ -559,7 +559,7 @@ fn what_is_cut_is_put_in_memory_or_taken_off_something_wider() {
     );
 }
 
-/// A tariff that takes a weight of 32 bits, and who asks it for prices.
+/// A tariff that takes a 32-bit weight, and its caller.
 const TARIFF: &str =
     "contract Tariff { function quote(uint32 kilos) external pure returns (uint256) { return 5 + uint256(kilos); } }
     contract A { Tariff tariff = new Tariff(); mapping(uint256 => uint256) public booked; uint256 public count;
@@ -569,7 +569,7 @@ const TARIFF: &str =
             booked[++count] = kilos; } }";
 
 #[test]
-fn what_is_cut_is_passed_to_another_contract() {
+fn a_truncated_external_argument_is_reported() {
     check_for(
         "0.7.6",
         TARIFF,
@@ -592,7 +592,7 @@ fn what_is_cut_is_passed_to_another_contract() {
     );
 }
 
-/// A price for a number of 32 bits, within the contract that asks for it.
+/// A contract that passes a 32-bit count to its own price function.
 fn airtime(guard: &str) -> String {
     format!(
         "contract A {{ mapping(address => uint256) public secondsOf;
@@ -606,7 +606,7 @@ fn airtime(guard: &str) -> String {
 }
 
 #[test]
-fn what_is_cut_is_passed_to_a_function_of_the_same_contract() {
+fn a_truncated_internal_argument_is_reported() {
     check_for(
         "0.6.12",
         &airtime(""),
@@ -626,13 +626,13 @@ fn what_is_cut_is_passed_to_a_function_of_the_same_contract() {
 }
 
 #[test]
-fn what_is_passed_to_a_function_fits() {
+fn a_bounded_downcast_is_no_finding() {
     check_for("0.6.12", &airtime("require(count < 2**32);"), expect![[""]]);
     check_for("0.8.37", &airtime("require(count < 2**32);"), expect![[""]]);
 }
 
 #[test]
-fn what_is_cut_in_a_function_that_others_come_to_as_well() {
+fn a_truncation_in_a_shared_helper_is_reported() {
     check(
         "contract A { mapping(address => uint96) public free; mapping(address => uint96) public bound; uint256 public highest;
             function topUp() external payable { free[msg.sender] += uint96(msg.value); }
@@ -653,7 +653,7 @@ fn what_is_cut_in_a_function_that_others_come_to_as_well() {
 }
 
 #[test]
-fn what_is_cut_is_compared() {
+fn a_truncation_that_passes_a_check_is_reported() {
     check(
         "contract A { uint256 public sold;
             function buy(uint256 count) external {
@@ -667,7 +667,7 @@ fn what_is_cut_is_compared() {
 }
 
 #[test]
-fn what_is_cut_is_passed_on_or_logged() {
+fn a_harmless_truncation_is_no_finding() {
     check(
         "contract A { uint256 public count; event Bought(uint32 count);
             function buy(uint256 amount) external {
@@ -679,7 +679,7 @@ fn what_is_cut_is_passed_on_or_logged() {
 }
 
 #[test]
-fn what_is_cut_is_a_price() {
+fn a_truncated_quantity_in_a_price_is_reported() {
     check(
         "contract A { mapping(address => uint256) public seats;
             function buy(uint256 count) external payable {
@@ -695,7 +695,7 @@ fn what_is_cut_is_a_price() {
 }
 
 #[test]
-fn functions_that_say_so_go_around() {
+fn a_function_named_for_wrapping_is_information() {
     given::check(
         "alice: add(1e77); alice: add(1e77)",
         "contract A { uint256 public total;
@@ -709,7 +709,7 @@ fn functions_that_say_so_go_around() {
 }
 
 #[test]
-fn what_is_computed_from_a_hash_may_wrap() {
+fn arithmetic_on_a_hash_may_wrap() {
     check(
         "contract A { uint256 public minted; mapping(uint256 => uint64) public seed;
             function mint() external { seed[++minted] = mix(uint64(uint256(keccak256(abi.encode(msg.sender, minted))))); }

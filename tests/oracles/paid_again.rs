@@ -1,5 +1,4 @@
-//! Claims that are paid again and again although the thief has a stake, and such that pay once, by what is left, or for something that is
-//! written down.
+//! Claims that an attacker with a stake can repeat, and near misses that pay once, pay pro rata, or record a debt.
 
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
@@ -20,7 +19,7 @@ const TOKEN: &str = "contract Token {
 }
 ";
 
-/// What is told of thefts.
+/// Compares the `ether-theft` findings.
 fn thefts(source: &str, expected: Expect) {
     let all = told::findings(&mut Sandbox::single(source));
     let mut is_theft = false;
@@ -31,7 +30,7 @@ fn thefts(source: &str, expected: Expect) {
     expected.assert_eq(&lines.map(|line| format!("{line}\n")).collect::<String>());
 }
 
-/// A bonus for whoever locks tokens for a month, given what is asked and what is written down when they claim it.
+/// A bonus for locking tokens for a month. `claim` runs the check `asked` and the update `noted`.
 fn bonus(asked: &str, noted: &str) -> String {
     format!(
         "{TOKEN}contract Bonus {{
@@ -54,7 +53,7 @@ fn bonus(asked: &str, noted: &str) -> String {
 }
 
 #[test]
-fn a_bonus_that_is_never_crossed_off() {
+fn a_repeatable_bonus_is_theft() {
     thefts(
         &bonus("", ""),
         expect![[r#"
@@ -65,12 +64,12 @@ fn a_bonus_that_is_never_crossed_off() {
 }
 
 #[test]
-fn a_bonus_that_is_crossed_off() {
+fn a_one_time_bonus_is_no_theft() {
     thefts(&bonus("", "locked[msg.sender] = 0;"), expect![[""]]);
     thefts(&bonus("require(claims[msg.sender] < 1);", "claims[msg.sender]++;"), expect![[""]]);
 }
 
-/// Tickets that can be given back, given what is asked for and what is written down then.
+/// Refundable tickets. The refund runs the check `asked` and the update `noted`.
 fn tickets(asked: &str, noted: &str) -> String {
     format!(
         "contract Tickets {{
@@ -89,7 +88,7 @@ fn tickets(asked: &str, noted: &str) -> String {
 }
 
 #[test]
-fn tickets_are_given_back_that_are_given_back_already() {
+fn a_repeatable_refund_is_theft() {
     thefts(
         &tickets("require(paid[msg.sender] >= n * 100);", ""),
         expect![[r#"
@@ -100,12 +99,12 @@ fn tickets_are_given_back_that_are_given_back_already() {
 }
 
 #[test]
-fn tickets_are_given_back_once() {
+fn a_one_time_refund_is_no_theft() {
     thefts(&tickets("require(count[msg.sender] >= n);", ""), expect![[""]]);
     thefts(&tickets("require(paid[msg.sender] >= n * 100);", "paid[msg.sender] -= n * 100;"), expect![[""]]);
 }
 
-/// Ether that is lent for tokens that are left.
+/// Loans of ether against token collateral.
 fn loans(noted: &str) -> String {
     format!(
         "{TOKEN}contract Loans {{
@@ -134,12 +133,12 @@ fn loans(noted: &str) -> String {
 }
 
 #[test]
-fn a_debt_is_written_down() {
+fn a_recorded_loan_is_no_theft() {
     thefts(&loans("position.debt += amount;"), expect![[""]]);
 }
 
 #[test]
-fn shares_are_paid_by_what_is_there() {
+fn a_pro_rata_payout_is_no_theft() {
     thefts(
         "contract Pool {
     mapping(address => uint256) public shares; uint256 public total;
@@ -158,7 +157,7 @@ fn shares_are_paid_by_what_is_there() {
     );
 }
 
-/// Tools, each with a number, that are lent for a deposit, given what giving one back asks.
+/// Numbered tools that are lent for a deposit. Returning one runs the check `asked`.
 fn tools(asked: &str) -> String {
     format!(
         "contract Tools {{
@@ -177,7 +176,7 @@ fn tools(asked: &str) -> String {
 }
 
 #[test]
-fn a_deposit_that_others_paid_for_what_has_other_numbers() {
+fn a_refund_from_deposits_for_other_ids_is_theft() {
     thefts(
         &tools(""),
         expect![[r#"
@@ -188,6 +187,6 @@ fn a_deposit_that_others_paid_for_what_has_other_numbers() {
 }
 
 #[test]
-fn a_deposit_that_is_paid_back_once() {
+fn a_deposit_refunded_once_is_no_theft() {
     thefts(&tools("require(tools[id].lent);"), expect![[""]]);
 }

@@ -1,9 +1,9 @@
-//! Payments that fail, and what a contract makes of it.
+//! How contracts handle failed payments.
 
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     check_file(&format!("pragma solidity ^0.8.0;\n{contract}"), expected);
 }
@@ -15,7 +15,7 @@ fn check_file(source: &str, expected: Expect) {
 }
 
 #[test]
-fn a_payment_that_fails_goes_unnoticed() {
+fn an_unchecked_send_is_reported() {
     check(
         "contract A { mapping(address => uint256) public balances;
             function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -31,7 +31,7 @@ fn a_payment_that_fails_goes_unnoticed() {
 }
 
 #[test]
-fn a_payment_whose_failure_is_looked_at_is_no_finding() {
+fn a_handled_failure_is_no_finding() {
     check(
         "contract A { mapping(address => uint256) public balances; uint256 public failed;
             function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -49,7 +49,7 @@ fn a_payment_whose_failure_is_looked_at_is_no_finding() {
 
 #[test]
 fn a_payment_whose_failure_is_returned_is_no_finding() {
-    // The owner's script ignores what the function says, which is not the function's doing.
+    // The owner's script ignores the return value, which is not the function's fault.
     check(
         "contract A { address owner = msg.sender; event Sent(bool ok);
             receive() external payable {}
@@ -71,7 +71,7 @@ fn a_payment_for_which_there_is_no_ether_is_no_finding() {
 }
 
 #[test]
-fn a_failure_that_is_only_logged_goes_unnoticed() {
+fn a_failure_that_is_only_logged_is_reported() {
     check(
         "contract A { mapping(address => uint256) public due; event Paid(address to, bool success);
             function owe(address to) external payable { require(to != address(0)); due[to] += msg.value; }
@@ -89,7 +89,7 @@ fn a_failure_that_is_only_logged_goes_unnoticed() {
 }
 
 #[test]
-fn what_a_contract_lacks_is_paid_in_by_somebody_else() {
+fn the_search_funds_a_payment_that_lacks_ether() {
     check(
         "contract Till {
             function put() external payable { require(msg.value > 0); }
@@ -104,7 +104,7 @@ fn what_a_contract_lacks_is_paid_in_by_somebody_else() {
 }
 
 #[test]
-fn what_happens_if_a_payment_fails_is_looked_at() {
+fn the_search_explores_failed_payments() {
     check(
         "contract Prize { uint256 public failed;
             function pay(address payable to) external payable {
@@ -125,9 +125,9 @@ fn what_happens_if_a_payment_fails_is_looked_at() {
     );
 }
 
-/// Whoever is paid uses up the gas, or returns as much as it pays for: the sequence is found, not written here.
+/// The search must find a recipient that burns all gas, and one that returns a return bomb.
 #[test]
-fn whoever_is_paid_burns_gas_or_returns_a_bomb() {
+fn a_recipient_can_burn_gas_or_return_a_bomb() {
     check(
         "contract Race { uint256 public runs;
             function pay(address to) external payable {
@@ -152,9 +152,9 @@ fn whoever_is_paid_burns_gas_or_returns_a_bomb() {
     );
 }
 
-/// Little gas, and a copy of no more than was asked for, make both harmless.
+/// A gas limit and a bounded copy make both harmless.
 #[test]
-fn whoever_is_paid_burns_little_gas_and_returns_what_nobody_copies() {
+fn limited_gas_and_return_data_are_no_finding() {
     check(
         "contract Race { uint256 public runs;
             function pay(address to) external payable {

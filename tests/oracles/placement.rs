@@ -1,4 +1,4 @@
-//! A failure has the same place and the same operands however the code is compiled.
+//! A failure has the same location and operands however the code is compiled.
 
 use crate::support::{
     self,
@@ -358,7 +358,7 @@ fn random_contract(seed: u64) -> String {
     source + "}"
 }
 
-/// The place of the failure in each function for several arguments.
+/// The location of the failure in each function, for several arguments.
 fn places(build: &Arc<Build>) -> Vec<Option<Place>> {
     let id = build.find_contract("", "A").unwrap();
     let harness = Arc::new(Harness::new(build.clone(), Arc::new(Programs::of(build)), id).unwrap());
@@ -375,7 +375,8 @@ fn places(build: &Arc<Build>) -> Vec<Option<Place>> {
     calls.map(place).collect()
 }
 
-/// How many failures in random contracts are at the place that they have without the optimizer, at a whole function, or elsewhere.
+/// Counts the failures in random contracts that keep their unoptimized location, widen to a function, or move
+/// elsewhere.
 fn agreement(settings: &str) -> String {
     let (mut exact, mut vague, mut wrong) = (0, 0, 0);
     for seed in 1..=4 {
@@ -445,7 +446,7 @@ fn moved_in_fixtures(optimizer: bool, via_ir: bool) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn the_places_in_all_fixtures_with_the_optimizer() {
+fn the_optimizer_keeps_the_locations_in_all_fixtures() {
     // The optimizer removes `balance - amount >= 0`, so only the subtraction on the next line runs.
     expect![[r#"
         overflow: overflow at Locker.sol:27 is at Locker.sol:28

@@ -1,9 +1,9 @@
-//! Whoever is called calls back: found where they gain by it, and silent where the same calls one after the other gain as much.
+//! Reentrancy is reported if the attacker gains by it, and not if the same calls in sequence gain as much.
 
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     check_file(&format!("pragma solidity ^0.8.0;\n{contract}"), expected);
 }
@@ -15,7 +15,7 @@ fn check_file(source: &str, expected: Expect) {
 }
 
 #[test]
-fn the_books_are_written_after_the_payment() {
+fn an_update_after_the_payment_is_reported() {
     check(
         "contract A { mapping(address => uint256) public balances;
             function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -32,7 +32,7 @@ fn the_books_are_written_after_the_payment() {
 }
 
 #[test]
-fn the_books_are_written_after_the_payment_before_0_8() {
+fn an_update_after_the_payment_is_reported_before_0_8() {
     check_file(
         "pragma solidity ^0.4.24;
          contract A { mapping(address => uint256) public balances;
@@ -51,7 +51,7 @@ fn the_books_are_written_after_the_payment_before_0_8() {
 }
 
 #[test]
-fn another_function_is_called_back() {
+fn cross_function_reentrancy_is_reported() {
     check(
         "contract A { mapping(address => uint256) public balances;
             function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -76,7 +76,7 @@ fn another_function_is_called_back() {
 }
 
 #[test]
-fn a_payment_without_gas_beside_the_one_that_is_open_is_not_told() {
+fn a_transfer_beside_the_reentered_call_is_not_reported() {
     check(
         "contract A { mapping(address => uint256) public balances; mapping(address => uint256) public fees;
             function deposit() external payable { require(msg.value > 9); balances[msg.sender] += msg.value / 2; fees[msg.sender] += msg.value / 2; }
@@ -113,7 +113,7 @@ fn a_lock_is_no_finding() {
 }
 
 #[test]
-fn books_that_are_written_first_are_no_finding() {
+fn checks_effects_interactions_is_no_finding() {
     check(
         "contract A { mapping(address => uint256) public balances;
             function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -126,7 +126,7 @@ fn books_that_are_written_first_are_no_finding() {
 }
 
 #[test]
-fn the_gas_of_a_transfer_is_too_little_to_call_back() {
+fn the_transfer_stipend_prevents_reentrancy() {
     check(
         "contract A { mapping(address => uint256) public balances;
             function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -137,7 +137,7 @@ fn the_gas_of_a_transfer_is_too_little_to_call_back() {
     );
 }
 
-/// A vault whose shares another contract keeps, which may be given away while one is paid for them. So many wei are a share.
+/// A vault whose shares are in another contract, and can be transferred during a redemption. `share` is their price.
 fn vault(share: &str) -> String {
     format!(
         "contract Shares {{ address vault = msg.sender; mapping(address => uint256) public balanceOf;
@@ -156,7 +156,7 @@ fn vault(share: &str) -> String {
 }
 
 #[test]
-fn another_contract_is_called_back() {
+fn cross_contract_reentrancy_is_reported() {
     check(
         &vault("1 wei"),
         expect![[r#"
@@ -166,9 +166,9 @@ fn another_contract_is_called_back() {
     );
 }
 
-/// Shares are no wei, so that only the books tell how many the caller may give away.
+/// A share is not one wei, so the amount to transfer must come from the attacker's stored balance.
 #[test]
-fn another_contract_is_called_back_about_all_that_it_keeps() {
+fn a_callback_transfers_the_attackers_stored_balance() {
     check(
         &vault("1 gwei"),
         expect![[r#"
@@ -178,9 +178,9 @@ fn another_contract_is_called_back_about_all_that_it_keeps() {
     );
 }
 
-/// Whoever pays on behalf of `tx.origin` lets everybody do so who is called, whether a call is open or not.
+/// Any contract that the owner calls can pass a `tx.origin` check, with or without reentrancy.
 #[test]
-fn a_payment_in_the_name_of_who_sent_the_transaction_needs_no_open_call() {
+fn tx_origin_phishing_is_not_reentrancy() {
     check(
         "contract Wallet { address owner = msg.sender;
             receive() external payable {}
@@ -195,7 +195,7 @@ fn a_payment_in_the_name_of_who_sent_the_transaction_needs_no_open_call() {
     );
 }
 
-/// A drop of tokens of which everybody gets one, and whose receivers hear of theirs.
+/// An airdrop of one token per account, with a receiver hook.
 fn drop(take: &str) -> String {
     format!(
         "interface Receiver {{ function onERC721Received(address by, address from, uint256 id, bytes calldata data) external returns (bytes4); }}
@@ -211,7 +211,7 @@ fn drop(take: &str) -> String {
 }
 
 #[test]
-fn whoever_gets_a_token_asks_for_another_one() {
+fn a_second_mint_from_a_receiver_hook_is_reported() {
     check(
         &drop(
             "function take() external { require(!served[msg.sender]); hand(msg.sender); served[msg.sender] = true; }",
@@ -224,7 +224,7 @@ fn whoever_gets_a_token_asks_for_another_one() {
 }
 
 #[test]
-fn who_was_served_is_written_down_first() {
+fn a_flag_set_before_the_hook_is_no_finding() {
     check(
         &drop(
             "function take() external { require(!served[msg.sender]); served[msg.sender] = true; hand(msg.sender); }",
@@ -234,7 +234,7 @@ fn who_was_served_is_written_down_first() {
 }
 
 #[test]
-fn a_hook_is_called_behind_a_lock() {
+fn a_hook_behind_a_lock_is_no_finding() {
     check(
         &drop(
             "function take() external { require(!served[msg.sender] && !locked); locked = true;
@@ -245,11 +245,11 @@ fn a_hook_is_called_behind_a_lock() {
 }
 
 #[test]
-fn whoever_gets_a_token_may_have_as_many_as_they_like() {
+fn an_unlimited_mint_is_no_finding() {
     check(&drop("function take() external { hand(msg.sender); }"), expect![[""]]);
 }
 
-/// A sale of which everybody gets one, and that pays back what was too much.
+/// A sale of one item per account that refunds overpayment.
 fn sale(mint: &str) -> String {
     format!(
         "contract A {{ mapping(address => bool) public served; mapping(address => uint256) public balanceOf;
@@ -262,7 +262,7 @@ fn sale(mint: &str) -> String {
 }
 
 #[test]
-fn whoever_is_paid_back_buys_another_one() {
+fn a_second_purchase_during_a_refund_is_reported() {
     check(
         &sale("pay_back(); note();"),
         expect![[r#"
@@ -273,11 +273,11 @@ fn whoever_is_paid_back_buys_another_one() {
 }
 
 #[test]
-fn who_bought_one_is_written_down_before_they_are_paid_back() {
+fn a_flag_set_before_the_refund_is_no_finding() {
     check(&sale("note(); pay_back();"), expect![[""]]);
 }
 
-/// A house that counts its visitors, and pays back what they paid.
+/// A contract that counts visits and refunds their value.
 fn visits(visit: &str) -> String {
     format!(
         "contract A {{ uint256 public visits;
@@ -289,7 +289,7 @@ fn visits(visit: &str) -> String {
 }
 
 #[test]
-fn a_visit_gets_lost_and_nobody_gains_by_it() {
+fn a_lost_update_without_profit_is_information() {
     check(
         &visits("uint256 before = visits; pay_back(); visits = before + 1;"),
         expect![[r#"
@@ -300,12 +300,12 @@ fn a_visit_gets_lost_and_nobody_gains_by_it() {
 }
 
 #[test]
-fn a_visit_is_counted_before_or_after_a_payment() {
+fn an_atomic_increment_is_no_finding() {
     check(&visits("visits++; pay_back();"), expect![[""]]);
     check(&visits("pay_back(); visits++;"), expect![[""]]);
 }
 
-/// Shares of a reserve that nobody else looks at.
+/// Shares of a reserve whose price no other contract reads.
 fn reserve(leave: &str) -> String {
     format!(
         "contract A {{ mapping(address => uint256) public shares; uint256 public total; uint256 public reserve; uint256 public lock = 1;
@@ -325,7 +325,7 @@ fn reserve(leave: &str) -> String {
 }
 
 #[test]
-fn a_price_is_wrong_while_a_call_is_open_and_nobody_asks_for_it() {
+fn read_only_reentrancy_without_a_victim_is_a_warning() {
     check(
         &reserve("total -= amount; pay(paid); reserve -= paid;"),
         expect![[r#"
@@ -341,7 +341,7 @@ fn a_lock_that_can_be_read_is_no_finding() {
 }
 
 #[test]
-fn ether_as_a_token_is_no_finding() {
+fn wrapped_ether_is_no_finding() {
     check(
         "contract A { mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) public allowance;
             receive() external payable { deposit(); }
@@ -361,7 +361,7 @@ fn ether_as_a_token_is_no_finding() {
 }
 
 #[test]
-fn a_part_of_what_is_there_is_no_theft() {
+fn a_pro_rata_withdrawal_is_no_reentrancy() {
     check(
         "contract A { mapping(address => uint256) public shares; uint256 public total;
             receive() external payable {}
@@ -385,7 +385,7 @@ fn a_part_of_what_is_there_is_no_theft() {
     );
 }
 
-/// A bank that lends its ether for one call.
+/// A bank with flash loans of ether.
 fn bank(lend: &str) -> String {
     format!(
         "interface Borrower {{ function onFlashLoan(uint256 amount) external payable; }}
@@ -400,7 +400,7 @@ fn bank(lend: &str) -> String {
 }
 
 #[test]
-fn what_is_lent_is_paid_back_as_a_deposit() {
+fn repaying_a_flash_loan_as_a_deposit_is_reported() {
     check(
         &bank(
             "function deposit() external payable { balances[msg.sender] += msg.value; }
@@ -414,7 +414,7 @@ fn what_is_lent_is_paid_back_as_a_deposit() {
 }
 
 #[test]
-fn what_is_lent_can_only_be_paid_back() {
+fn a_guarded_flash_loan_is_no_finding() {
     check(
         &bank(
             "function deposit() external payable once { balances[msg.sender] += msg.value; }
@@ -425,7 +425,7 @@ fn what_is_lent_can_only_be_paid_back() {
     );
 }
 
-/// A market for tokens whose holders are told before these are moved.
+/// A market whose tokens call a hook on the holder before a transfer.
 fn market(supply: &str) -> String {
     format!(
         "interface Holder {{ function tokensToSend(uint256 amount) external; }}
@@ -443,7 +443,7 @@ fn market(supply: &str) -> String {
 }
 
 #[test]
-fn what_was_supplied_is_read_before_a_hook_and_written_after_it() {
+fn a_balance_cached_across_a_hook_is_reported() {
     check(
         &market(
             "uint256 before = supplied[msg.sender]; pull(msg.sender, amount); supplied[msg.sender] = before + amount;",
@@ -456,11 +456,11 @@ fn what_was_supplied_is_read_before_a_hook_and_written_after_it() {
 }
 
 #[test]
-fn what_was_supplied_is_read_after_a_hook() {
+fn a_balance_read_after_a_hook_is_no_finding() {
     check(&market("pull(msg.sender, amount); supplied[msg.sender] += amount;"), expect![[""]]);
 }
 
-/// A pawnbroker who gives one loan for a bar of gold that is left with it.
+/// A pawnbroker that gives one loan against a pledged bar of gold.
 fn pawnbroker(take_back: &str) -> String {
     format!(
         "interface Receiver {{ function onReceived(address from, uint256 id) external; }}
@@ -486,7 +486,7 @@ fn pawnbroker(take_back: &str) -> String {
 }
 
 #[test]
-fn a_loan_is_taken_while_what_it_is_given_for_goes() {
+fn borrowing_while_collateral_is_withdrawn_is_reported() {
     check(
         &pawnbroker(
             "function take(uint256 id) external {
@@ -501,7 +501,7 @@ fn a_loan_is_taken_while_what_it_is_given_for_goes() {
 }
 
 #[test]
-fn no_loan_is_given_for_what_goes() {
+fn collateral_debited_before_the_hook_is_no_finding() {
     check(
         &pawnbroker(
             "function take(uint256 id) external {
@@ -513,7 +513,7 @@ fn no_loan_is_given_for_what_goes() {
 }
 
 #[test]
-fn an_assertion_that_holds_only_if_nobody_calls_back() {
+fn reentrancy_can_break_an_assertion() {
     check(
         "contract A { uint256 open;
             function visit() external payable {
@@ -530,7 +530,7 @@ fn an_assertion_that_holds_only_if_nobody_calls_back() {
     );
 }
 
-/// A contract that is right unless somebody makes a second call, with a number that fits, while it lends.
+/// A contract whose `settle` needs a reentrant call with one exact argument.
 fn lender_with_a_code(settle: &str) -> String {
     format!(
         "contract A {{ bool lends;
@@ -544,7 +544,7 @@ fn lender_with_a_code(settle: &str) -> String {
 }
 
 #[test]
-fn the_words_of_a_call_back_are_searched() {
+fn the_search_solves_for_callback_arguments() {
     check(
         &lender_with_a_code("assert(code == 0); lends = false;"),
         expect![[r#"
@@ -555,12 +555,12 @@ fn the_words_of_a_call_back_are_searched() {
 }
 
 #[test]
-fn a_call_back_that_is_searched_and_does_no_harm_is_no_finding() {
+fn a_harmless_callback_is_no_finding() {
     check(&lender_with_a_code("assert(code != 0); lends = false;"), expect![[""]]);
 }
 
 #[test]
-fn the_answer_of_who_is_called_is_searched() {
+fn the_search_solves_for_a_callbacks_return_value() {
     check(
         "interface Rate { function rate() external returns (uint256); }
          contract A { function trade() external {
@@ -575,7 +575,7 @@ fn the_answer_of_who_is_called_is_searched() {
     );
 }
 
-/// A shop that asks for its payment, in tokens, while a call of it is open, and does this before.
+/// A shop that runs `before`, and then expects to have been paid in tokens.
 fn shop(before: &str) -> String {
     format!(
         "contract Token {{ mapping(address => uint256) public balanceOf;
@@ -596,12 +596,12 @@ fn shop(before: &str) -> String {
 }
 
 #[test]
-fn who_is_paid_by_a_call_back_is_no_finding() {
+fn paying_in_a_callback_is_no_finding() {
     check(&shop("Buyer(msg.sender).onBuy(amount); bought[msg.sender] += amount;"), expect![[""]]);
     check(&shop("(bool ok,) = msg.sender.call{value: amount}(\"\"); require(ok);"), expect![[""]]);
 }
 
-/// Vouchers that are paid before they are written off, and that only who knows a number moves.
+/// Vouchers that can be redeemed, or transferred with a pin.
 fn vouchers(close: &str) -> String {
     format!(
         "contract A {{ mapping(address => uint256) public vouchers; bool locked;
@@ -619,7 +619,7 @@ fn vouchers(close: &str) -> String {
 }
 
 #[test]
-fn a_call_is_made_back_with_words_with_which_it_succeeded() {
+fn a_callback_reuses_arguments_that_succeeded() {
     let mut sandbox = Sandbox::new("");
     let close =
         "(bool ok,) = msg.sender.call{value: vouchers[msg.sender]}(\"\"); require(ok); vouchers[msg.sender] = 0;";
@@ -631,14 +631,14 @@ fn a_call_is_made_back_with_words_with_which_it_succeeded() {
 }
 
 #[test]
-fn what_is_moved_while_it_is_paid_was_written_off() {
+fn a_balance_cleared_before_the_payment_is_no_finding() {
     let close = "uint256 amount = vouchers[msg.sender]; vouchers[msg.sender] = 0;
                  (bool ok,) = msg.sender.call{value: amount}(\"\"); require(ok);";
     check(&vouchers(close), expect![[""]]);
 }
 
 #[test]
-fn a_price_that_is_wrong_while_a_call_is_open() {
+fn read_only_reentrancy_with_a_victim_is_an_error() {
     check(
         "contract Pool { mapping(address => uint256) public shares; mapping(address => mapping(address => uint256)) public allowance;
             uint256 public total; uint256 public reserve; bool locked;
@@ -674,7 +674,7 @@ fn a_price_that_is_wrong_while_a_call_is_open() {
 }
 
 #[test]
-fn a_hook_that_has_to_be_answered_before_anybody_is_paid_is_no_finding() {
+fn a_payout_that_requires_a_hook_is_no_finding() {
     check(
         "interface Receiver { function onPayout(address from) external payable returns (bytes4); }
         contract A { mapping(address => uint256) public credit;
@@ -690,7 +690,7 @@ fn a_hook_that_has_to_be_answered_before_anybody_is_paid_is_no_finding() {
     );
 }
 
-/// A bank that lends to whoever answers as a borrower of ERC-3156 does.
+/// A flash lender that requires the ERC-3156 return value.
 fn lender(condition: &str) -> String {
     format!(
         "interface IBorrower {{ function onFlashLoan(address, uint256) external payable returns (bytes32); }}
@@ -706,7 +706,7 @@ fn lender(condition: &str) -> String {
 }
 
 #[test]
-fn a_borrower_answers_what_the_lender_wants_and_pays_back_as_a_deposit() {
+fn the_attacker_returns_the_erc_3156_value() {
     check(
         &lender(""),
         expect![[r#"
@@ -717,12 +717,12 @@ fn a_borrower_answers_what_the_lender_wants_and_pays_back_as_a_deposit() {
 }
 
 #[test]
-fn nobody_with_code_borrows_anything() {
+fn a_lender_that_rejects_contracts_is_no_finding() {
     check(&lender("require(balances[msg.sender] == 0 && msg.sender.code.length == 0);"), expect![[""]]);
 }
 
 #[test]
-fn a_contract_says_what_it_supports() {
+fn the_attacker_passes_an_erc_165_check() {
     check(
         "interface IERC165 { function supportsInterface(bytes4 id) external view returns (bool); }
         contract A { address public plugin; uint256 public fee;

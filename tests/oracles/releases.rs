@@ -1,6 +1,5 @@
-//! What each oracle finds, and what it leaves, of code for three releases of the compiler: a defect and a near miss for each, which differ
-//! between releases only as the language does. A release has its own code for checks, fallback functions and calls, and the optimizer
-//! and the IR have theirs.
+//! A bug and a near miss for each oracle, under three solc releases. The sources differ only in syntax, but each
+//! release, the optimizer and via-IR generate different code for checks, fallbacks and calls.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
 use bellwether::{
@@ -10,18 +9,18 @@ use bellwether::{
 use expect_test::{Expect, expect};
 use std::{collections::BTreeSet, fmt::Write};
 
-/// Transactions for each contract: the deepest of these defects takes four calls.
+/// Transactions per contract. The deepest of these bugs takes four calls.
 const EXECUTIONS: u64 = 4_000;
 
-/// A defect, and what looks like it and is none.
+/// A bug and its near miss.
 struct Pair {
     /// The name of its row.
     name: &'static str,
     oracle: &'static str,
-    /// The declarations of a contract; `//~` ends the lines where the defect must be found.
+    /// The body of a contract. `//~` marks the lines where the bug must be reported.
     defect: &'static str,
     near_miss: &'static str,
-    /// Contracts beside it.
+    /// Other contracts in the same file.
     beside: &'static str,
 }
 
@@ -320,8 +319,8 @@ const PAIRS: [Pair; 20] = [
     },
 ];
 
-/// A text of 0.8 as an older release has it.
-fn in_words_of(release: &str, text: &str) -> String {
+/// Rewrites 0.8 syntax for an older release.
+fn in_syntax_of(release: &str, text: &str) -> String {
     let older: &[(&str, &str)] = &[
         ("payable(msg.sender)", "msg.sender"),
         (".call{value: amount}(", ".call.value(amount)("),
@@ -343,17 +342,16 @@ fn in_words_of(release: &str, text: &str) -> String {
 /// The file of a contract.
 fn file(release: &str, pair: &Pair, is_defect: bool) -> String {
     let (name, body) = if is_defect { ("Defect", pair.defect) } else { ("Near", pair.near_miss) };
-    let body = in_words_of(release, body);
-    format!("pragma solidity {release};\ncontract {name} {{ {body}\n}}\n{}\n", in_words_of(release, pair.beside))
+    let body = in_syntax_of(release, body);
+    format!("pragma solidity {release};\ncontract {name} {{ {body}\n}}\n{}\n", in_syntax_of(release, pair.beside))
 }
 
-/// The lines of a file that are marked. What is told of a contract as a whole is told at its head.
+/// The marked lines of a file. A finding about a whole contract is at its first line.
 fn marked(text: &str) -> BTreeSet<u32> {
     (1..).zip(text.lines()).filter(|(_, line)| line.contains("//~")).map(|(number, _)| number).collect()
 }
 
-/// How a release with these settings does on each pair: `+` where the defect is found and nothing else is, and the near miss is left alone.
-/// Else says what went wrong, in lines for below the table.
+/// For each pair, `Ok` if exactly the bug is found and the near miss is clean, or else the missed and extra findings.
 fn column(release: &str, settings: &str) -> Vec<Result<(), String>> {
     let mut sandbox = Sandbox::new("");
     sandbox.write("foundry.toml", &format!("[profile.default]\n{settings}"));
@@ -367,8 +365,7 @@ fn column(release: &str, settings: &str) -> Vec<Result<(), String>> {
     let errors = build.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Error);
     let errors: Vec<_> = errors.map(|error| (&error.file, &error.message)).collect();
     assert!(errors.is_empty(), "{release}: {errors:#?}");
-    // Each row is about one oracle. Most contracts keep what they are paid.
-    // Several defects are also a missing access control, which has no row.
+    // Several bugs also lack access control, which has no row of its own.
     let (config, _) = Config::from_json(&serde_json::json!({ "oracles": { "access-control": "off" } }));
     let ended = fuzz_build(&build, &config, 1, EXECUTIONS);
     let told = |pair: &Pair, is_defect: bool| -> BTreeSet<(&'static str, u32)> {
@@ -392,7 +389,7 @@ fn column(release: &str, settings: &str) -> Vec<Result<(), String>> {
     PAIRS.iter().map(judge).collect()
 }
 
-/// Compares how releases do on all pairs. What a cell with `-` misses, or tells wrongly, stands below the table with its line.
+/// Compares the table of all pairs. The missed and extra findings of each `-` are listed below it.
 fn check(columns: &[(&str, &str, &str)], expected: Expect) {
     let judged: Vec<_> = columns.iter().map(|(_, release, settings)| column(release, settings)).collect();
     let mut table = format!("{:<20}", "");
@@ -411,7 +408,7 @@ fn check(columns: &[(&str, &str, &str)], expected: Expect) {
 }
 
 #[test]
-fn each_oracle_tells_defects_from_near_misses_under_each_release() {
+fn oracles_separate_bugs_from_near_misses_in_each_release() {
     check(
         &[
             ("0.4", "0.4.26", "optimizer = false"),
@@ -447,10 +444,10 @@ fn each_oracle_tells_defects_from_near_misses_under_each_release() {
     );
 }
 
-/// The IR calls a function variable by a number that it looks up, so that no word leads anywhere else in the code.
+/// Via-IR dispatches function pointers by id, so arbitrary jumps are impossible.
 #[test]
 #[ignore = "slow"]
-fn each_oracle_tells_defects_from_near_misses_through_the_ir() {
+fn oracles_separate_bugs_from_near_misses_via_ir() {
     check(
         &[
             ("ir", "0.8.37", "optimizer = false\nvia_ir = true"),

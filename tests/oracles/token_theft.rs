@@ -1,10 +1,10 @@
-//! Tokens that anyone can take, and such that are paid by design: what is told of each, with its reason.
+//! Theft of tokens, and intended payouts.
 
 use crate::support::{campaign::fuzz_contracts, sandbox::Sandbox, token::TOKEN, told};
 use bellwether::project::Config;
 use expect_test::{Expect, expect};
 
-/// Compares what is told of a contract that knows of a token.
+/// Compares the findings in a contract that uses `Token`.
 fn check(contract: &str, expected: Expect) {
     expected.assert_eq(&told::findings(&mut Sandbox::single(&format!("{TOKEN}{contract}"))));
 }
@@ -25,7 +25,7 @@ fn a_sweep_that_anyone_may_make_is_a_theft() {
 }
 
 #[test]
-fn all_that_others_paid_in_is_a_theft() {
+fn taking_others_deposits_is_theft() {
     check(
         "contract Vault {
             Token public immutable token; mapping(address => uint256) public deposits;
@@ -40,7 +40,7 @@ fn all_that_others_paid_in_is_a_theft() {
 }
 
 #[test]
-fn tokens_of_whoever_approved_a_contract_are_taken_through_it() {
+fn spending_anothers_approval_is_theft() {
     check(
         "contract Payer {
             Token public immutable token; uint256 public paid;
@@ -54,7 +54,7 @@ fn tokens_of_whoever_approved_a_contract_are_taken_through_it() {
 }
 
 #[test]
-fn a_token_that_asks_for_no_allowance_is_taken_from_its_owners() {
+fn a_transfer_without_an_allowance_is_theft() {
     expect![[r#"
         information[frozen-ether] 3: ether is frozen: buy{value: 1 wei}()
           Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
@@ -70,8 +70,8 @@ fn a_token_that_asks_for_no_allowance_is_taken_from_its_owners() {
     )));
 }
 
-/// What is told of a contract that owes tokens, a part of which somebody can have paid to themselves under this condition.
-fn told_of_dues(condition: &str) -> String {
+/// The findings in a contract whose callers can move an account's credit to themselves if `condition` holds.
+fn findings_in_dues(condition: &str) -> String {
     let dues = format!(
         "contract Dues {{
             Token public immutable token; mapping(address => uint256) public due;
@@ -85,20 +85,20 @@ fn told_of_dues(condition: &str) -> String {
 
 /// The contract creates the token itself, and the amount is chosen by an earlier call than the last.
 #[test]
-fn a_part_of_what_is_due_to_somebody_else_is_taken() {
+fn taking_anothers_credit_is_theft() {
     expect![[r#"
         error[ether-theft] 20: anyone can take tokens: token.approve(dues, 1), token.mint(owner, 1), open(1), divide(owner, 1), take()
           The net gain of alice is 1 of the token; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
-    "#]].assert_eq(&told_of_dues(""));
+    "#]].assert_eq(&findings_in_dues(""));
 }
 
 #[test]
-fn a_part_of_what_is_due_to_oneself_is_no_theft() {
-    expect![[""]].assert_eq(&told_of_dues("msg.sender == from && "));
+fn moving_ones_own_credit_is_no_theft() {
+    expect![[""]].assert_eq(&findings_in_dues("msg.sender == from && "));
 }
 
 #[test]
-fn what_is_paid_by_design_is_no_theft() {
+fn intended_payouts_are_no_theft() {
     check(
         "// Everybody gets their own back.
          contract Vault {
@@ -157,7 +157,7 @@ fn what_is_paid_by_design_is_no_theft() {
 }
 
 #[test]
-fn what_the_attacker_mints_for_a_reserve_is_no_gain() {
+fn tokens_that_the_attacker_mints_are_no_gain() {
     let mut sandbox = Sandbox::single(
         "contract Coin {
             event Transfer(address indexed from, address indexed to, uint256 amount);

@@ -1,5 +1,5 @@
-//! What an upgrade does to the words that an older build stored: told variable by variable, proved by running, gone once the layout is
-//! repaired, and written as a test that is red with the defect and green without.
+//! Unsafe storage layout changes are reported per variable, proved by execution, and cleared by a fix. Their regression
+//! tests fail until then.
 
 #![cfg(unix)]
 
@@ -19,7 +19,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 const SOLC: &str = "0.8.37";
 
-/// A contract that is marked as one that is upgraded.
+/// A contract that is marked as upgradeable.
 fn vault(members: &str) -> String {
     format!(
         "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n\n/// @custom:oz-upgrades\ncontract Vault {{\n{members}\n}}\n"
@@ -49,25 +49,25 @@ impl Upgraded {
         sandbox.write("src/Vault.sol", before);
         let running = Running::start(1);
         running.campaign.set_paused(true);
-        running.turn_to(&mut sandbox, 1);
+        running.rebase(&mut sandbox, 1);
         Self { sandbox, running, generation: 1 }
     }
 
     fn to(&mut self, after: &str) -> Vec<Arc<Finding>> {
         self.sandbox.write("src/Vault.sol", after);
         self.generation += 1;
-        self.running.turn_to(&mut self.sandbox, self.generation);
+        self.running.rebase(&mut self.sandbox, self.generation);
         self.running.campaign.findings()
     }
 }
 
-/// What is found when a contract with these members is upgraded to one with those.
+/// Compares the findings of an upgrade from the members `before` to the members `after`.
 fn check(before: &str, after: &str, expected: Expect) {
     expected.assert_eq(&told(&Upgraded::start(&vault(before)).to(&vault(after))));
 }
 
 #[test]
-fn a_variable_in_front_reads_what_others_wrote() {
+fn an_inserted_variable_reads_old_data() {
     check(
         "    address public owner = msg.sender;\n    bool public paused;",
         "    uint256 public fee;\n    address public owner = msg.sender;\n    bool public paused;",
@@ -91,7 +91,7 @@ fn a_flag_reads_an_address() {
 }
 
 #[test]
-fn without_getters_functions_show_it() {
+fn a_view_function_proves_a_change_without_getters() {
     check(
         "    address owner;\n    uint256 total;\n    function sum() external view returns (uint256) { return total; }",
         "    uint256 total;\n    address owner;\n    function sum() external view returns (uint256) { return total; }",
@@ -105,7 +105,7 @@ fn without_getters_functions_show_it() {
 }
 
 #[test]
-fn what_nobody_returns_is_a_warning() {
+fn an_unproved_change_is_a_warning() {
     check(
         "    address owner;\n    uint256 total;",
         "    uint256 total;\n    address owner;",
@@ -119,7 +119,7 @@ fn what_nobody_returns_is_a_warning() {
 }
 
 #[test]
-fn a_new_name_is_a_warning_with_its_annotation() {
+fn a_rename_is_a_warning_that_suggests_the_annotation() {
     check(
         "    address public owner;",
         "    address public admin;",
@@ -131,7 +131,7 @@ fn a_new_name_is_a_warning_with_its_annotation() {
 }
 
 #[test]
-fn a_shorter_number_loses_what_was_written() {
+fn a_narrower_integer_loses_data() {
     check(
         "    uint256 public total;",
         "    uint128 public total;",
@@ -143,7 +143,7 @@ fn a_shorter_number_loses_what_was_written() {
 }
 
 #[test]
-fn a_longer_number_is_silent_if_running_it_returns_what_was_written() {
+fn a_wider_integer_is_safe_if_its_value_is_preserved() {
     let upgrade = |old: &str, new: &str| {
         let [old, new] = [old, new].map(|ty| format!("    {ty} public total;"));
         told(&Upgraded::start(&vault(&old)).to(&vault(&new)))
@@ -154,7 +154,7 @@ fn a_longer_number_is_silent_if_running_it_returns_what_was_written() {
 }
 
 #[test]
-fn a_variable_that_is_gone() {
+fn a_deleted_variable_is_a_warning() {
     check(
         "    uint256 public total;\n    uint256 public fee;",
         "    uint256 public total;",
@@ -166,7 +166,7 @@ fn a_variable_that_is_gone() {
 }
 
 #[test]
-fn members_of_a_struct_in_a_mapping() {
+fn reordered_members_in_a_mapping_are_reported() {
     check(
         "    struct Position { address owner; uint256 amount; }\n    mapping(address => Position) public positions;",
         "    struct Position { uint256 amount; address owner; }\n    mapping(address => Position) public positions;",
@@ -178,7 +178,7 @@ fn members_of_a_struct_in_a_mapping() {
 }
 
 #[test]
-fn items_of_a_list() {
+fn reordered_members_in_an_array_are_reported() {
     check(
         "    struct Item { uint256 price; address seller; }\n    Item[] public items;",
         "    struct Item { address seller; uint256 price; }\n    Item[] public items;",
@@ -190,7 +190,7 @@ fn items_of_a_list() {
 }
 
 #[test]
-fn a_namespace() {
+fn an_insertion_into_a_namespace_is_reported() {
     let main = |members: &str| {
         format!(
             "    /// @custom:storage-location erc7201:vault.main\n    struct Main {{ {members} }}\n    function main() private pure returns (Main storage $) {{\n        bytes32 slot = keccak256(abi.encode(uint256(keccak256(\"vault.main\")) - 1)) & ~bytes32(uint256(0xff));\n        assembly {{ $.slot := slot }}\n    }}\n    function total() external view returns (uint256) {{ return main().total; }}"
@@ -207,7 +207,7 @@ fn a_namespace() {
 }
 
 #[test]
-fn what_is_allowed_is_not_told() {
+fn safe_changes_are_not_reported() {
     for (before, after) in [
         ("address public owner;", "address public owner; uint256 public fee;"),
         ("address public owner; uint256[50] __gap;", "address public owner; uint256 public fee; uint256[49] __gap;"),
@@ -220,7 +220,7 @@ fn what_is_allowed_is_not_told() {
 }
 
 #[test]
-fn contracts_that_nobody_upgrades_may_change() {
+fn a_contract_that_is_not_upgradeable_may_change() {
     let plain = |members: &str| format!("pragma solidity ^0.8.20;\ncontract Vault {{ {members} }}\n");
     let found =
         Upgraded::start(&plain("address public owner;")).to(&plain("uint256 public fee; address public owner;"));
@@ -250,11 +250,11 @@ fn a_repaired_layout_clears_the_finding() {
 }
 
 #[test]
-fn the_last_commit_is_what_may_be_deployed() {
+fn the_last_commit_is_the_baseline() {
     let mut upgraded = Upgraded::start(&vault("    address public owner;"));
     let committed = upgraded.sandbox.build();
     upgraded.running.campaign.set_committed(Some(committed));
-    // A contract that is not committed was deployed by nobody.
+    // An uncommitted contract is taken not to be deployed.
     let other = "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n/// @custom:oz-upgrades\ncontract Other { uint256 public a; }\n";
     upgraded.sandbox.write("src/Other.sol", other);
     assert_eq!(told(&upgraded.to(&vault("    address public owner;"))), "");
@@ -266,7 +266,7 @@ fn the_last_commit_is_what_may_be_deployed() {
     "#]].assert_eq(&told(&found));
 }
 
-/// Writes the test of the only finding, and runs it with the defect and with the layout repaired.
+/// Writes the regression test of the only finding, and runs it before and after the fix.
 fn check_test(before: &str, after: &str, repaired: &str) {
     let mut upgraded = Upgraded::start(&vault(before));
     let found = upgraded.to(&vault(after));
@@ -288,7 +288,7 @@ fn check_test(before: &str, after: &str, repaired: &str) {
 }
 
 #[test]
-fn a_test_has_what_the_older_build_stored() {
+fn a_regression_test_restores_the_old_storage() {
     check_test(
         "    address public owner;\n    bool public paused;",
         "    uint256 public fee;\n    address public owner;\n    bool public paused;",
@@ -297,12 +297,12 @@ fn a_test_has_what_the_older_build_stored() {
 }
 
 #[test]
-fn a_test_expects_what_the_older_build_returned() {
+fn a_regression_test_expects_the_old_return_value() {
     check_test("    uint256 public total;", "    uint128 public total;", "    uint256 public total;");
 }
 
 #[test]
-fn a_test_of_an_item_of_a_list() {
+fn a_regression_test_covers_an_array_element() {
     check_test(
         "    uint256[] public fees;",
         "    uint128[] public fees;",

@@ -1,10 +1,11 @@
-//! How much a finding weighs: what the caller chose is refused, what other calls led to is a defect, and each says why.
+//! Severity and its explanation: a check that only rejects bad arguments is information, and a failure that earlier
+//! calls caused is a bug.
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox, told};
 use bellwether::{finding::patterns, project::Config};
 use expect_test::{Expect, expect};
 
-/// Compares what is found in a source, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check_file(source: &str, expected: Expect) {
     let mut sandbox = Sandbox::new("");
     sandbox.write("src/A.sol", source);
@@ -16,7 +17,7 @@ fn check_contract(contract: &str, expected: Expect) {
 }
 
 #[test]
-fn an_index_that_the_caller_chose_is_refused() {
+fn a_bad_index_argument_is_information() {
     check_contract(
         "contract A { uint256[] xs;
             constructor() { xs.push(7); xs.push(8); }
@@ -29,7 +30,7 @@ fn an_index_that_the_caller_chose_is_refused() {
 }
 
 #[test]
-fn a_divisor_that_the_caller_chose_is_refused() {
+fn a_zero_divisor_argument_is_information() {
     check_contract(
         "contract A { uint256 public last;
             function ratio(uint256 a, uint256 b) external { last = a / b; } }",
@@ -41,7 +42,7 @@ fn a_divisor_that_the_caller_chose_is_refused() {
 }
 
 #[test]
-fn a_number_that_is_no_enum_is_refused() {
+fn a_bad_enum_argument_is_information() {
     check_contract(
         "contract A { enum Kind { One, Two } Kind public kind;
             function set(uint8 to) external { kind = Kind(to); } }",
@@ -53,7 +54,7 @@ fn a_number_that_is_no_enum_is_refused() {
 }
 
 #[test]
-fn what_fails_before_anybody_called_is_refused() {
+fn a_failure_in_the_initial_state_is_information() {
     check_contract(
         "contract A { uint256[] xs;
             function add(uint256 x) external { xs.push(x); }
@@ -66,7 +67,7 @@ fn what_fails_before_anybody_called_is_refused() {
 }
 
 #[test]
-fn a_state_that_calls_led_to_is_a_defect() {
+fn a_failure_caused_by_earlier_calls_is_a_warning() {
     check_contract(
         "contract A { uint256 public shares = 10; uint256 assets = 1000;
             function burn(uint256 amount) external { require(amount <= shares); shares -= amount; }
@@ -79,7 +80,7 @@ fn a_state_that_calls_led_to_is_a_defect() {
 }
 
 #[test]
-fn an_entry_that_calls_emptied_is_a_defect_although_others_are_not_empty() {
+fn a_failure_for_one_emptied_entry_is_a_warning() {
     check_contract(
         "contract A { mapping(uint256 => uint256) public totals;
             constructor() { totals[1] = 5; totals[2] = 5; }
@@ -93,7 +94,7 @@ fn an_entry_that_calls_emptied_is_a_defect_although_others_are_not_empty() {
 }
 
 #[test]
-fn an_argument_of_the_constructor_is_refused() {
+fn a_bad_constructor_argument_is_information() {
     check_contract(
         "contract A { uint256 public rate; constructor(uint256 by) { rate = 1000 / by; } }",
         expect![[r#"
@@ -114,7 +115,7 @@ fn a_check_whose_failure_is_handled_is_no_finding() {
 }
 
 #[test]
-fn an_assertion_fails_whoever_chose_and_its_sides_are_told() {
+fn an_assertion_on_an_argument_is_an_error() {
     check_contract(
         "contract A { uint256 public n; int256 debt;
             function f(uint256 x) external { n = x % 100; assert(n != 42); }
@@ -132,7 +133,7 @@ fn an_assertion_fails_whoever_chose_and_its_sides_are_told() {
 }
 
 #[test]
-fn an_assertion_of_who_calls_only_refuses_them() {
+fn an_assertion_used_as_access_control_is_information() {
     check_contract(
         "contract A { address owner = msg.sender; address last; uint256 paid;
             receive() external payable { assert(msg.sender == owner); }
@@ -150,7 +151,7 @@ fn an_assertion_of_who_calls_only_refuses_them() {
 }
 
 #[test]
-fn the_same_text_in_another_function_is_told_with_the_first_where_it_is_for_information() {
+fn equal_expressions_in_other_functions_are_grouped_only_as_information() {
     let mut sandbox = Sandbox::single(
         "contract A { uint256[] xs; uint256 total = 5;
             function first(uint256[] calldata path) external view returns (uint256) { return path[0] + total; }
@@ -174,7 +175,7 @@ fn the_same_text_in_another_function_is_told_with_the_first_where_it_is_for_info
 }
 
 #[test]
-fn a_guard_of_a_library_is_told_at_the_call_that_it_refuses() {
+fn a_library_guard_is_reported_at_its_call_site() {
     let library = "// SPDX-License-Identifier: MIT
 pragma solidity >=0.5.0 <0.8.0;
 library SafeMath {
@@ -199,7 +200,7 @@ contract A { using SafeMath for uint256; uint256 public total = 5; uint256 publi
     );
 }
 
-/// A bank whose ether anybody can take, and that fails an assertion for everybody.
+/// A bank with an ether theft and a failing assertion.
 fn open_bank(name: &str) -> String {
     format!(
         "contract {name} {{ uint256 calls;
@@ -209,7 +210,7 @@ fn open_bank(name: &str) -> String {
     )
 }
 
-/// Compares what is found in a project with a mock, which has these files beside it. `include` has the products whose names say mock.
+/// Compares the findings in a project with a mock and these files. `include` names mocks that count as production code.
 fn check_mock(files: &[(&str, &str)], include: &[&str], expected: Expect) {
     let mut sandbox = Sandbox::new("");
     sandbox.write("src/mocks/MockBank.sol", &open_bank("MockBank"));
@@ -237,7 +238,7 @@ fn findings_in_a_mock_are_information() {
 }
 
 #[test]
-fn what_a_mock_asserts_of_the_contract_that_calls_it_is_for_information() {
+fn an_assertion_in_a_mock_callee_is_information() {
     let mut sandbox = Sandbox::new("");
     sandbox.write(
         "src/Pool.sol",
@@ -259,7 +260,7 @@ fn what_a_mock_asserts_of_the_contract_that_calls_it_is_for_information() {
     "#]].assert_eq(&told::findings_under(&mut sandbox, &Config::default()));
 }
 
-/// A library that its callers have to use as its comment says, and a mock that lets everybody call it.
+/// A library with a precondition, and a mock that exposes it.
 const AVERAGE: &str = "library Average {
             struct Data { uint256 sum; uint256 count; }
             // Only once something was counted.
@@ -270,7 +271,7 @@ const AVERAGE_MOCK: &str = "import \"../Average.sol\";
             function forget() external { require(data.count > 1); delete data; }
             function average() external { last = Average.mean(data); } }";
 
-/// Compares what is found in a project with that library, that mock and this contract.
+/// Compares the findings in a project with that library, that mock and this file.
 fn check_average(path: &str, text: &str, expected: Expect) {
     let mut sandbox = Sandbox::new("");
     sandbox.write("src/Average.sol", AVERAGE);
@@ -280,7 +281,7 @@ fn check_average(path: &str, text: &str, expected: Expect) {
 }
 
 #[test]
-fn what_only_a_mock_does_with_a_library_is_for_information() {
+fn a_library_failure_through_a_mock_is_information() {
     check_average(
         "src/Grades.sol",
         "import \"./Average.sol\";
@@ -294,7 +295,7 @@ fn what_only_a_mock_does_with_a_library_is_for_information() {
 }
 
 #[test]
-fn what_a_product_does_with_a_library_is_told_like_everything_else_of_it() {
+fn a_library_failure_through_production_code_keeps_its_level() {
     check_average(
         "src/Grades.sol",
         "import \"./Average.sol\";
@@ -310,7 +311,7 @@ fn what_a_product_does_with_a_library_is_told_like_everything_else_of_it() {
 }
 
 #[test]
-fn a_function_of_a_mock_that_is_there_to_fail_is_for_information() {
+fn a_deliberate_failure_in_a_mock_is_information() {
     let mut sandbox = Sandbox::new("");
     let (path, product) = PRODUCT;
     sandbox.write(path, product);
@@ -329,7 +330,7 @@ fn a_function_of_a_mock_that_is_there_to_fail_is_for_information() {
 }
 
 #[test]
-fn a_mock_with_no_product_beside_it_is_told_like_one() {
+fn a_lone_mock_counts_as_production_code() {
     check_mock(
         &[],
         &[],
@@ -343,7 +344,7 @@ fn a_mock_with_no_product_beside_it_is_told_like_one() {
 }
 
 #[test]
-fn a_mock_that_is_included_is_told_like_a_product() {
+fn an_included_mock_counts_as_production_code() {
     check_mock(
         &[PRODUCT],
         &["src/mocks"],

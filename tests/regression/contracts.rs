@@ -1,10 +1,10 @@
-//! Contracts of all kinds: where they fail, what they take, and what they are compiled with.
+//! Regression tests for many failure locations, parameter types and compiler releases.
 
 use crate::workplace::{FOUNDRY, SOLC, Workplace, address, deployed, require_instead, step, write};
 use alloy_primitives::{Address, U256};
 
 #[test]
-fn places_of_all_kinds() {
+fn failures_at_all_kinds_of_locations() {
     let places = Workplace::of_fixture("places");
     let of = |contract, last| places.finding(contract, deployed([]), [last]);
     let findings = [
@@ -19,7 +19,7 @@ fn places_of_all_kinds() {
             [step("bob", "fallback()", ["0x01"]), step("alice", "fallback()", ["0x0102030405"])],
         ),
         places.finding("Launch", deployed([]), [step("bob", "launch()", []), step("alice", "launch()", [])]),
-        // The contract hides this one.
+        // The contract catches this failure.
         of("Gateway", step("alice", "report(uint256)", ["101"])),
         places.finding("Meter", deployed([]), [step("owner", "add(uint256)", ["101"])]),
     ];

@@ -1,5 +1,5 @@
-//! Generated tests under the real forge: red while the defect is there, green once it is gone, whether the call then
-//! succeeds or is refused.
+//! Generated tests under the real forge: they fail with the bug and pass after the fix, whether the call then succeeds
+//! or reverts.
 
 #![cfg(unix)]
 

@@ -39,7 +39,7 @@ fn several_findings_of_one_contract_share_a_file() {
 }
 
 #[test]
-fn writes_that_reach_any_slot() {
+fn arbitrary_writes() {
     let wallet = Workplace::of_fixture("wallet");
     // In both the array is the second variable.
     let index = |size: u64| {
@@ -67,14 +67,14 @@ fn writes_that_reach_any_slot() {
 }
 
 #[test]
-fn contracts_that_anyone_takes_over() {
+fn takeovers() {
     let takeover = Workplace::of_fixture("takeover");
     let alice = address("alice");
     let findings = [
         takeover.finding(
             "Plugins",
             deployed([]),
-            // Whoever sends them, the test has one who has no role.
+            // The test uses an unprivileged sender, whichever account sent these.
             [step("owner", "use(address)", [&alice]), step("bob", "run(bytes)", ["0x"])],
         ),
         takeover.finding(
@@ -97,7 +97,7 @@ fn contracts_that_anyone_takes_over() {
 }
 
 #[test]
-fn payments_that_are_called_back_in_refused_moved_or_taken() {
+fn reentered_unchecked_block_dependent_and_stolen_payments() {
     let payments = Workplace::of_fixture("payments");
     let bob = address("bob");
     let deposit = || step("bob", "deposit()", []).value("1");
@@ -150,7 +150,7 @@ fn beside_token(name: &str, contract: &str) -> Workplace {
 }
 
 #[test]
-fn tokens_that_anyone_takes() {
+fn token_theft() {
     let vault = "pragma solidity ^0.8.20;
 import \"./Token.sol\";
 contract Vault {
@@ -174,7 +174,7 @@ contract Vault {
 }
 
 #[test]
-fn tokens_that_are_won_by_the_second() {
+fn timestamp_lottery_for_tokens() {
     let wheel = "pragma solidity ^0.8.20;
 import \"./Token.sol\";
 contract Wheel {
@@ -197,7 +197,7 @@ contract Wheel {
 }
 
 #[test]
-fn tickets_that_are_given_back_twice() {
+fn repeated_refund() {
     let tickets = "pragma solidity ^0.8.20;
 contract Tickets {
     mapping(address => uint256) public count;
@@ -228,7 +228,7 @@ contract Tickets {
 }
 
 #[test]
-fn a_sale_that_pays_back_before_it_notes_who_bought() {
+fn reentrancy_in_a_refund() {
     let sale = |mint: &str| {
         format!(
             "pragma solidity ^0.8.20;
@@ -260,7 +260,7 @@ contract Sale {{
 }
 
 #[test]
-fn results_that_go_around() {
+fn stored_overflows() {
     let overflow = Workplace::of_fixture("overflow");
     let (alice, carol) = (address("alice"), address("carol"));
     let half = (U256::ONE << 255_usize).to_string();
@@ -289,7 +289,7 @@ fn results_that_go_around() {
 }
 
 #[test]
-fn a_result_that_goes_around_lets_a_payment_through() {
+fn overflow_in_a_payment_check() {
     let shop = "pragma solidity ^0.8.20;
 contract Shop {
     mapping(address => uint256) public items;
@@ -309,7 +309,7 @@ contract Shop {
 }
 
 #[test]
-fn variables_that_are_written_as_others() {
+fn slot_collisions() {
     let slots = Workplace::of_fixture("slots");
     let found = [
         slots.finding("Vault", deployed([]), [step("alice", "setFee(uint256)", ["7"])]),
@@ -327,7 +327,7 @@ fn variables_that_are_written_as_others() {
 }
 
 #[test]
-fn a_variable_that_is_moved_out_of_the_way_is_not_overwritten_any_more() {
+fn moving_a_variable_fixes_a_slot_collision() {
     let stop = "pragma solidity ^0.8.20;
         contract A { address public owner = msg.sender; uint256 private constant STOPPED = 0;
             function stop() external { assembly { sstore(STOPPED, 1) } } }";
@@ -342,7 +342,7 @@ fn a_variable_that_is_moved_out_of_the_way_is_not_overwritten_any_more() {
 }
 
 #[test]
-fn contracts_that_fail_and_calls_that_go_on_anywhere() {
+fn reverting_callees_and_arbitrary_jumps() {
     let calls = Workplace::of_fixture("calls");
     let findings = [
         calls.finding("Relay", deployed([]), [step("bob", "send(uint256)", ["11"])]),
@@ -359,7 +359,7 @@ fn contracts_that_fail_and_calls_that_go_on_anywhere() {
 
 const HIDDEN: &str = include_str!("Hidden.sol");
 
-/// Why no test is written for a finding that fuzzing a contract gives.
+/// The reason why the contract's only finding gets no regression test.
 fn refusal(contract: &str) -> String {
     let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &format!("pragma solidity ^0.8.20;\n{contract}"))]);
     let found = fuzz_contracts(&place.build, &place.project.config, 1, 20_000, &[]).findings;
@@ -368,7 +368,7 @@ fn refusal(contract: &str) -> String {
 }
 
 #[test]
-fn what_no_test_can_see_is_told() {
+fn an_unobservable_finding_gets_a_reason_instead_of_a_test() {
     let hidden = Workplace::of_files([FOUNDRY, ("src/Hidden.sol", HIDDEN)]);
     let finding = hidden.finding("Hidden", deployed([]), [step("alice", "run(uint256)", ["7"])]);
     let error = regression_test(&finding, &hidden.project, None).unwrap_err();
@@ -378,7 +378,7 @@ fn what_no_test_can_see_is_told() {
             function take() external { if (OPEN) payable(msg.sender).transfer(address(this).balance); } }",
     );
     expect!["frozen-ether: no test can see this defect from outside: a test sees only that its code has instructions which send ether, and not that no call reaches them; `bellwether replay` still does"].assert_eq(&told);
-    // The proxy keeps its variable where nobody can ask for it, and none of its code uses it.
+    // The proxy's variable has no getter, and its code never uses it.
     let told = refusal(
         "contract CounterLogic { uint256 public count; function up() external { count += 1; } }
         contract CounterProxy { uint256 private reserve; address private immutable code;
@@ -389,8 +389,9 @@ fn what_no_test_can_see_is_told() {
         layout-collision: no test can see this defect from outside: no function of the proxy returns its variable, and none of the calls reads or writes it, so that a test of the slot would stay red once the proxy keeps its variable elsewhere; `bellwether replay` still does"#]].assert_eq(&told);
 }
 
-/// Fuzzes a contract, sees the tests of what is told of it fail, and pass once the contract is another one.
-fn is_shown_until_fixed(told: &str, contract: &str, fixed: &str) {
+/// Fuzzes a contract, expects the finding `told`, and checks that its regression test fails until `fixed` replaces the
+/// contract.
+fn check_fails_until_fixed(told: &str, contract: &str, fixed: &str) {
     let text = |contract: &str| format!("pragma solidity ^0.8.20;\n{contract}");
     let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &text(contract))]);
     let found = fuzz_contracts(&place.build, &place.project.config, 1, 20_000, &[]).findings;
@@ -399,7 +400,7 @@ fn is_shown_until_fixed(told: &str, contract: &str, fixed: &str) {
     place.check(&found, &[SOLC], &[], |root| write(&root.join("src/A.sol"), &text(fixed)));
 }
 
-/// A share of a reserve, whose price is read while a share is paid out. `leave` ends that.
+/// Shares of a reserve whose price can be read during a withdrawal. `leave` is the end of the withdrawal.
 fn reserve(leave: &str) -> String {
     format!(
         "contract A {{ mapping(address => uint256) public shares; uint256 public total; uint256 reserve; uint256 private locked = 1;
@@ -417,37 +418,41 @@ fn reserve(leave: &str) -> String {
 }
 
 #[test]
-fn a_function_that_returns_a_wrong_number_while_a_call_is_open() {
+fn read_only_reentrancy() {
     let told = "call can be re-entered while state is not up to date";
     let (early, late) =
         (reserve("total -= amount; pay(paid); reserve -= paid;"), "total -= amount; reserve -= paid; pay(paid);");
-    is_shown_until_fixed(told, &early, &reserve(late));
+    check_fails_until_fixed(told, &early, &reserve(late));
     let of_account =
         |leave: &str| reserve(leave).replace("function price() external view", "function price() private view");
-    is_shown_until_fixed(told, &of_account("total -= amount; pay(paid); reserve -= paid;"), &of_account(late));
-    // A function that does not answer while a call is open tells nobody anything wrong.
+    check_fails_until_fixed(told, &of_account("total -= amount; pay(paid); reserve -= paid;"), &of_account(late));
+    // A view function that reverts during the external call is a valid fix too.
     let locked = early.replace("(uint256) { return", "(uint256) { require(locked == 1); return");
-    is_shown_until_fixed(told, &early, &locked);
+    check_fails_until_fixed(told, &early, &locked);
 }
 
 #[test]
-fn ether_that_is_frozen() {
+fn locked_ether() {
     let chest =
         "contract A { uint256 public count; function pay() external payable { require(msg.value > 9); count++; } }";
     let give_back =
         "function take() external { require(count > 0); payable(msg.sender).transfer(address(this).balance); } }";
-    is_shown_until_fixed("ether is frozen", chest, &chest.replace("count++; } }", &format!("count++; }} {give_back}")));
-    is_shown_until_fixed("ether is frozen", chest, &chest.replace("payable { require(msg.value > 9);", "{"));
-    // A call that takes no ether is none that sends it on.
+    check_fails_until_fixed(
+        "ether is frozen",
+        chest,
+        &chest.replace("count++; } }", &format!("count++; }} {give_back}")),
+    );
+    check_fails_until_fixed("ether is frozen", chest, &chest.replace("payable { require(msg.value > 9);", "{"));
+    // A call without value does not unlock ether.
     let noting = "contract Book { uint256 public count; function note() external { count++; } }
         contract A { Book public book = new Book(); function pay() external payable { require(msg.value > 9); book.note(); } }";
     let give_back = format!("book.note(); }} {}", give_back.replace("count", "book.count()"));
-    is_shown_until_fixed("ether is frozen", noting, &noting.replace("book.note(); } }", &give_back));
-    // Neither is a creation that gives none.
+    check_fails_until_fixed("ether is frozen", noting, &noting.replace("book.note(); } }", &give_back));
+    // Neither does a creation without value.
     let making = "contract Book {}
         contract A { Book public book; function pay() external payable { require(msg.value > 9); book = new Book(); } }";
     let take = "function take() external { payable(msg.sender).transfer(address(this).balance); } }";
-    is_shown_until_fixed(
+    check_fails_until_fixed(
         "ether is frozen",
         making,
         &making.replace("new Book(); } }", &format!("new Book(); }} {take}")),
@@ -455,26 +460,26 @@ fn ether_that_is_frozen() {
 }
 
 #[test]
-fn results_that_go_around_where_they_are_logged_or_paid_or_kept_by_another_contract() {
+fn overflows_in_logs_payments_and_external_calls() {
     let checked = |contract: &str| contract.replace("unchecked", "");
     let log = "contract A { event Told(uint256 number);
         function tell(uint256 number) external { unchecked { emit Told(number + 1); } } }";
-    is_shown_until_fixed("sum can wrap around", log, &checked(log));
+    check_fails_until_fixed("sum can wrap around", log, &checked(log));
     let pay = "contract A { address payable private immutable shop = payable(msg.sender);
         receive() external payable {}
         function pay(uint256 count) external payable {
             require(msg.value > 100);
             unchecked { shop.transfer(count * 2); } } }";
-    is_shown_until_fixed("product can wrap around", pay, &checked(pay));
+    check_fails_until_fixed("product can wrap around", pay, &checked(pay));
     let keep = "contract Book { mapping(address => uint256) public points;
             function note(address who, uint256 count) external { points[who] = count; } }
         contract A { Book private immutable book; constructor(Book it) { book = it; }
             function win(uint256 count) external { unchecked { book.note(msg.sender, count * 10); } } }";
-    is_shown_until_fixed("product can wrap around", keep, &checked(keep));
+    check_fails_until_fixed("product can wrap around", keep, &checked(keep));
 }
 
 #[test]
-fn proxies_whose_variable_is_written_as_another_one() {
+fn proxy_storage_collisions() {
     let proxy = |variable: &str, slot: &str| {
         format!(
             "contract CounterLogic {{ uint256 public count; function up() external {{ count += 1; }} }}
@@ -484,19 +489,19 @@ fn proxies_whose_variable_is_written_as_another_one() {
         )
     };
     let told = "`code` of CounterProxy is written as `count` of CounterLogic";
-    // It is asked for, or else its own code reads it.
-    is_shown_until_fixed(told, &proxy("public", ""), &proxy("public", "uint256 private count;"));
-    is_shown_until_fixed(told, &proxy("private", ""), &proxy("private", "uint256 private count;"));
-    // The proxy creates what it passes calls on to.
+    // The test observes the variable through its getter, or else through the proxy's own read.
+    check_fails_until_fixed(told, &proxy("public", ""), &proxy("public", "uint256 private count;"));
+    check_fails_until_fixed(told, &proxy("private", ""), &proxy("private", "uint256 private count;"));
+    // The proxy creates its implementation.
     let creating = |slot: &str| {
         let proxy = proxy("public", slot);
         proxy.replace("constructor(address to) { code = to; }", "constructor() { code = address(new CounterLogic()); }")
     };
-    is_shown_until_fixed(told, &creating(""), &creating("uint256 private count;"));
+    check_fails_until_fixed(told, &creating(""), &creating("uint256 private count;"));
 }
 
 #[test]
-fn a_call_back_that_leaves_what_no_order_of_the_calls_does() {
+fn reentrancy_with_a_lost_update() {
     let list = |up: &str| {
         format!(
             "contract A {{ uint256 public last; mapping(address => uint256) public visits;
@@ -505,11 +510,11 @@ fn a_call_back_that_leaves_what_no_order_of_the_calls_does() {
     };
     let ring = "(bool ok,) = msg.sender.call(\"\"); require(ok);";
     let told = "call can be re-entered while state is not up to date";
-    is_shown_until_fixed(told, &list(&format!("{ring} last = number;")), &list(&format!("last = number; {ring}")));
+    check_fails_until_fixed(told, &list(&format!("{ring} last = number;")), &list(&format!("last = number; {ring}")));
 }
 
 #[test]
-fn an_answer_of_somebody_who_is_called() {
+fn callback_return_value() {
     let desk = "interface Rate { function rate() external returns (uint256); }
         contract A { uint256 public trades;
         function trade() external {
@@ -517,11 +522,11 @@ fn an_answer_of_somebody_who_is_called() {
             require(rate > 1000 && rate < 1000000000 && rate * 7 == 5397763);
             assert(rate == 0);
             trades++; } }";
-    is_shown_until_fixed("assertion can fail", desk, &desk.replace("assert(rate == 0);", ""));
+    check_fails_until_fixed("assertion can fail", desk, &desk.replace("assert(rate == 0);", ""));
 }
 
 #[test]
-fn checked_arithmetic_that_refuses_a_call() {
+fn checked_arithmetic_panic() {
     let visits = "pragma solidity ^0.8.20;
 contract Visits {
     uint8 public count;
@@ -545,7 +550,7 @@ contract Visits {
 }
 
 #[test]
-fn whoever_reacts_and_whoever_is_tricked() {
+fn hostile_recipients_and_tx_origin_phishing() {
     let contracts = "// SPDX-License-Identifier: MIT
 pragma solidity ^0.8.20;
 
@@ -620,10 +625,10 @@ contract Wallet {
 }
 
 #[test]
-fn items_that_are_sold_for_the_price_of_one_and_paid_for_one_by_one() {
+fn refund_of_unpaid_items() {
     let sale = "contract A { uint256 constant PRICE = 0.01 ether; mapping(address => uint256) public has;
         function buy(uint256 count) external payable {
             require(count > 0 && count < 4); require(msg.value == PRICE); has[msg.sender] += count; }
         function refund() external { has[msg.sender] -= 1; payable(msg.sender).transfer(PRICE); } }";
-    is_shown_until_fixed("anyone can take ether", sale, &sale.replace("== PRICE", "== PRICE * count"));
+    check_fails_until_fixed("anyone can take ether", sale, &sale.replace("== PRICE", "== PRICE * count"));
 }

@@ -1,4 +1,4 @@
-//! Where a test is written, and what it looks like there: projects of all kinds.
+//! The path and text of a regression test in each kind of project.
 
 use crate::{
     contracts::POT,

@@ -1,5 +1,5 @@
-//! A [`Workplace`] is a project in a folder of its own, with findings whose tests are written there and run by forge; a [`Step`] is a
-//! call of the sequence that shows a finding.
+//! A [`Workplace`] is a temporary project in which regression tests are written and run by forge. A [`Step`] is one
+//! call of a counterexample.
 
 use crate::support::{
     campaign::start,
@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 use tempfile::TempDir;
 
-/// What fixtures are compiled with.
+/// The solc release for fixtures.
 pub const SOLC: &str = "0.8.37";
 
 /// A call, or the deployment.
@@ -32,7 +32,7 @@ pub struct Step {
     arguments: Vec<String>,
     value: &'static str,
     seconds: u64,
-    /// Who is a contract that accepts what it is called with.
+    /// An account that gets code which accepts any call.
     accepted_by: Option<&'static str>,
 }
 
@@ -115,7 +115,7 @@ impl Workplace {
         Self { _folder: folder, project, build, programs }
     }
 
-    /// A contract, ready.
+    /// The harness of a contract.
     pub fn harness(&self, file: &str, contract: &str) -> Arc<Harness> {
         let id = self.build.find_contract(file, contract).unwrap();
         Arc::new(Harness::new(self.build.clone(), self.programs.clone(), id).unwrap())
@@ -140,7 +140,7 @@ impl Workplace {
         let mut describe = |violation: &Violation| {
             describe(harness, &mut oracles, sequence.clone(), *violation, Level::Error, Discovery::default()).ok()
         };
-        // What is only suspicious is not claimed.
+        // Candidates that triage cannot prove are dropped.
         let mut findings: Vec<Finding> = violations.iter().filter_map(&mut describe).collect();
         // A call that overwrites the owner, or trusts `tx.origin`, also breaks access control.
         if findings.len() > 1 {
@@ -178,7 +178,7 @@ impl Workplace {
         compiler(&self.project.root, true)
     }
 
-    /// Verifies and writes the finding's test, and gives its full name and what it is to say.
+    /// Verifies and writes the finding's test. Returns its full name and its expected failure reason.
     pub fn add(&self, finding: &Finding) -> (String, String) {
         let path = regression_path(finding, &self.project);
         let files =
@@ -200,7 +200,7 @@ impl Workplace {
         (format!("{}BellwetherTest::{}", finding.contract, test.name), said)
     }
 
-    /// Writes all tests and sees them fail; then makes the changes to the sources and sees them pass.
+    /// Writes all tests and checks that they fail, then applies `fix` and checks that they pass.
     pub fn check(&self, findings: &[Finding], solc: &[&str], options: &[&str], fix: impl Fn(&Path)) {
         self.check_rejecting(findings, (solc, options), None, fix);
     }
@@ -243,7 +243,7 @@ pub fn write(path: &Path, text: &str) {
     std::fs::write(path, text).unwrap();
 }
 
-/// Puts the repaired twin in the place of `folder/name.sol`.
+/// Replaces `folder/name.sol` with its fixed twin.
 pub fn take_twin(folder: &Path, name: &str) {
     let twin = std::fs::read_to_string(folder.join(format!("{name}Fixed.sol"))).unwrap();
     std::fs::remove_file(folder.join(format!("{name}Fixed.sol"))).unwrap();
@@ -251,7 +251,7 @@ pub fn take_twin(folder: &Path, name: &str) {
     write(&folder.join(format!("{name}.sol")), &twin.replace("Fixed", ""));
 }
 
-/// Refuses what failed: each `assert` becomes a `require`.
+/// Fixes a file by turning each `assert` into a `require`.
 pub fn require_instead(file: &Path) {
     let text = std::fs::read_to_string(file).unwrap();
     write(file, &text.replace("assert(", "require("));
@@ -260,5 +260,5 @@ pub fn require_instead(file: &Path) {
 pub const FOUNDRY: (&str, &str) =
     ("foundry.toml", "[profile.default]\nsrc = \"src\"\nout = \"out\"\nlibs = [\"lib\"]\n");
 
-/// As little of forge-std as a test needs.
+/// A minimal forge-std.
 pub const FORGE_STD: (&str, &str) = ("lib/forge-std/src/Test.sol", include_str!("Test.sol"));

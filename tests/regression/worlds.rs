@@ -1,4 +1,4 @@
-//! Contracts that need others beside them.
+//! Regression tests for contracts with dependencies.
 
 use crate::support::counterexamples::replay;
 use crate::workplace::{SOLC, Step, Workplace, address, step, take_twin, write};
@@ -11,7 +11,7 @@ use expect_test::{expect, expect_file};
 use serde_json::json;
 
 #[test]
-fn two_contracts_that_know_each_other() {
+fn circular_dependencies() {
     let system = Workplace::of_fixture("system");
     let harness = system.harness("", "Market");
     let step = |contract: &str, step: Step| {
@@ -34,7 +34,7 @@ fn two_contracts_that_know_each_other() {
 }
 
 #[test]
-fn a_contract_at_an_address_that_stands_in_the_source() {
+fn a_dependency_at_a_hard_coded_address() {
     let text = "pragma solidity ^0.8.20;
         interface IRegistry { function register(address who) external; function count() external view returns (uint256); }
         contract Registry { uint256 public count; constructor() { count = 1; }
@@ -90,10 +90,10 @@ fn a_contract_at_an_address_that_stands_in_the_source() {
     .assert_eq(function);
 }
 
-/// The bug in a contract of a fixture becomes a test, red with the defect and green with the repaired twin.
+/// Checks that the test of a fixture's bug fails, and passes with the fixed twin.
 fn check_what_is_found(name: &str, contract: &str) {
     let system = Workplace::of_fixture(name);
-    // How soon a defect is found is not the point here.
+    // A recorded counterexample keeps this independent of the search.
     let found = replay(name, &system.build, &system.project.config, 500).findings;
     let found = found.iter().find(|finding| finding.violation.oracle == "assertion" && finding.contract == contract);
     let found = Finding::clone(found.expect("its recorded counterexample shows it"));

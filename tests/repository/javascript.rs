@@ -1,5 +1,5 @@
-//! Tests that are written in JavaScript: those of the solc worker, of the links in the documents, and of the VS Code client, which
-//! is bundled as well; its script `test` checks types and lints first.
+//! Runs the JavaScript tests: the solc worker, the links in the docs, and the VS Code client. The client is also
+//! bundled, type-checked and linted.
 
 use std::{path::Path, process::Command};
 

@@ -51,7 +51,7 @@ fn samples_of_twenty_four() {
         (1..=24).map(|number| f64::from(factor * number % modulus + shift)).collect()
     };
     check(&numbers(37, 101, 0), &numbers(53, 97, 60), 1.902_376_124_492_731e-6, 56.5 / 576.0);
-    // Nothing in common: as small as p gets.
+    // Disjoint samples give the smallest p.
     check(&numbers(1, 100, 0), &numbers(1, 100, 100), 3.063_664_233_673_17e-9, 0.0);
 }
 

@@ -1,4 +1,4 @@
-//! Where tests keep what they fetch: `BELLWETHER_TEST_CACHE`, or else a folder in the platform's cache folder.
+//! The download cache of the tests: `BELLWETHER_TEST_CACHE`, or else a folder in the platform's cache.
 
 use bellwether::compile::default_cache;
 use std::{fs::File, path::PathBuf};
@@ -10,7 +10,7 @@ pub fn cache() -> PathBuf {
     cache
 }
 
-/// Waits for its turn among all processes that test; its turn ends with the value.
+/// Takes a lock across all test processes, until the file is dropped.
 pub fn lock(name: &str) -> File {
     let file = File::create(cache().join(format!("{name}.lock"))).unwrap();
     file.lock().unwrap();

@@ -8,7 +8,7 @@ use bellwether::{
 };
 use std::sync::{Arc, mpsc};
 
-/// What a campaign came to.
+/// The results of a campaign.
 pub struct Ended {
     pub findings: Vec<Arc<Finding>>,
     pub progress: Vec<Progress>,
@@ -80,8 +80,8 @@ pub fn start(options: Options) -> (Campaign, Events) {
     (Campaign::start(options, Arc::new(move |event| drop(send.send(event)))).unwrap(), events)
 }
 
-/// Transactions without news after which a contract is taken to have shown what there is. Chosen by hand, and five times what tests use
-/// that wait for nothing else: in fixtures whatever is found has to be found.
+/// Transactions without new coverage after which a contract idles. Heuristic: five times the value in `running.rs`,
+/// since fixtures must show every finding.
 const QUIET_AFTER: u64 = 100_000;
 
 /// Seeds that thresholds are measured with: one alone may be lucky, or unlucky.

@@ -7,7 +7,7 @@ use bellwether::{
 };
 use std::{collections::BTreeSet, sync::Arc};
 
-/// How code is made.
+/// The compiler's code generation settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pipeline {
     pub via_ir: bool,
@@ -51,7 +51,7 @@ impl Built {
         CodeChange::between((&self.build, &self.programs), (&next.build, &next.programs))
     }
 
-    /// The lines that a block is for: where each of its instructions that belongs to one line begins, with the file.
+    /// The files and lines of a block's instructions whose span lies on one line.
     pub fn lines(&self, program: &Program, block: BlockId) -> BTreeSet<(String, u32)> {
         let instructions = program.instructions_of(program.block(block)).iter();
         instructions
@@ -65,7 +65,7 @@ impl Built {
             .collect()
     }
 
-    /// The line where the function begins that this line is in.
+    /// The first line of the function that contains this line.
     pub fn function_of(&self, file: &str, line: u32) -> u32 {
         let source = self.build.sources.iter().find(|source| source.name == file).unwrap();
         let functions =
@@ -84,7 +84,7 @@ impl Built {
     }
 }
 
-/// Compiles both and compares.
+/// Two builds and their bytecode diff.
 pub struct Edit {
     pub old: Built,
     pub new: Built,
@@ -94,7 +94,7 @@ pub struct Edit {
 pub const PRAGMA: &str = "pragma solidity ^0.8.20;";
 
 impl Edit {
-    /// Of one file; the text begins with a version, unless it is for the newest compiler.
+    /// Compiles two versions of one file. A text without a pragma gets the newest compiler.
     pub fn of(pipeline: Pipeline, old: &str, new: &str) -> Self {
         let file = |text: &str| {
             let pragma = if text.contains("pragma") { "" } else { PRAGMA };
@@ -112,8 +112,8 @@ impl Edit {
         Self { old, new, change }
     }
 
-    /// Lines with `//~` that no changed block is for, and changed blocks of the source that are for no such line. Through the
-    /// optimized IR, functions are all that the compiler's source map tells apart.
+    /// The `//~` lines without a changed block, and the changed blocks on unmarked lines. With optimized via-IR, the
+    /// source map resolves only functions.
     pub fn mistakes(&self, pipeline: Pipeline) -> Vec<String> {
         let place = |(file, line): (String, u32)| {
             let functions = pipeline.via_ir && pipeline.optimizer;
@@ -147,7 +147,7 @@ impl Edit {
         mistakes
     }
 
-    /// Changed blocks of a contract, and all of its blocks.
+    /// The number of changed blocks of a contract, and the number of all its blocks.
     pub fn share(&self, contract: ContractId) -> (usize, usize) {
         let of = [Stage::Creation, Stage::Runtime].map(|stage| {
             let id = self.new.programs.id(contract, stage);

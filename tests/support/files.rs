@@ -1,4 +1,4 @@
-//! What is below a folder.
+//! Recursive folder listings.
 
 use std::{
     collections::BTreeMap,

@@ -24,7 +24,7 @@ mod cache;
 /// The release that tests run with.
 const FORGE: &str = "1.7.1";
 
-/// What `forge test` came to.
+/// The results of `forge test`.
 #[derive(Debug)]
 pub struct ForgeOutcome {
     /// Tests that passed, as `Contract::test`, sorted.
@@ -57,7 +57,7 @@ pub fn forge_test(root: &Path, solc: &[&str], options: &[&str]) -> ForgeOutcome 
     ForgeOutcome { passed, failed, output }
 }
 
-/// What `forge fmt` would change in a file; nothing if it is as it should be.
+/// The diff of `forge fmt --check`; empty for a formatted file.
 pub fn forge_fmt(file: &Path) -> String {
     let mut command = forge_command(file.parent().unwrap(), &[]);
     let output = command.args(["fmt", "--check", "--color", "never"]).arg(file).output().unwrap();
@@ -132,7 +132,8 @@ fn fetch(version: &str) {
     assert!(!build.has_errors(), "{:?}", build.diagnostics);
 }
 
-/// Writes an executable, unless it is there: moved into place, so that nobody runs one that is still open for writing.
+/// Writes an executable unless it is up to date. It is renamed into place, so that it never runs while open for
+/// writing.
 fn provide_script(path: &Path, text: &str) {
     use std::os::unix::fs::PermissionsExt;
     let _lock = lock("scripts");

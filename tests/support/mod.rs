@@ -1,4 +1,4 @@
-//! What several integration tests need: where fixtures are, a campaign that is run to its end, and the real forge.
+//! Helpers shared by the integration tests.
 
 #![allow(dead_code, reason = "each test uses a part")]
 

@@ -19,7 +19,7 @@ mod cache;
 
 /// The first release with `vim.lsp.config`.
 const OLDEST: (u32, u32) = (0, 11);
-/// What helps where it cannot be fetched.
+/// The advice for when it cannot be fetched.
 const REMEDY: &str = "put Neovim 0.11 or newer on PATH";
 
 /// A command that starts Neovim.
@@ -36,7 +36,7 @@ pub fn neovim() -> Command {
     unpacked(&folder)
 }
 
-/// The release that a command starts: `NVIM v0.12.4`.
+/// Whether the command's version, such as `NVIM v0.12.4`, is at least `OLDEST`.
 fn is_new_enough(nvim: &mut Command) -> bool {
     let Ok(output) = nvim.arg("--version").output() else { return false };
     let text = String::from_utf8_lossy(&output.stdout);
@@ -45,8 +45,8 @@ fn is_new_enough(nvim: &mut Command) -> bool {
     output.status.success() && release.is_some_and(|release| release >= OLDEST)
 }
 
-/// Neovim in a folder that is not the system's root: its own loader finds its own libraries, and it is told where its files and its
-/// parsers are (it shows a hover's Markdown with one).
+/// Starts an unpacked Neovim with its own loader, libraries, runtime files and parsers. Hovers need the Markdown
+/// parser.
 fn unpacked(folder: &Path) -> Command {
     let libraries = find(&folder.join("usr/lib"), "ld-linux-").parent().unwrap().to_owned();
     let mut command = Command::new(find(&libraries, "ld-linux-"));
@@ -58,7 +58,7 @@ fn unpacked(folder: &Path) -> Command {
     command
 }
 
-/// The file whose name starts so, in a folder or a folder in it.
+/// The file with this name prefix in a folder or its direct subfolders.
 fn find(folder: &Path, start: &str) -> PathBuf {
     let entries = |folder: &Path| -> BTreeSet<PathBuf> {
         std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path()).collect()
@@ -91,7 +91,7 @@ fn fetch(folder: &Path) {
     panic!("Neovim cannot be fetched: {REMEDY}\n{}", failures.join("\n"));
 }
 
-/// The lines for Debian's newest suite, made of the sources of this machine: from where it fetches, with whose keys.
+/// `sources.list` lines for Debian sid, with the mirrors and keys that apt is configured with.
 fn archives() -> BTreeSet<String> {
     let format = "$(REPO_URI)|$(RELEASE)|$(ORIGIN)|$(SIGNED_BY)";
     let output = Command::new("apt-get")
@@ -101,7 +101,7 @@ fn archives() -> BTreeSet<String> {
     let text = String::from_utf8_lossy(&output.stdout);
     let archive = |line: &str| {
         let [address, suite, origin, keys] = line.split('|').collect::<Vec<_>>().try_into().ok()?;
-        // Before the first `apt-get update` apt does not know the origin. What it does not know it leaves as it is.
+        // Before the first `apt-get update`, the origin is unknown and its placeholder stays unexpanded.
         let is_debian = (origin == "Debian" || origin.starts_with('$')) && !suite.contains(['-', '/']);
         let keys = if keys.starts_with('/') { format!("[signed-by={keys}] ") } else { String::new() };
         is_debian.then(|| format!("deb {keys}{address} sid main"))
@@ -109,7 +109,7 @@ fn archives() -> BTreeSet<String> {
     text.lines().filter_map(archive).collect()
 }
 
-/// Fetches Neovim and what it depends on, with an apt that has a state of its own and believes that nothing is installed.
+/// Downloads Neovim and all its dependencies, using a private, empty apt state.
 fn download(folder: &Path, archive: &str) -> Result<Vec<PathBuf>, String> {
     let apt = folder.join("apt");
     for part in ["state/lists/partial", "cache/archives/partial"] {

@@ -1,17 +1,17 @@
-//! Waiting for what nothing tells of: processes that are not ours to wait for, threads of another process, files that it writes.
+//! Polling for conditions that send no event: other processes, their threads and their files.
 
 use std::{
     fmt::Display,
     time::{Duration, Instant},
 };
 
-/// Longer than anything takes but a defect, on a machine that is busy with other tests.
+/// A timeout that only a hang reaches, even on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(240);
 
-/// Time between two looks: short beside what is waited for, long enough to leave the processor to it.
+/// The polling interval: short, but long enough to leave the CPU to the awaited work.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// Looks again and again until there is something.
+/// Polls until `look` returns a value.
 #[track_caller]
 pub fn poll<T>(what: impl Display, mut look: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + PATIENCE;
@@ -24,7 +24,7 @@ pub fn poll<T>(what: impl Display, mut look: impl FnMut() -> Option<T>) -> T {
     }
 }
 
-/// Looks again and again until it is so.
+/// Polls until the condition holds.
 #[track_caller]
 pub fn poll_until(what: impl Display, mut is_so: impl FnMut() -> bool) {
     poll(what, || is_so().then_some(()));

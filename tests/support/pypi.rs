@@ -7,7 +7,7 @@ use std::{path::PathBuf, process::Command};
 pub fn executables(pin: &str) -> PathBuf {
     let folder = cache().join("pypi").join(pin.replace("==", "-").replace(['[', ']'], "-"));
     let _lock = lock("pypi");
-    // An environment cannot be moved once it is made, so it is there when it is complete.
+    // A virtual environment cannot be renamed into place, so a file marks it as complete.
     let complete = folder.join("complete");
     if !complete.exists() {
         let _ = std::fs::remove_dir_all(&folder);

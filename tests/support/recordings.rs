@@ -17,7 +17,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// Transactions per contract after a recording, and without one: a contract that must stay clean has none.
+/// Transactions per contract with a recording and without one. A contract that must stay clean has no recording.
 const EXECUTIONS: [u64; 2] = [500, 20_000];
 /// The fields that a saved finding needs.
 const FIELDS: [&str; 12] = [

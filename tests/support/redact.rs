@@ -1,10 +1,10 @@
-//! Text that is compared whole must not hold what differs from run to run: folders, times, and after how many transactions the search came
-//! upon something, which any change of the engine moves.
+//! Redacts the unstable parts of snapshots: folders, times, and transaction counts, which any change of the search
+//! affects.
 
 use bellwether::compile::default_cache;
 use std::path::Path;
 
-/// What stands between these two is replaced by `…`.
+/// The text between each pair is replaced by `…`.
 const MEASURED: [(&str, &str); 4] =
     [("found after ", "; id"), ("Found after ", " with seed"), (" transactions in ", " ·"), ("lookahead ", "\n")];
 

@@ -17,7 +17,7 @@ pub fn report(sandbox: &mut Sandbox, contracts: Vec<String>, executions: u64) ->
         contracts,
         ..Options::default()
     });
-    running.turn_to(sandbox, 1);
+    running.rebase(sandbox, 1);
     let mut report = Report::new(1, 1);
     for event in running.events.iter().take_while(|event| !matches!(event, Event::Quiet { .. })) {
         report.add_event(".", &event);

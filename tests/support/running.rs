@@ -1,4 +1,4 @@
-//! A campaign with one worker that is turned to one build after another, and what it told.
+//! A running campaign with one worker, which tests rebase on one build after another.
 
 use super::{
     campaign::{Events, assert_compiles, assert_ran, start},
@@ -11,10 +11,10 @@ use bellwether::{
 };
 use std::sync::Arc;
 
-/// Transactions without news after which tests call a contract quiet. Chosen by hand: the engine's own default is fifty times as many.
+/// Transactions without new coverage after which a contract idles. Heuristic: a fiftieth of the engine's default.
 pub const QUIET_AFTER: u64 = 20_000;
 
-/// Options of a campaign with one worker that rests when nothing new is found.
+/// Options for one worker that idles when coverage plateaus.
 pub fn until_quiet(seed: u64) -> Options {
     Options { workers: 1, seed, until_quiet: true, quiet_after: QUIET_AFTER, ..Options::default() }
 }
@@ -30,11 +30,11 @@ impl Running {
         Self::start_with(until_quiet(seed))
     }
 
-    /// Of this seed; it turned to what is there, as its first generation, and finds nothing new any more.
-    pub fn at_rest(seed: u64, sandbox: &mut Sandbox) -> Self {
+    /// Fuzzes the sandbox as generation 1, until coverage plateaus.
+    pub fn until_idle(seed: u64, sandbox: &mut Sandbox) -> Self {
         let running = Self::start(seed);
-        running.turn_to(sandbox, 1);
-        running.rest(1);
+        running.rebase(sandbox, 1);
+        running.wait_until_idle(1);
         running.assert_ran();
         running
     }
@@ -50,7 +50,7 @@ impl Running {
     }
 
     /// Compiles the sandbox and rebases the campaign on it. A compiler error fails the test.
-    pub fn turn_to(&self, sandbox: &mut Sandbox, generation: u64) -> Arc<Build> {
+    pub fn rebase(&self, sandbox: &mut Sandbox, generation: u64) -> Arc<Build> {
         let build = sandbox.build();
         assert_compiles(&build);
         let config = sandbox.project().config;
@@ -69,37 +69,37 @@ impl Running {
         }
     }
 
-    /// What was told up to now, without waiting.
-    pub fn told(&self) -> Vec<Event> {
+    /// The events so far, without waiting.
+    pub fn take_events(&self) -> Vec<Event> {
         self.events.try_iter().collect()
     }
 
-    /// Waits until nothing new is found on this build.
-    pub fn rest(&self, of: u64) {
+    /// Waits until the campaign idles on this generation.
+    pub fn wait_until_idle(&self, of: u64) {
         while !matches!(self.events.recv(), Event::Quiet { generation } if generation == of) {}
     }
 
-    /// How far the contract of this name is.
+    /// The progress of the named contract.
     pub fn progress(&self, contract: &str) -> Progress {
         let all = self.campaign.progress().into_iter();
         let mut of_name = all.filter(|progress| progress.harness.compiled().name == contract);
         of_name.next().unwrap_or_else(|| panic!("{contract} is not fuzzed"))
     }
 
-    /// How far it is, as numbers: executions, paths, sides of branches and instructions.
+    /// Its executions, paths, covered branches and covered instructions.
     pub fn numbers(&self, contract: &str) -> (u64, usize, u32, u32) {
         let progress = self.progress(contract);
         (progress.executions, progress.paths, progress.branches.covered, progress.instructions.covered)
     }
 
-    /// The ids of what is found, with the line and the contract of each.
+    /// The line and contract of each finding.
     pub fn findings(&self) -> Vec<(u32, String)> {
         self.campaign.findings().iter().map(|finding| (finding.lines.line, finding.contract.clone())).collect()
     }
 }
 
-/// The generations of what was told, by kind: `found 2`, `fixed 2`, `quiet 1`.
-pub fn kinds(told: &[Event]) -> Vec<String> {
+/// The kind and generation of each event: `found 2`, `fixed 2`, `quiet 1`.
+pub fn kinds(events: &[Event]) -> Vec<String> {
     let kind = |event: &Event| match event {
         Event::Found { generation, .. } => format!("found {generation}"),
         Event::Shrunk { generation, .. } => format!("shrunk {generation}"),
@@ -108,5 +108,5 @@ pub fn kinds(told: &[Event]) -> Vec<String> {
         Event::Undeployable { generation, .. } => format!("undeployable {generation}"),
         other => format!("{other:?}"),
     };
-    told.iter().map(kind).collect()
+    events.iter().map(kind).collect()
 }

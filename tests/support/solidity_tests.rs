@@ -1,4 +1,4 @@
-//! Test contracts as forge runs them, run by the engine: deployed and set up once for each test.
+//! Runs Solidity tests in the engine as forge would, with a fresh deployment and `setUp()` for each.
 
 use super::sandbox::Sandbox;
 use alloy_primitives::{U256, keccak256};
@@ -37,14 +37,14 @@ pub struct Tests {
     world: Option<World>,
 }
 
-/// Where a test stands: the executor, and the state after `setUp`.
+/// An executor and the state after `setUp()`.
 pub struct Ready {
     pub executor: Executor,
     pub state: Snapshot,
 }
 
 impl Tests {
-    /// Of these files. They stand where contracts stand, since tests of a project are not compiled.
+    /// Compiles these files, to run as in an untrusted workspace.
     pub fn of(sources: &[(String, String)]) -> Self {
         Self { world: None, ..Self::configured("", sources) }
     }
@@ -65,7 +65,7 @@ impl Tests {
         Self { sandbox: Mutex::new(sandbox), programs, build, world }
     }
 
-    /// Of `tests/execution/cheatcodes/`.
+    /// The tests in `tests/execution/cheatcodes/`.
     pub fn ours() -> Self {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/execution/cheatcodes");
         let mut files: Vec<PathBuf> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
@@ -86,7 +86,7 @@ impl Tests {
         tests
     }
 
-    /// One contract of this source.
+    /// The tests in one source.
     pub fn single(source: &str) -> Self {
         let header = "// SPDX-License-Identifier: MIT\npragma solidity ^0.8.20;\n";
         Self::of(&[("src/A.sol".to_owned(), format!("{header}{source}"))])
@@ -131,7 +131,7 @@ impl Tests {
         Ok(Ready { executor, state })
     }
 
-    /// Runs all tests: `Contract::test`, with the reason for which it fails, or nothing.
+    /// Runs all tests. Maps `Contract::test` to its failure reason, or to `None` if it passes.
     pub fn run(&self) -> BTreeMap<String, Option<String>> {
         let mut ended = BTreeMap::new();
         for id in self.contracts() {
@@ -168,7 +168,7 @@ pub fn function(signature: &str) -> CallTarget {
     CallTarget::Account(TEST_ADDRESS, keccak256(signature)[..4].to_vec().into())
 }
 
-/// What forge says of a revert.
+/// A revert reason as forge prints it.
 pub fn reason(outcome: &Outcome) -> String {
     if outcome.output.starts_with(b"FOUNDRY::") {
         return String::from_utf8_lossy(&outcome.output).into_owned();
@@ -179,7 +179,7 @@ pub fn reason(outcome: &Outcome) -> String {
     text.map_or(told.clone(), |text| text.replace("\\\"", "\""))
 }
 
-/// Those that fail.
+/// The failed tests with their reasons.
 pub fn failed(ended: &BTreeMap<String, Option<String>>) -> Vec<(String, String)> {
     ended.iter().filter_map(|(test, why)| Some((test.clone(), why.clone()?))).collect()
 }

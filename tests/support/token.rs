@@ -1,4 +1,4 @@
-//! A token for contracts of tests.
+//! A token for test sources.
 
 /// A plain token, which anyone may mint.
 pub const TOKEN: &str = "contract Token {

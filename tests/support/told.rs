@@ -1,4 +1,4 @@
-//! The findings in a few lines of Solidity, as a text that a test compares whole.
+//! The findings in a sandbox, as text for snapshot tests.
 
 use super::{recordings, sandbox::Sandbox};
 use bellwether::{finding::Finding, project::Config};

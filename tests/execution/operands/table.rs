@@ -1,6 +1,6 @@
-//! The tables: which conditions, where they stand, and what runs of them must record.
+//! The conditions, the contexts that they appear in, and the comparisons that runs must record.
 
-/// Types whose values are compared with each other in all orders, and values at their edges. Every pair of them is an input.
+/// Types with their boundary values. Every pair of values is compared with every operator.
 pub const TYPES: [(&str, &[&str]); 13] = [
     ("uint256", &["0", "1", "77", "MAX"]),
     ("uint128", &["0", "9", "340282366920938463463374607431768211455"]),
@@ -17,7 +17,7 @@ pub const TYPES: [(&str, &[&str]); 13] = [
     ("bool", &["false", "true"]),
 ];
 
-/// A condition or statements, and runs: arguments, and the comparisons that are made with them.
+/// A condition or statements. Each run has arguments and the comparisons that they cause.
 pub struct Row {
     pub parameters: &'static str,
     pub code: &'static str,
@@ -32,8 +32,8 @@ const fn row(
     Row { parameters, code, runs }
 }
 
-/// Where a condition may stand: `{C}` is the condition, `{A}` are the arguments; what begins with `bool {F}` is a function
-/// beside it.
+/// The contexts of a condition. `{C}` is the condition, `{A}` the arguments, and `test{N}` a generated function that
+/// returns the condition.
 pub const PLACES: [(&str, &str); 16] = [
     ("if", "if ({C}) { return 1; } return 2;"),
     ("else", "if (!({C})) { return 1; } else { return 2; }"),
@@ -53,7 +53,7 @@ pub const PLACES: [(&str, &str); 16] = [
     ("before a call", "bool x = {C}; this.nothing(); require(x); return 1;"),
 ];
 
-/// Conditions that stand in every place.
+/// Conditions that are tested in every context.
 pub const CONDITIONS: [Row; 18] = [
     row(
         "uint256 a, uint256 b",
@@ -207,7 +207,7 @@ pub const CONSTANTS: [Row; 24] = [
     row("bool a", "a == false", &[("true", &["1 == 0"]), ("false", &["0 == 0"])]),
 ];
 
-/// Where conditions with constants stand.
+/// The contexts for conditions with constants.
 pub const PLACES_OF_CONSTANTS: [&str; 5] =
     ["if", "require", "stored in a local variable", "returned by a function", "for"];
 
@@ -224,7 +224,7 @@ pub const BODIES: [Row; 16] = [
             ("500, 10, false", &["500 < 100"]),
         ],
     ),
-    // The latest of several turns of a loop counts.
+    // The last iteration of a loop counts.
     row(
         "uint256 a",
         "bool found = false; for (uint256 i = 0; i < 3 && !found; i++) { found = a == i * 7; } require(found); return 1;",
@@ -280,7 +280,7 @@ pub const BODIES: [Row; 16] = [
         "bool x = a < b; require(x == (b < 50)); return 1;",
         &[("1, 20", &["1 == 1"]), ("20, 1", &["0 == 1"])],
     ),
-    // Put together without a jump: the one that decides is recorded.
+    // Comparisons combined without a jump: the deciding one is recorded.
     row(
         "uint256 a, uint256 b, uint256 c, uint256 d",
         "bool x; assembly { x := and(lt(a, b), gt(c, d)) } if (x) { return 1; } return 2;",
@@ -319,8 +319,8 @@ pub const BODIES: [Row; 16] = [
     ),
 ];
 
-/// Statements in which a test meets a literal. In the IR pipeline the two may come from different blocks; there the word
-/// itself is recorded.
+/// Statements that combine a comparison with a literal. With via-IR the two may come from different blocks, and then
+/// only the resulting value is recorded.
 pub const LITERALS: [Row; 3] = [
     row(
         "uint256 a, uint256 b, uint256 c",

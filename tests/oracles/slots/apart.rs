@@ -1,4 +1,4 @@
-//! Near misses: what is meant to be one, what keeps apart, and what the caller chooses.
+//! Cases that are no slot collision: intended aliases, disjoint slots, and slots that the caller chooses.
 
 use super::{check, check_for, library};
 use crate::support::{sandbox::Sandbox, told};
@@ -75,7 +75,7 @@ fn raw_access_of_the_position_of_a_pointer() {
 }
 
 #[test]
-fn assembly_that_asks_for_the_slot_of_the_variable() {
+fn assembly_that_uses_the_variables_slot() {
     check(
         "contract A { address public owner = msg.sender; mapping(address => uint256) public balances; uint256 private constant FIRST = 0;
             function give(address to) external { assembly { sstore(owner.slot, to) } }
@@ -94,7 +94,7 @@ fn assembly_that_asks_for_the_slot_of_the_variable() {
 }
 
 #[test]
-fn a_library_that_is_handed_slots() {
+fn a_library_with_storage_parameters() {
     check(
         "library Maps { function put(mapping(address => uint256) storage map, address key, uint256 word) internal { assembly {
                 mstore(0, key)
@@ -112,7 +112,7 @@ fn a_library_that_is_handed_slots() {
 }
 
 #[test]
-fn slots_of_the_standard() {
+fn erc_1967_slots() {
     check(
         "library StorageSlot { struct AddressSlot { address value; }
             function getAddressSlot(bytes32 slot) internal pure returns (AddressSlot storage r) { assembly { r.slot := slot } } }
@@ -136,7 +136,7 @@ fn slots_of_the_standard() {
 }
 
 #[test]
-fn constants_and_seeds_in_the_way_of_solady() {
+fn solady_style_constants_and_seeds() {
     check(
         "contract A { mapping(address => uint256) public points;
             uint256 private constant _OWNER_SLOT = 0xffffffffffffffffffffffffffffffffffffffffffffffffffffffff74873927;
@@ -235,7 +235,7 @@ fn contracts_that_never_share_storage() {
 }
 
 #[test]
-fn one_number_in_storage_and_in_transient_storage() {
+fn the_same_slot_in_storage_and_transient_storage() {
     check_for(
         "^0.8.28",
         "contract A { address public owner = msg.sender; uint256 private constant LOCK = 0; uint256 transient depth; uint256 public runs;
@@ -246,7 +246,7 @@ fn one_number_in_storage_and_in_transient_storage() {
 }
 
 #[test]
-fn the_same_word_is_stored() {
+fn a_write_that_preserves_the_value() {
     check(
         "contract A { uint256 public one = 1; uint256 private constant FLAG = 0;
             function mark() external { assembly { sstore(FLAG, 1) } }
@@ -268,7 +268,7 @@ fn a_constant_that_is_named_after_its_variable() {
 }
 
 #[test]
-fn structs_that_keep_apart() {
+fn structs_at_different_positions() {
     let libraries = [
         library("Owners", "keccak256(\"app.owners\")", "address owner; uint256 since;"),
         library("Fees", "keccak256(\"app.fees\")", "uint256 fee; address collector;"),
@@ -285,7 +285,7 @@ fn structs_that_keep_apart() {
 }
 
 #[test]
-fn a_struct_in_the_last_slot_goes_around_and_is_left_alone() {
+fn a_struct_that_wraps_past_the_last_slot() {
     check(
         "library Edge { struct Data { uint256 first; uint256 second; }
             function data() internal pure returns (Data storage d) { assembly { d.slot := not(0) } } }

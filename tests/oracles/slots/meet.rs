@@ -1,4 +1,4 @@
-//! Things that meet in one slot, each told with what is written and what is lost.
+//! Slot collisions. Each is reported with the written and the overwritten variable.
 
 use super::{check, check_for, library};
 use expect_test::expect;
@@ -50,7 +50,7 @@ fn two_mappings_at_one_position() {
 }
 
 #[test]
-fn a_struct_on_a_variable() {
+fn a_struct_overwrites_a_variable() {
     check(
         &format!(
             "{}contract A {{ address public owner = msg.sender; uint256 public total;
@@ -66,7 +66,7 @@ fn a_struct_on_a_variable() {
 }
 
 #[test]
-fn a_constant_of_assembly_on_a_variable() {
+fn a_constant_slot_overwrites_a_variable() {
     check(
         "contract A { uint256 public total = 7; address public owner = msg.sender;
             uint256 private constant PAUSED = 1;
@@ -80,7 +80,7 @@ fn a_constant_of_assembly_on_a_variable() {
 }
 
 #[test]
-fn a_number_of_assembly_on_a_variable() {
+fn a_literal_slot_overwrites_a_variable() {
     check(
         "contract A { address public owner = msg.sender;
             function pause() external {
@@ -95,7 +95,7 @@ fn a_number_of_assembly_on_a_variable() {
 }
 
 #[test]
-fn a_struct_on_a_variable_that_says_where_it_is() {
+fn a_struct_overwrites_a_custom_layout() {
     check(
         &format!(
             "{}contract A layout at 0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500 {{ uint256 public total; uint256 public cap = 9;
@@ -115,7 +115,7 @@ fn a_struct_on_a_variable_that_says_where_it_is() {
 }
 
 #[test]
-fn two_constants_of_assembly() {
+fn two_constants_name_one_slot() {
     check(
         "contract A { bytes32 private constant OWNER = keccak256(\"app.owner\"); bytes32 private constant GUARDIAN = keccak256(\"app.owner\");
             constructor() { bytes32 slot = OWNER; assembly { sstore(slot, caller()) } }
@@ -130,7 +130,7 @@ fn two_constants_of_assembly() {
 }
 
 #[test]
-fn a_mapping_of_assembly_on_a_mapping() {
+fn a_slot_hashed_in_assembly_overwrites_a_mapping() {
     check(
         "contract A { uint256 public total; mapping(address => uint256) public balances;
             uint256 private constant SEED = 1;
@@ -146,7 +146,7 @@ fn a_mapping_of_assembly_on_a_mapping() {
 }
 
 #[test]
-fn a_hash_by_hand_on_a_mapping() {
+fn a_slot_hashed_in_solidity_overwrites_a_mapping() {
     check(
         "contract A { uint256 public total; mapping(address => uint256) public balances;
             function mark(address who) external { bytes32 slot = keccak256(abi.encode(who, 1)); assembly {
@@ -159,7 +159,7 @@ fn a_hash_by_hand_on_a_mapping() {
 }
 
 #[test]
-fn a_hash_by_hand_that_another_function_computes() {
+fn a_slot_hashed_in_a_helper_overwrites_a_mapping() {
     let memos = |constant: &str, seed: &str| {
         format!(
             "library Memos {{ {constant}
@@ -184,7 +184,7 @@ fn a_hash_by_hand_that_another_function_computes() {
 }
 
 #[test]
-fn a_list_of_assembly_on_a_list() {
+fn a_slot_hashed_in_assembly_overwrites_an_array() {
     check(
         "contract A { uint256[] public list = [1, 2, 3];
             function put(uint256 index) external { assembly {
@@ -198,7 +198,7 @@ fn a_list_of_assembly_on_a_list() {
 }
 
 #[test]
-fn a_storage_slot_of_a_library_on_a_mapping() {
+fn a_storage_slot_library_overwrites_a_mapping() {
     check(
         "library StorageSlot { struct Uint256Slot { uint256 value; }
             function getUint256Slot(bytes32 slot) internal pure returns (Uint256Slot storage r) { assembly { r.slot := slot } } }
@@ -213,7 +213,7 @@ fn a_storage_slot_of_a_library_on_a_mapping() {
 }
 
 #[test]
-fn constants_that_are_passed_to_where_they_are_slots() {
+fn slot_constants_are_followed_through_parameters() {
     check(
         "library Unstructured { function getAddress(bytes32 position) internal view returns (address word) { assembly { word := sload(position) } }
             function setAddress(bytes32 position, address word) internal { assembly { sstore(position, word) } } }
@@ -326,7 +326,7 @@ fn structs_before_0_8() {
 }
 
 #[test]
-fn assembly_that_is_a_text() {
+fn assembly_without_an_ast_is_analysed() {
     check_for(
         "^0.5.17",
         "contract A { uint256 public total = 7; address public owner = msg.sender; uint256 private constant PAUSED = 1;

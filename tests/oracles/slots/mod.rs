@@ -1,4 +1,4 @@
-//! Things that meet in one slot of storage, and near misses: what is meant to be one, what keeps apart, and what the caller chooses.
+//! Storage slot collisions, and their near misses.
 
 mod apart;
 mod meet;
@@ -7,7 +7,7 @@ mod source;
 use crate::support::{sandbox::Sandbox, told};
 use expect_test::Expect;
 
-/// Compares what is found in a contract, as level, oracle, line, message and reason.
+/// Compares the level, oracle, line, message and explanation of each finding.
 fn check(contract: &str, expected: Expect) {
     check_for("^0.8.20", contract, expected);
 }

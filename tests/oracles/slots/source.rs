@@ -1,10 +1,10 @@
-//! What a source says of slots, however it is compiled.
+//! Explicit storage slots are read from the source, whatever the compiler settings.
 
 use crate::support::{sandbox::Sandbox, told};
 use bellwether::compile::SlotExpression;
 use expect_test::expect;
 
-/// One of each kind.
+/// One collision of each kind.
 const KINDS: &str = "pragma solidity ^0.8.28;
     library Owners { struct Data { address owner; } bytes32 internal constant POSITION = keccak256('app.storage');
         function data() internal pure returns (Data storage d) { bytes32 p = POSITION; assembly { d.slot := p } } }
@@ -32,7 +32,7 @@ const KINDS: &str = "pragma solidity ^0.8.28;
             tstore(LOCK, 1) }
             points[payer] = 1; } }";
 
-/// The lines of what is found of [`KINDS`] with these settings of the compiler.
+/// The findings in [`KINDS`] with these compiler settings.
 fn found_when_compiled(optimizer: bool, via_ir: bool) -> String {
     let mut sandbox = Sandbox::new("");
     sandbox.write("foundry.toml", &format!("[profile.default]\noptimizer = {optimizer}\nvia_ir = {via_ir}\n"));
@@ -45,7 +45,7 @@ fn found_when_compiled(optimizer: bool, via_ir: bool) -> String {
     places.join("\n")
 }
 
-/// The places of all of [`KINDS`].
+/// The expected findings in [`KINDS`].
 const PLACES: &str = "13: `owner` of Owners.Data is written as `fee` of Fees.Data
 15: `keeper` of A is written as slot `SEASON`
 19: `points` of A is written as slot `MARKS`
@@ -54,7 +54,7 @@ const PLACES: &str = "13: `owner` of Owners.Data is written as `fee` of Fees.Dat
 25: `payer` of A is written as slot `LOCK`";
 
 #[test]
-fn the_writes_are_known_with_and_without_the_optimizer() {
+fn collisions_are_located_with_and_without_the_optimizer() {
     for optimizer in [false, true] {
         assert_eq!(found_when_compiled(optimizer, false), PLACES, "optimizer: {optimizer}");
     }
@@ -62,13 +62,13 @@ fn the_writes_are_known_with_and_without_the_optimizer() {
 
 #[test]
 #[ignore = "slow"]
-fn the_writes_are_known_through_the_ir() {
+fn collisions_are_located_via_ir() {
     for optimizer in [false, true] {
         assert_eq!(found_when_compiled(optimizer, true), PLACES, "optimizer: {optimizer}");
     }
 }
 
-/// What a source says by itself of slots, a line for each.
+/// The explicit slot uses in a source's AST, one per line.
 fn placements(solc: &str, contract: &str) -> String {
     let mut sandbox = Sandbox::new("");
     let text = format!("pragma solidity {solc};\n{contract}");
@@ -106,7 +106,7 @@ fn placements(solc: &str, contract: &str) -> String {
     lines.join("\n")
 }
 
-/// What compilers before 0.7 say.
+/// The expected slot uses before solc 0.7.
 const OLDER: &str = "call put Q; ?
 constant A.P 7
 constant A.Q 28924016834785865381133897784043442031180858752966036238318101429787181159935
@@ -119,7 +119,7 @@ store P
 store P";
 
 #[test]
-fn what_a_source_says_by_itself() {
+fn slot_uses_are_read_from_the_ast() {
     let solidity = "library L { struct Inner { uint256 a; } struct Data { address owner; Inner inner; mapping(address => Inner[]) lists; }
             bytes32 constant P = bytes32(uint256(7)); bytes32 constant Q = P;
             function data() internal pure returns (Data storage d) { bytes32 p = P; assembly { d.slot := p } }
@@ -172,7 +172,7 @@ fn what_a_source_says_by_itself() {
                 } } }";
     for solc in ["^0.5.17", "^0.6.12"] {
         let told = placements(solc, older);
-        // A text has no places of its own, and no order of loads and stores.
+        // Assembly without an AST has no spans, and no order of loads and stores.
         let mut slots: Vec<&str> =
             told.lines().map(|line| line.split_once(" `").map_or(line, |(head, _)| head)).collect();
         slots.sort_unstable();
