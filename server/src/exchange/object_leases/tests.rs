@@ -1,11 +1,8 @@
 //! Tests of leases in memory, in a folder and on an S3-compatible server.
 
-#[allow(clippy::duplicate_mod, unreachable_pub, reason = "other tests use them too, and a bench that has this module")]
+#[allow(clippy::duplicate_mod, unreachable_pub, reason = "other tests use them too")]
 #[path = "../../../tests/servers/mod.rs"]
 mod servers;
-#[allow(dead_code, unreachable_pub, reason = "other tests use it too")]
-#[path = "../../../../tests/support/slow.rs"]
-mod slow;
 
 use super::*;
 use object_store::{aws::AmazonS3Builder, local::LocalFileSystem, memory::InMemory};
@@ -107,10 +104,8 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_in_a_folder() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
-    if !slow::is_asked() {
-        return;
-    }
     let server = servers::s3("corpora");
     // Another test may have installed it.
     let _ = rustls::crypto::ring::default_provider().install_default();
