@@ -43,11 +43,11 @@ impl CoverageUpdates {
                 shown.extend(coverage::none(documents, path).map(|none| (path.clone(), none)));
             }
         }
-        let news = shown.iter().filter(|(path, coverage)| self.last_sent.get(*path) != Some(coverage));
-        let news = news.map(|(_, coverage)| coverage.clone()).collect();
+        let changed = shown.iter().filter(|(path, coverage)| self.last_sent.get(*path) != Some(coverage));
+        let changed = changed.map(|(_, coverage)| coverage.clone()).collect();
         self.last_sent = shown;
         self.seen = (results, documents.clone());
-        news
+        changed
     }
 
     /// The time of the next pending notification, if any.

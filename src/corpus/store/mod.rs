@@ -1,11 +1,11 @@
 //! A [`CorpusStore`] holds the data that outlives the process: sequences worth replaying, and findings, of each contract of
-//! a project, as files that people can read. It saves and loads; other modules decide which sequences are worth saving, and
+//! a project, as human-readable files. It saves and loads; other modules decide which sequences are worth saving, and
 //! whether a finding still holds.
 //!
 //! ```text
 //! <folder>/
 //!   1/                          the format version: another version of Bellwether may have its own folder beside it
-//!     Vault-3f2a9c01d4e5/       one contract: its name, for people, and a hash of its file and name
+//!     Vault-3f2a9c01d4e5/       one contract: its name, and a hash of its file and name
 //!       corpus/<hash>.json      one sequence, by signatures and values as text
 //!       findings/<hash>.json    one finding: FINDING.json without what differs from run to run
 //! ```
