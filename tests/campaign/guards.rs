@@ -31,7 +31,7 @@ fn fuzzing_fails_on_a_compiler_error() {
 #[test]
 #[should_panic(expected = "the sources do not compile")]
 fn a_running_campaign_fails_on_a_compiler_error() {
-    Running::at_rest(1, &mut with_compiler_error());
+    Running::until_idle(1, &mut with_compiler_error());
 }
 
 #[test]
@@ -62,8 +62,8 @@ fn a_worker_panic_fails_the_test() {
         let _ = send.send(event);
     };
     let running = Running { campaign: Campaign::start(until_quiet(1), Arc::new(listener)).unwrap(), events };
-    running.turn_to(&mut Sandbox::single("contract A { function f(uint8 x) external pure { assert(x != 3); } }"), 1);
-    running.rest(1);
+    running.rebase(&mut Sandbox::single("contract A { function f(uint8 x) external pure { assert(x != 3); } }"), 1);
+    running.wait_until_idle(1);
 }
 
 #[test]
