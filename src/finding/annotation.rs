@@ -14,43 +14,41 @@ use crate::{
 };
 use alloy_primitives::{Address, I256, U256, hex};
 
-impl BrokenAnnotation {
-    /// The clause that is false, with the antecedents before it.
-    pub(super) fn failed_clause(&self, harness: &Harness) -> Option<(Vec<Expression>, Expression)> {
-        self.written(harness)?.kind.condition()?.clauses().into_iter().nth(self.clause)
-    }
+/// The clause that is false, with the antecedents before it.
+pub(super) fn failed_clause(broken: &BrokenAnnotation, harness: &Harness) -> Option<(Vec<Expression>, Expression)> {
+    broken.written(harness)?.kind.condition()?.clauses().into_iter().nth(broken.clause)
+}
 
-    pub(super) fn title(&self, harness: &Harness) -> Option<String> {
-        let Annotation { kind, message, .. } = self.written(harness)?;
-        let noun = match kind {
-            Kind::Invariant(_) => "invariant",
-            Kind::IfSucceeds(_) => "postcondition",
-            _ => "annotation",
-        };
-        let message = message.as_ref().map(|it| format!(" \"{}\"", it.escape_debug())).unwrap_or_default();
-        Some(format!("{noun}{message} can be broken"))
-    }
+pub(super) fn title(broken: &BrokenAnnotation, harness: &Harness) -> Option<String> {
+    let Annotation { kind, message, .. } = broken.written(harness)?;
+    let noun = match kind {
+        Kind::Invariant(_) => "invariant",
+        Kind::IfSucceeds(_) => "postcondition",
+        _ => "annotation",
+    };
+    let message = message.as_ref().map(|it| format!(" \"{}\"", it.escape_debug())).unwrap_or_default();
+    Some(format!("{noun}{message} can be broken"))
+}
 
-    pub(super) fn comparison(&self, harness: &Harness) -> Comparison {
-        let operator = self.failed_clause(harness).and_then(|(_, it)| Some(it.comparison()?.0));
-        let sides = self.values(harness, Role::Side);
-        if sides.len() == 2 { Comparison { values: sides, operator } } else { Comparison::default() }
-    }
+pub(super) fn comparison(broken: &BrokenAnnotation, harness: &Harness) -> Comparison {
+    let operator = failed_clause(broken, harness).and_then(|(_, it)| Some(it.comparison()?.0));
+    let sides = values(broken, harness, Role::Side);
+    if sides.len() == 2 { Comparison { values: sides, operator } } else { Comparison::default() }
+}
 
-    /// A sentence with the values of its other operands.
-    pub(super) fn parts(&self, harness: &Harness) -> Option<String> {
-        let values = self.values(harness, Role::Part);
-        let parts = Vec::from_iter(values.iter().map(|it| format!("`{}` is {}", it.expression, short(&it.value))));
-        (!parts.is_empty()).then(|| format!("Here {}.", parts.join(", ")))
-    }
+/// A sentence with the values of its other operands.
+pub(super) fn parts(broken: &BrokenAnnotation, harness: &Harness) -> Option<String> {
+    let values = values(broken, harness, Role::Part);
+    let parts = Vec::from_iter(values.iter().map(|it| format!("`{}` is {}", it.expression, short(&it.value))));
+    (!parts.is_empty()).then(|| format!("Here {}.", parts.join(", ")))
+}
 
-    fn values(&self, harness: &Harness, role: Role) -> Vec<ComparedValue> {
-        let value = |(operand, word): &(Operand, U256)| ComparedValue {
-            expression: operand.text.clone(),
-            value: print(harness, operand.class, *word),
-        };
-        self.operands.iter().filter(|(operand, _)| operand.role == role).map(value).collect()
-    }
+fn values(broken: &BrokenAnnotation, harness: &Harness, role: Role) -> Vec<ComparedValue> {
+    let value = |(operand, word): &(Operand, U256)| ComparedValue {
+        expression: operand.text.clone(),
+        value: print(harness, operand.class, *word),
+    };
+    broken.operands.iter().filter(|(operand, _)| operand.role == role).map(value).collect()
 }
 
 fn print(harness: &Harness, class: Class, word: U256) -> String {

@@ -202,9 +202,11 @@ fn describe_as_it_is(
     let source = harness.build.source(place.source);
     let what = blame.map_or_else(|| title_of_cause(harness, violation.cause), |it| it.title.to_owned());
     let annotation = witness.annotation.as_ref();
-    let what = annotation.and_then(|it| it.title(harness)).unwrap_or(what);
-    let comparison =
-        annotation.map_or_else(|| compared(harness, &violation, &witness.values), |it| it.comparison(harness));
+    let what = annotation.and_then(|it| super::annotation::title(it, harness)).unwrap_or(what);
+    let comparison = annotation.map_or_else(
+        || compared(harness, &violation, &witness.values),
+        |it| super::annotation::comparison(it, harness),
+    );
     let failing_check = failing_check(harness, executor.observation(), &witness.values);
     let turning_point = turning_point(harness, &mut executor, oracles, (&sequence, &passed), &violation);
     let finding = Finding {

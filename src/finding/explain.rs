@@ -26,7 +26,7 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
     let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
     sentences.extend(witness.blame.iter().map(|blame| blame.loss.clone()));
     sentences.push(describe_grounds(harness, &witness.values, comparison));
-    sentences.extend(witness.annotation.as_ref().and_then(|it| it.parts(harness)));
+    sentences.extend(witness.annotation.as_ref().and_then(|it| super::annotation::parts(it, harness)));
     if matches!(witness.values, Grounds::Wraps(_)) && witness.caveats.is_empty() {
         sentences.push("Every user can do it.".to_owned());
     }

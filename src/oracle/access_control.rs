@@ -18,17 +18,10 @@ use crate::{
     experiment::Record,
     input::CallId,
     judge::{first_exploit, if_succeeds, loss, privilege, settings, unguarded},
-    project::Level,
     witness::{Cause, Violation, Witness},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "access-control",
-    title: "Missing access control",
-    swc: "100",
-    level: Level::Error,
-    description: "An unprivileged account can take a role, upgrade the contract or spend another account's tokens",
-};
+const META: OracleMeta = oracle_meta!("access-control", "Missing access control");
 
 #[derive(Debug)]
 pub(super) struct AccessControl;

@@ -17,13 +17,7 @@ use crate::{
     witness::{BrokenAnnotation, Cause, Evidence, Grounds, Place, PlaceKind, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "annotation",
-    title: "An annotation does not hold",
-    swc: "110",
-    level: Level::Error,
-    description: "An annotation in Scribble's syntax, such as `/// #invariant`, does not hold",
-};
+const META: OracleMeta = oracle_meta!("annotation", "An annotation does not hold");
 
 pub(crate) const ANNOTATION: &str = META.id;
 

@@ -22,13 +22,7 @@ use crate::{
     world::is_deployer,
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "arbitrary-jump",
-    title: "Arbitrary jump",
-    swc: "127",
-    level: Level::Error,
-    description: "An unprivileged account can redirect a function pointer to an arbitrary jump destination",
-};
+const META: OracleMeta = oracle_meta!("arbitrary-jump", "Arbitrary jump");
 
 #[derive(Debug)]
 pub(super) struct ArbitraryJump;

@@ -15,7 +15,6 @@ use crate::{
     compile::{Ast, Node, NodeKind},
     evm::{CallKind, FailureKind, Instruments, Observation, WriteWatch},
     judge::attacker::{self, StrangerPower},
-    project::Level,
     witness::{
         Cause, Evidence, Replay, Violation,
         sentinel::{distance_from_sentinel, sentinel_near},
@@ -23,13 +22,7 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-const META: OracleMeta = oracle_meta! {
-    id: "arbitrary-write",
-    title: "Arbitrary storage write",
-    swc: "124",
-    level: Level::Error,
-    description: "A caller can write to any storage slot",
-};
+const META: OracleMeta = oracle_meta!("arbitrary-write", "Arbitrary storage write");
 
 /// The SSTOREs that wrote a nonzero value to the sentinel slot.
 pub(crate) fn proven(observation: &Observation) -> impl Iterator<Item = (ProgramId, u32)> {

@@ -21,13 +21,7 @@ use crate::{
     witness::{Cause, Evidence, Expected, Grounds, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "assertion",
-    title: "Assertion fails",
-    swc: "110",
-    level: Level::Error,
-    description: "An `assert` fails, or a test library signals a failure",
-};
+const META: OracleMeta = oracle_meta!("assertion", "Assertion fails");
 
 #[derive(Debug)]
 pub(super) struct Assertion;

@@ -12,17 +12,10 @@ use super::{
 };
 use crate::{
     input::CallTable,
-    project::Level,
     witness::{Evidence, Mover, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "block-number",
-    title: "Block dependence",
-    swc: "120",
-    level: Level::Warning,
-    description: "The recipient of a payout depends on predictable block values, such as `block.number` or `blockhash`",
-};
+const META: OracleMeta = oracle_meta!("block-number", "Block dependence");
 
 /// The block fields and messages of this oracle.
 const VALUES: BlockPayment = BlockPayment {

@@ -15,18 +15,11 @@ use crate::{
     experiment::{Run, Scenario},
     input::CallId,
     judge::{first_exploit, growth, liveness, solvency, stranded},
-    project::Level,
     witness::{Cause, Violation, Witness},
 };
 use alloy_primitives::map::HashSet;
 
-const META: OracleMeta = oracle_meta! {
-    id: "blocked-exit",
-    title: "Blocked withdrawal",
-    swc: "113",
-    level: Level::Warning,
-    description: "An unprivileged account can make another user's withdrawal or call revert",
-};
+const META: OracleMeta = oracle_meta!("blocked-exit", "Blocked withdrawal");
 
 /// Whether a sampled oracle also needs calls that panic. Only this one does: a panic may be a blocked withdrawal.
 pub(crate) fn samples_panics(oracle: &str) -> bool {

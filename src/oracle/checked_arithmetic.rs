@@ -9,18 +9,9 @@ use super::{
     violations::Violations,
     weight::Weight,
 };
-use crate::{
-    project::Level,
-    witness::{Cause, Evidence, Replay, Violation},
-};
+use crate::witness::{Cause, Evidence, Replay, Violation};
 
-const META: OracleMeta = oracle_meta! {
-    id: "checked-arithmetic",
-    title: "Checked arithmetic overflows",
-    swc: "101",
-    level: Level::Off,
-    description: "Checked arithmetic overflows and reverts (Panic 0x11); off by default, since many contracts rely on it as a guard",
-};
+const META: OracleMeta = oracle_meta!("checked-arithmetic", "Checked arithmetic overflows");
 
 #[derive(Debug)]
 pub(super) struct CheckedArithmetic;

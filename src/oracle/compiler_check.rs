@@ -11,17 +11,10 @@ use super::{
 };
 use crate::{
     compile::NodeKind,
-    project::Level,
     witness::{Cause, Evidence, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "compiler-check",
-    title: "Compiler-inserted check fails",
-    swc: "110",
-    level: Level::Warning,
-    description: "Division by zero, an index out of bounds, a bad enum value, `pop` on an empty array, a call of a null function",
-};
+const META: OracleMeta = oracle_meta!("compiler-check", "Compiler-inserted check fails");
 
 #[derive(Debug)]
 pub(super) struct CompilerCheck;

@@ -16,17 +16,10 @@ use crate::{
         attacker::{self, StrangerPower, Strangers},
         caveats,
     },
-    project::Level,
     witness::{Evidence, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "delegatecall",
-    title: "Controlled delegatecall",
-    swc: "112",
-    level: Level::Error,
-    description: "Anyone can choose the code that a `delegatecall` runs on the contract's storage",
-};
+const META: OracleMeta = oracle_meta!("delegatecall", "Controlled delegatecall");
 
 #[derive(Debug)]
 pub(super) struct Delegatecall;

@@ -22,13 +22,7 @@ use crate::{
 };
 use alloy_primitives::Address;
 
-const META: OracleMeta = oracle_meta! {
-    id: "ether-theft",
-    title: "Theft of ether or tokens",
-    swc: "105",
-    level: Level::Error,
-    description: "An unprivileged account can take ether or tokens that it did not deposit",
-};
+const META: OracleMeta = oracle_meta!("ether-theft", "Theft of ether or tokens");
 
 /// Theft of ether.
 const TAKEN: &str = "anyone can take ether";

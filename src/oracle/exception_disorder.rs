@@ -17,13 +17,7 @@ use crate::{
     world::is_actor,
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "exception-disorder",
-    title: "Ignored revert of a callee",
-    swc: "104",
-    level: Level::Warning,
-    description: "A called contract reverts, and the caller continues as if it had succeeded",
-};
+const META: OracleMeta = oracle_meta!("exception-disorder", "Ignored revert of a callee");
 
 #[derive(Debug)]
 pub(super) struct ExceptionDisorder;

@@ -22,13 +22,7 @@ use crate::{
 use revm::bytecode::opcode;
 use std::sync::Arc;
 
-const META: OracleMeta = oracle_meta! {
-    id: "frozen-ether",
-    title: "Locked ether",
-    swc: "132",
-    level: Level::Information,
-    description: "A contract accepts ether but has no way to send it",
-};
+const META: OracleMeta = oracle_meta!("frozen-ether", "Locked ether");
 
 #[derive(Debug)]
 pub(super) struct FrozenEther;

@@ -12,17 +12,10 @@ use super::{
 };
 use crate::{
     compile::SourceRange,
-    project::Level,
     witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "layout-change",
-    title: "Incompatible storage layout upgrade",
-    swc: "124",
-    level: Level::Error,
-    description: "The storage layout of an upgradeable contract changed so that existing data is read as another variable",
-};
+const META: OracleMeta = oracle_meta!("layout-change", "Incompatible storage layout upgrade");
 
 /// The oracle's id, for the code that compares builds.
 pub(crate) const LAYOUT_CHANGE: &str = META.id;

@@ -14,7 +14,6 @@ use crate::{
     compile::{Build, ContractId, SourceRange},
     evm::{FailureKind, Instruments},
     input::InstanceId,
-    project::Level,
     witness::{Cause, Evidence, Getter, Place, PlaceKind, Replay, Violation},
 };
 use alloy_primitives::{Address, U256};
@@ -24,13 +23,7 @@ use std::{collections::BTreeSet, sync::Arc};
 /// The most slots of a proxy that are watched. Heuristic: a proxy has few variables.
 const MAX_SLOTS: usize = 64;
 
-const META: OracleMeta = oracle_meta! {
-    id: "layout-collision",
-    title: "Proxy storage collision",
-    swc: "124",
-    level: Level::Error,
-    description: "An implementation writes to a slot that its proxy uses for another variable",
-};
+const META: OracleMeta = oracle_meta!("layout-collision", "Proxy storage collision");
 
 pub(crate) const LAYOUT_COLLISION: &str = META.id;
 

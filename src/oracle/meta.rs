@@ -1,6 +1,4 @@
-//! An [`OracleMeta`] describes an oracle to people: its name, its default level, and a sentence about it. Each oracle declares
-//! its own, from which settings, the extension's manifest, the documents and the command line are made. How an oracle judges is
-//! not known here.
+//! An [`OracleMeta`] describes an oracle for the docs, the extension's manifest and the command line.
 
 use crate::project::Level;
 
@@ -11,11 +9,11 @@ pub struct OracleMeta {
     pub id: &'static str,
     /// The key of the setting that holds its level: `oracles.` and the name.
     pub setting: &'static str,
-    /// The defect that it finds, in a few words, as a heading.
+    /// The bug that it finds, in a few words, as a heading.
     pub title: &'static str,
     /// Its entry in the SWC registry, without the prefix: `110`.
     pub swc: &'static str,
-    /// The level of its findings unless somebody sets another one.
+    /// The default level of its findings.
     pub level: Level,
     /// One sentence for the settings page, the SWC entry included.
     pub description: &'static str,
@@ -23,25 +21,20 @@ pub struct OracleMeta {
     pub page: &'static str,
 }
 
-/// Makes an [`OracleMeta`]; the description is a sentence without its full stop.
+/// Makes an [`OracleMeta`] from an id and a title, with the oracle's setting and page.
 macro_rules! oracle_meta {
-    (
-        id: $id:literal,
-        title: $title:literal,
-        swc: $swc:literal,
-        level: $level:expr,
-        description: $description:literal $(,)?
-    ) => {
+    ($id:literal, $title:literal) => {{
+        let setting = $crate::project::OracleSetting::of($id).expect("add the oracle to project/oracle_settings.rs");
         OracleMeta {
             id: $id,
-            setting: concat!("oracles.", $id),
+            setting: setting.key,
             title: $title,
-            swc: $swc,
-            level: $level,
-            description: concat!($description, " (SWC-", $swc, ")."),
+            swc: setting.swc,
+            level: setting.level,
+            description: setting.description,
             page: include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/oracles/", $id, ".md")),
         }
-    };
+    }};
 }
 pub(super) use oracle_meta;
 
@@ -63,6 +56,12 @@ mod tests {
         ] {
             assert_eq!(OracleMeta::of(oracle).map(|meta| meta.level), level, "{oracle}");
         }
+    }
+
+    #[test]
+    fn the_settings_list_the_same_oracles_in_the_same_order() {
+        let keys = crate::project::SETTINGS.iter().filter_map(|setting| setting.key.strip_prefix("oracles."));
+        assert_eq!(Vec::from_iter(keys), Vec::from_iter(OracleMeta::ids()));
     }
 
     #[test]

@@ -34,7 +34,6 @@ mod reentrancy;
 mod requirement;
 mod self_destruct;
 mod set;
-mod settings;
 mod signature_replay;
 mod slot_collision;
 mod stated;
@@ -60,7 +59,6 @@ pub use self::{
     interface::{Needs, Oracle, Trial, WriteGoal},
     meta::OracleMeta,
     set::OracleSet,
-    settings::SETTINGS,
     violations::Violations,
     weight::Weight,
 };
@@ -72,6 +70,7 @@ pub use crate::{
         gain::reentry::Reentry,
         gain::theft::Theft,
     },
+    project::SETTINGS,
     witness::{
         Arrival, Cause, Compared, ComparedWord, Difference, Evidence, Expected, Getter, Grounds, Moved, Mover,
         OutOfOrder, Overwriting, Place, PlaceKind, Replay, SENTINEL_SLOT, Share, StatedComparison, StatedSides,

@@ -28,13 +28,7 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-const META: OracleMeta = oracle_meta! {
-    id: "overflow",
-    title: "Unchecked arithmetic wraps around",
-    swc: "101",
-    level: Level::Error,
-    description: "Unchecked arithmetic overflows, or a conversion truncates, and the result is used",
-};
+const META: OracleMeta = oracle_meta!("overflow", "Unchecked arithmetic wraps around");
 
 /// The bits of the largest realistic amount: 5 · 10^15 tokens with 18 decimals. Heuristic.
 const MAX_BITS: usize = 112;

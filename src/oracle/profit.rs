@@ -20,18 +20,11 @@ use crate::{
         Judge, first_exploit,
         gain::{self, claims, inflation, rounding},
     },
-    project::Level,
     witness::{Cause, Violation, Witness},
     world::is_actor,
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "profit",
-    title: "Risk-free profit",
-    swc: "114",
-    level: Level::Warning,
-    description: "An attacker profits within one block by inflating shares, moving a price or repeating a round trip",
-};
+const META: OracleMeta = oracle_meta!("profit", "Risk-free profit");
 
 const ONE_CALL: Cause = Cause::Other("an attacker profits from one call");
 const SEVERAL_CALLS: Cause = Cause::Other("an attacker profits without risk");

@@ -22,13 +22,7 @@ use crate::{
 };
 use revm::context::result::HaltReason;
 
-const META: OracleMeta = oracle_meta! {
-    id: "property",
-    title: "A property does not hold",
-    swc: "110",
-    level: Level::Error,
-    description: "A property that you wrote does not hold: an invariant, a fuzz test, or a function `echidna_…`, `property_…`",
-};
+const META: OracleMeta = oracle_meta!("property", "A property does not hold");
 
 /// The oracle's id. Outside of test contracts, no other oracle judges the call of a property.
 pub(super) const PROPERTY: &str = META.id;

@@ -24,13 +24,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 
-const META: OracleMeta = oracle_meta! {
-    id: "reentrancy",
-    title: "Reentrancy",
-    swc: "107",
-    level: Level::Error,
-    description: "A callee can re-enter its caller before state is updated, and profit from it",
-};
+const META: OracleMeta = oracle_meta!("reentrancy", "Reentrancy");
 
 #[derive(Debug)]
 pub(super) struct Reentrancy;

@@ -16,13 +16,7 @@ use crate::{
     witness::{Evidence, Grounds, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "requirement",
-    title: "Call that always reverts",
-    swc: "123",
-    level: Level::Warning,
-    description: "A call from one contract of the project to another always reverts",
-};
+const META: OracleMeta = oracle_meta!("requirement", "Call that always reverts");
 
 #[derive(Debug)]
 pub(super) struct Requirement;

@@ -16,13 +16,7 @@ use crate::{
     witness::{Evidence, Grounds, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "self-destruct",
-    title: "Unprotected selfdestruct",
-    swc: "106",
-    level: Level::Error,
-    description: "Anyone can make the contract destroy itself",
-};
+const META: OracleMeta = oracle_meta!("self-destruct", "Unprotected selfdestruct");
 
 #[derive(Debug)]
 pub(super) struct SelfDestruct;

@@ -21,17 +21,10 @@ use crate::{
         first_exploit,
         signatures::{SignedRun, any_signer, twice, unbound, uncovered, zero_signer},
     },
-    project::Level,
     witness::{Cause, Violation, Witness},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "signature-replay",
-    title: "Signature replay",
-    swc: "121",
-    level: Level::Warning,
-    description: "A signature works twice or for other arguments, or an invalid one is accepted",
-};
+const META: OracleMeta = oracle_meta!("signature-replay", "Signature replay");
 
 #[derive(Debug)]
 pub(super) struct SignatureReplay;

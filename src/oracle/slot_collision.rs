@@ -34,13 +34,7 @@ const MAX_BLOCKS_BACK: usize = 12;
 /// The shortest name that is matched inside another. Heuristic.
 const MIN_NAME: usize = 3;
 
-const META: OracleMeta = oracle_meta! {
-    id: "slot-collision",
-    title: "Two variables share a storage slot",
-    swc: "124",
-    level: Level::Error,
-    description: "A write to an explicit storage slot overwrites another variable",
-};
+const META: OracleMeta = oracle_meta!("slot-collision", "Two variables share a storage slot");
 
 #[derive(Debug)]
 pub(super) struct SlotCollision;

@@ -11,17 +11,10 @@ use super::{
 };
 use crate::{
     input::CallTable,
-    project::Level,
     witness::{Evidence, Mover, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "timestamp",
-    title: "Timestamp dependence",
-    swc: "116",
-    level: Level::Warning,
-    description: "The recipient of a payout depends on the exact `block.timestamp`",
-};
+const META: OracleMeta = oracle_meta!("timestamp", "Timestamp dependence");
 
 /// The block field and messages of this oracle.
 const TIME: BlockPayment = BlockPayment {

@@ -25,13 +25,7 @@ use crate::{
 };
 use alloy_primitives::U256;
 
-const META: OracleMeta = oracle_meta! {
-    id: "token-standard",
-    title: "Token standard violation",
-    swc: "123",
-    level: Level::Warning,
-    description: "A token or vault breaks a rule of ERC-20, ERC-721, ERC-1155, ERC-2612 or ERC-4626",
-};
+const META: OracleMeta = oracle_meta!("token-standard", "Token standard violation");
 
 type Rules = (&'static Standard, &'static FunctionRules);
 

@@ -17,13 +17,7 @@ use crate::{
     world::attacker,
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "unchecked-call",
-    title: "Unchecked low-level call",
-    swc: "104",
-    level: Level::Warning,
-    description: "The return value of `send` or of a low-level call is ignored",
-};
+const META: OracleMeta = oracle_meta!("unchecked-call", "Unchecked low-level call");
 
 #[derive(Debug)]
 pub(super) struct UncheckedCall;

@@ -11,17 +11,10 @@ use crate::{
     code::{Part, Programs},
     compile::{Build, Contract, NodeKind},
     evm::{SlotWrite, Snapshot, Status},
-    project::Level,
     witness::{Cause, Evidence, Getter, Place, Replay, Violation},
 };
 
-const META: OracleMeta = oracle_meta! {
-    id: "uninitialized-storage",
-    title: "Uninitialised storage pointer",
-    swc: "109",
-    level: Level::Error,
-    description: "A write through an uninitialised storage pointer overwrites a state variable",
-};
+const META: OracleMeta = oracle_meta!("uninitialized-storage", "Uninitialised storage pointer");
 
 #[derive(Debug)]
 pub(super) struct UninitializedStorage;

@@ -14,8 +14,9 @@ use super::{
     fork_settings::ForkSettings,
     level::Level,
     nearest::suggestion,
+    oracle_settings::{OracleSetting, SETTINGS},
     products::Products,
-    rules::{IgnoreRule, LevelRule},
+    rules::{IgnoreRule, LevelRule, PlaceNames},
     settings::{LEVELS, Scope, Setting, Settings, WITHOUT_EFFECT},
     solc::SolcChoice,
     warning::{MAX_WARNINGS, ProjectWarning, capped},
@@ -132,6 +133,34 @@ pub struct Config {
 }
 
 impl Config {
+    /// Reads the text of a `bellwether.toml`. `file` only names it in the warnings.
+    pub fn from_toml(text: &str, file: &Path) -> (Self, Vec<ProjectWarning>) {
+        Self::read_toml(text, file, &SETTINGS)
+    }
+
+    /// Takes an editor's settings, as [`Config::read_json`] reads them.
+    pub fn from_json(json: &serde_json::Value) -> (Self, Vec<ProjectWarning>) {
+        Self::read_json(json, &SETTINGS)
+    }
+
+    /// The level of an oracle: as set, else its default; [`Level::Off`] for a name that is no oracle's.
+    pub fn level(&self, oracle: &str) -> Level {
+        let default = || OracleSetting::of(oracle).map_or(Level::Off, |setting| setting.level);
+        self.oracles.get(oracle).copied().unwrap_or_else(default)
+    }
+
+    /// The level of an oracle at a place: that of the last entry of `levels` that fits, else that of the project.
+    pub fn level_at(&self, oracle: &str, place: &PlaceNames<'_>) -> Level {
+        let sets = |rule: &LevelRule| rule.oracles.get(oracle).copied().filter(|_| rule.place.fits(place));
+        self.levels.iter().flatten().rev().find_map(sets).unwrap_or_else(|| self.level(oracle))
+    }
+
+    /// Whether an oracle is switched on anywhere.
+    pub fn looks_for(&self, oracle: &str) -> bool {
+        let levels = self.levels.iter().flatten().filter_map(|rule| rule.oracles.get(oracle).copied());
+        levels.chain([self.level(oracle)]).any(|level| level != Level::Off)
+    }
+
     /// Reads the text of a `bellwether.toml`. `file` only names it in the warnings.
     ///
     /// Unknown keys and wrong values are warnings with their line, and are left unset; a file that is not TOML is one warning.

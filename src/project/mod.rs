@@ -1,7 +1,6 @@
-//! A [`Project`] is a folder of contracts with its configuration: its layout (Foundry, Hardhat or plain), folders, remappings,
-//! the compiler it asks for, and our own settings, the [`Config`]. This module finds and reads configuration by a given table
-//! of [`Settings`]; `oracle/settings.rs` adds [`Project::load`] and its like, which pass the complete one. It opens no Solidity
-//! file, runs nothing (a Hardhat configuration is only parsed), and writes nothing.
+//! A [`Project`] is a folder of contracts with its configuration: its layout (Foundry, Hardhat or plain), folders,
+//! remappings, compiler, and Bellwether's own [`Config`]. This module finds and reads that configuration. It opens no
+//! Solidity file, runs nothing (a Hardhat configuration is only parsed), and writes nothing.
 
 mod boundary;
 mod chain;
@@ -35,6 +34,7 @@ mod names;
 mod nearest;
 mod node;
 pub(crate) mod openzeppelin;
+mod oracle_settings;
 mod paths;
 mod products;
 mod profiles;
@@ -64,6 +64,8 @@ use std::path::{Path, PathBuf};
 pub use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
 
 pub(crate) use self::chain::{ChainConfig, HostAccess};
+#[doc(hidden)]
+pub use self::oracle_settings::SETTINGS;
 use self::{
     boundary::Boundary,
     environment::{Environment, Variables},
@@ -94,10 +96,37 @@ pub(crate) use self::{
     inline::InlineConfig,
     model::ToolSettings,
     nearest::suggestion,
+    oracle_settings::OracleSetting,
     profiles::{CodeOptions, ProfileId},
 };
 
 impl Project {
+    /// Reads the project at a root, with the profile that `FOUNDRY_PROFILE` names.
+    ///
+    /// # Errors
+    /// If there is no such folder, or its `foundry.toml` cannot be used. Everything else is among the warnings.
+    pub fn load(root: &Path) -> Result<Self, ProjectError> {
+        Self::load_with(root, None, &SETTINGS)
+    }
+
+    /// The same in a workspace, inside of which regression tests go. Where none is known, that is the enclosing git work tree, or else
+    /// the root.
+    ///
+    /// # Errors
+    /// As [`Project::load`].
+    pub fn load_in(root: &Path, workspace: Option<&Path>) -> Result<Self, ProjectError> {
+        Self::load_with(root, workspace, &SETTINGS)
+    }
+
+    /// Finds the root of a file or folder and reads the project there. A `.sol` file outside of any project and of the workspace
+    /// is a project of that one file.
+    ///
+    /// # Errors
+    /// As [`Project::load`], and if `path` does not exist.
+    pub fn open(path: &Path, workspace: Option<&Path>) -> Result<Self, ProjectError> {
+        Self::open_with(path, workspace, &SETTINGS)
+    }
+
     /// The root of the project that `path` belongs to, a file or folder that need not exist.
     ///
     /// That is the nearest folder from `path` upwards that holds a `bellwether.toml`, `foundry.toml` or `hardhat.config.*`. A

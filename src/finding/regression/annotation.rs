@@ -9,6 +9,7 @@ use crate::{
     code::{Layout, StorageField, StorageType},
     compile::Span,
     evm::CallTarget,
+    finding::annotation::failed_clause,
     finding::model::Finding,
     input::print::solidity_string,
     oracle::Replay,
@@ -35,7 +36,7 @@ pub(super) fn pin(
     name: &dyn Fn(Address) -> String,
 ) -> Result<Pin> {
     let harness = replay.harness;
-    let (annotation, (guards, clause)) = broken.written(harness).zip(broken.failed_clause(harness)).ok_or(HIDDEN)?;
+    let (annotation, (guards, clause)) = broken.written(harness).zip(failed_clause(broken, harness)).ok_or(HIDDEN)?;
     let Some(transaction) = &replay.transaction else {
         return Err("the annotation is already false after the deployment");
     };

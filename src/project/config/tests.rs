@@ -366,3 +366,12 @@ fn warnings_start_with_file_and_line() {
     let (_, warnings) = Config::read_json(&json!({ "x": 1 }), &SETTINGS);
     assert_eq!(warnings[0].to_string(), "unknown setting `x`");
 }
+
+#[test]
+fn unset_levels_are_those_of_the_oracles() {
+    let config = Config::default();
+    assert_eq!(config.level("assertion"), Level::Error);
+    assert_eq!(config.level("no-such-oracle"), Level::Off);
+    let (config, warnings) = Config::from_json(&serde_json::json!({ "oracles": { "assertion": "hint" } }));
+    assert_eq!((config.level("assertion"), warnings), (Level::Hint, vec![]));
+}
