@@ -15,7 +15,7 @@ use bellwether::{
     diff::{DiffReport, focus_on_edits},
     fuzz::{Campaign, Event, Lines, Options},
     oracle::OracleMeta,
-    project::{CONFIG_FILE, Config, DiffSettings, Level, Project},
+    project::{Config, Level, Project},
     report::DiffOutput,
 };
 use clap::ValueEnum;
@@ -96,7 +96,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     arguments.fork.configure(&mut project);
     project.configure(Config { solc: arguments.solc.clone(), oracles, levels: Some(Vec::new()), ..Config::default() });
     trust::print_warnings(&project);
-    let configured = || DiffSettings::default().over_file(&project.root.join(CONFIG_FILE)).base;
+    let configured = || project.diff_settings().base.clone();
     let base = arguments.base.clone().or_else(configured).unwrap_or_else(|| "HEAD".to_owned());
     let commit = baseline::commit(&project, &base, arguments.trust)?;
     let mut baseline = Baseline::of_commit(&project, &base, &commit, arguments.trust)?;

@@ -86,6 +86,6 @@ impl Project {
             let permissions = host.permissions.iter().map(|(path, read)| (self.relative(path), read));
             (permissions.collect::<Vec<_>>(), &self.environment.dotenv)
         });
-        format!("{:?} {host:?} {:?} {:?}", self.tool_settings(false), self.fork_config, self.fork_settings)
+        format!("{:?} {host:?} {:?} {:?}", self.tool_settings(false), self.fork_config, self.extra.fork)
     }
 }

@@ -46,6 +46,7 @@ mod rules;
 #[cfg(test)]
 mod sample_settings;
 mod settings;
+mod settings_reader;
 mod solc;
 mod test_chain;
 mod test_config;
@@ -53,6 +54,7 @@ mod test_filter;
 #[cfg(test)]
 mod tree;
 mod trust;
+mod user_settings;
 mod warning;
 mod world;
 mod yaml;
@@ -74,7 +76,7 @@ use self::{
 };
 pub use self::{
     choices::{CompilerDiagnostics, Run},
-    config::{Config, DiffSettings, OnType},
+    config::Config,
     document::read_any_encoding,
     error::ProjectError,
     exclude::check as check_glob,
@@ -88,6 +90,7 @@ pub use self::{
     settings::{Scope, Setting, SettingKind, Settings},
     solc::SolcChoice,
     test_config::TestConfig,
+    user_settings::{DiffSettings, UserSettings},
     warning::ProjectWarning,
     world::{WorldConfig, Written},
 };
@@ -177,6 +180,25 @@ impl Project {
             self.boundary.allow(&resolve(&self.root, directory));
         }
         self.apply_overrides(stronger);
+    }
+
+    /// [`Project::configure`] for all settings.
+    #[doc(hidden)]
+    pub fn configure_all(&mut self, stronger: UserSettings) {
+        self.extra = stronger.extra.over(&self.extra);
+        self.configure(stronger.config);
+    }
+
+    /// The `diff.*` settings.
+    #[doc(hidden)]
+    pub fn diff_settings(&self) -> &DiffSettings {
+        &self.extra.diff
+    }
+
+    /// Whether `run` is `onType`.
+    #[doc(hidden)]
+    pub fn runs_on_type(&self) -> bool {
+        self.extra.on_type == Some(true)
     }
 
     /// Whether a regression test may be written to a file: it is inside of the workspace or of the folder that the user has named,
@@ -291,10 +313,9 @@ impl Project {
         }
         match document::read(&file) {
             Ok(text) => {
-                let (config, mut warnings) = Config::read_toml(&text, &file, settings);
+                let (UserSettings { config, extra }, mut warnings) = UserSettings::read_toml(&text, &file, settings);
                 self.warnings.append(&mut warnings);
-                self.fork_settings =
-                    DocumentNode::from_toml(&text).as_ref().map(ForkSettings::read).unwrap_or_default();
+                self.extra = extra;
                 let config = self.confined(config, &text, file);
                 self.apply_overrides(config);
             }

@@ -5,12 +5,13 @@ use super::{
     chain::{ChainConfig, HostAccess},
     config::Config,
     environment::Environment,
-    fork_settings::{ForkConfig, ForkSettings},
+    fork_settings::ForkConfig,
     profiles::CompilerProfiles,
     property_config::PropertyConfigs,
     solc::SolcChoice,
     test_config::TestConfig,
     test_filter::{Pattern, TestFilter},
+    user_settings::ExtraSettings,
     warning::ProjectWarning,
 };
 use alloy_primitives::Address;
@@ -125,7 +126,7 @@ pub struct Project {
     /// What tests may read, still without variables; `None` once the project is distrusted.
     pub(super) host: Option<HostAccess>,
     pub(super) fork_config: ForkConfig,
-    pub(super) fork_settings: ForkSettings,
+    pub(super) extra: ExtraSettings,
     pub(super) environment: Environment,
     pub(super) profiles: CompilerProfiles,
     /// Files that are compiled only where they are imported.
@@ -158,7 +159,7 @@ impl Project {
             tools: ToolSettings::default(),
             host: Some(HostAccess { root: root.to_owned(), out: root.join("out"), ..HostAccess::default() }),
             fork_config: ForkConfig::default(),
-            fork_settings: ForkSettings::default(),
+            extra: ExtraSettings::default(),
             environment: Environment::default(),
             profiles: CompilerProfiles::default(),
             skip: Vec::new(),

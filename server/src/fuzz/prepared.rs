@@ -17,7 +17,7 @@ use bellwether::{
     corpus::store::CorpusStore,
     finding::Finding,
     fuzz::{Campaign, Event, Lines, Options},
-    project::{CONFIG_FILE, DiffSettings, Project},
+    project::Project,
     report::{Known, Report},
     world::{unknown_contracts, unknown_harness_names},
 };
@@ -282,7 +282,7 @@ impl Prepared {
     /// Gives the campaign the base revision's build, for storage layout comparison.
     fn set_base(&self, campaign: &Campaign, arguments: &Arguments) {
         let (root, cache, trusted) = (self.project.root.clone(), cache_folder(&self.project), arguments.trust);
-        let configured = || DiffSettings::default().over_file(&root.join(CONFIG_FILE)).base;
+        let configured = || self.project.diff_settings().base.clone();
         let mut base = LayoutBaseline::at(arguments.new_since.clone().or_else(configured));
         let compiler =
             move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &root, trusted);

@@ -2,7 +2,7 @@
 //! with `workspace/didChangeConfiguration`, or pulled with `workspace/configuration`. The engine's table defines each key, and
 //! a project's `bellwether.toml` is read with the project.
 
-use bellwether::project::{Config, DiffSettings, ForkSettings, OnType};
+use bellwether::project::UserSettings;
 use serde_json::Value;
 
 /// The section of the client's settings that is ours.
@@ -12,10 +12,7 @@ pub(crate) const SECTION: &str = "bellwether";
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ClientSettings {
     /// The values that the user set.
-    pub(crate) config: Config,
-    pub(crate) diff: DiffSettings,
-    pub(crate) fork: ForkSettings,
-    pub(crate) on_type: OnType,
+    pub(crate) user: UserSettings,
     /// Whether the client trusts its workspaces; `None` if it does not say.
     pub(crate) trusted: Option<bool>,
     /// Whether the client shows diagnostics and their related information inside hovers.
@@ -38,20 +35,9 @@ impl ClientSettings {
         let diagnostics_in_hover = told("diagnosticsInHover") == Some(Value::Bool(true));
         let finding_commands = told("findingCommands") == Some(Value::Bool(true));
         let live_tests = told("liveTests") == Some(Value::Bool(true));
-        let (config, warnings) = Config::from_json(&options);
-        let (diff, on_type) = (DiffSettings::from_json(&options), OnType::from_json(&options));
+        let (user, warnings) = UserSettings::from_json(&options);
         (
-            Self {
-                config,
-                diff,
-                fork: ForkSettings::from_json(&options),
-                on_type,
-                trusted,
-                diagnostics_in_hover,
-                finding_commands,
-                live_tests,
-                watches_files: false,
-            },
+            Self { user, trusted, diagnostics_in_hover, finding_commands, live_tests, watches_files: false },
             warnings.into_iter().map(|warning| warning.message).collect(),
         )
     }
@@ -63,9 +49,8 @@ impl ClientSettings {
         if ours.as_object().is_none_or(|object| object.is_empty() && settings.get(SECTION).is_none()) {
             return None;
         }
-        let (config, warnings) = Config::from_json(ours);
-        (self.config, self.diff, self.on_type) = (config, DiffSettings::from_json(ours), OnType::from_json(ours));
-        self.fork = ForkSettings::from_json(ours);
+        let (user, warnings) = UserSettings::from_json(ours);
+        self.user = user;
         Some(warnings.into_iter().map(|warning| warning.message).collect())
     }
 }
@@ -73,6 +58,7 @@ impl ClientSettings {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use bellwether::project::Config;
     use serde_json::json;
 
     #[test]
@@ -108,7 +94,7 @@ mod tests {
     #[test]
     fn a_mistake_is_a_warning_that_names_the_key() {
         let (settings, warnings) = ClientSettings::from_options(Some(json!({ "workers": 0, "seeed": 1, "seed": 7 })));
-        assert_eq!(settings.config.seed, Some(7));
+        assert_eq!(settings.user.config.seed, Some(7));
         assert!(warnings[0].contains("`workers`") && warnings[1].contains("`seeed`"), "{warnings:?}");
     }
 
@@ -124,9 +110,8 @@ mod tests {
             (json!([1]), None),
             (json!({ "bellwether": null }), None),
         ] {
-            let mut settings =
-                ClientSettings { config: set(Some(2)), trusted: Some(true), ..ClientSettings::default() };
-            let told = settings.update(&pushed).map(|_| settings.config.clone());
+            let mut settings = ClientSettings::from_options(Some(json!({ "workers": 2, "trusted": true }))).0;
+            let told = settings.update(&pushed).map(|_| settings.user.config.clone());
             assert_eq!(told, after, "{pushed}");
             assert_eq!(settings.trusted, Some(true), "what was said of trust stays");
         }

@@ -18,7 +18,7 @@ use bellwether::{
     corpus::{exchange::Exchange, store::CorpusStore},
     finding::ignore_mistakes,
     fuzz::{Campaign, Options, Pool, Techniques},
-    project::{CONFIG_FILE, Config, FileRole, Project, ProjectWarning, Run},
+    project::{Config, FileRole, Project, ProjectWarning, Run},
     world::{unknown_contracts, unknown_harness_names},
 };
 use std::{
@@ -211,7 +211,7 @@ impl BuildLoop {
                     project: compiled.project.clone(),
                     build: compiled.build.clone(),
                     campaign: Arc::downgrade(campaign.as_ref()?),
-                    diff: order.settings.diff.clone().over_file(&compiled.project.root.join(CONFIG_FILE)),
+                    diff: compiled.project.diff_settings().clone(),
                     trusted: order.trusted,
                     rebased: *rebases,
                     accept: order.accept,
@@ -260,11 +260,10 @@ impl BuildLoop {
         }
         .map_err(BuildFailure::Project)?;
         let held_back = if order.trusted { Vec::new() } else { self.distrust(&mut project) };
-        project.configure(order.settings.config.clone());
-        project.configure_fork(order.settings.fork.clone());
+        project.configure_all(order.settings.user.clone());
 
         self.stamps = (!order.settings.watches_files).then(|| Stamps::of(&project));
-        let runs_on_type = order.settings.on_type.over_file(&project.root.join(CONFIG_FILE));
+        let runs_on_type = project.runs_on_type();
         let unsaved = if runs_on_type { order.unsaved.clone() } else { Unsaved::new() };
 
         let cache = compile::cache_folder(&project);
@@ -299,7 +298,7 @@ impl BuildLoop {
             self.apply_config(campaign, &build, &project.config) || self.committed.has_arrived()
         });
         if let Some(campaign) = campaign.as_ref().filter(|_| rebases) {
-            self.committed.revision = order.settings.diff.clone().over_file(&project.root.join(CONFIG_FILE)).base;
+            self.committed.revision = project.diff_settings().base.clone();
             campaign.set_base(self.committed(&project, &build, order.trusted), self.committed.name());
         }
         let verifier = TestVerifier::new(self.enclosing.trusted_as.clone(), order.trusted);

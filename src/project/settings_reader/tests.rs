@@ -1,8 +1,9 @@
 use serde_json::json;
 
 use super::*;
-use crate::project::rules::PlaceRule;
+use crate::project::rules::{IgnoreRule, LevelRule, PlaceRule};
 use crate::project::sample_settings::SETTINGS;
+use std::collections::BTreeMap;
 
 /// Reads TOML; gives the config and the warnings as `line: message`.
 fn toml(text: &str) -> (Config, Vec<String>) {
@@ -169,19 +170,19 @@ fn only_the_user_can_configure_sharing() {
 fn every_setting_of_the_table_reaches_the_config() {
     for setting in SETTINGS.iter().filter(|setting| setting.scope != Scope::Editor) {
         let value = match setting.kind {
-            super::super::settings::SettingKind::Boolean => json!(true),
-            super::super::settings::SettingKind::Integer { least } => json!(least),
-            super::super::settings::SettingKind::Choice(names) => json!(names[0]),
-            super::super::settings::SettingKind::Globs => json!(["a/**"]),
-            super::super::settings::SettingKind::Texts => json!({ "a": "b" }),
-            super::super::settings::SettingKind::Worlds => json!({ "Pool": { "calls": ["Pool.start()"] } }),
-            super::super::settings::SettingKind::Ignores => {
+            SettingKind::Boolean => json!(true),
+            SettingKind::Integer { least } => json!(least),
+            SettingKind::Choice(names) => json!(names[0]),
+            SettingKind::Globs => json!(["a/**"]),
+            SettingKind::Texts => json!({ "a": "b" }),
+            SettingKind::Worlds => json!({ "Pool": { "calls": ["Pool.start()"] } }),
+            SettingKind::Ignores => {
                 json!([{ "oracle": "assertion", "file": "src", "reason": "meant" }])
             }
-            super::super::settings::SettingKind::Levels => {
+            SettingKind::Levels => {
                 json!([{ "file": "src", "oracles": { "assertion": "hint" } }])
             }
-            super::super::settings::SettingKind::Text | super::super::settings::SettingKind::Path => json!("x"),
+            SettingKind::Text | SettingKind::Path => json!("x"),
         };
         let (config, warnings) = json(json!({ setting.key: value }));
         let diff = super::DiffSettings::from_json(&json!({ setting.key: value }));

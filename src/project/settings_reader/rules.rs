@@ -1,7 +1,7 @@
 //! Parses `[[ignore]]` and `[[levels]]`. An invalid entry is dropped whole, with a warning, since a suppression that is
 //! wider than intended would hide findings.
 
-use super::{Level, Reading};
+use super::{Level, Reader};
 use crate::project::{
     document::{DocumentNode, Value},
     exclude,
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 /// The keys that select a location.
 const PLACE: [&str; 4] = ["file", "contract", "function", "expression"];
 
-impl Reading<'_> {
+impl Reader<'_> {
     /// The valid entries of `[[ignore]]`.
     pub(super) fn ignore_rules(&mut self, node: &DocumentNode) -> Vec<IgnoreRule> {
         entries(node).iter().filter_map(|entry| self.ignore_rule(entry)).collect()

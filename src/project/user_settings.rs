@@ -1,0 +1,48 @@
+//! [`UserSettings`] holds all that one source of settings says. The released [`Config`] cannot take another field, so it
+//! is only a part of them, and a new setting goes into [`ExtraSettings`].
+
+use super::{config::Config, fork_settings::ForkSettings};
+
+/// The settings of a `bellwether.toml` or an editor.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UserSettings {
+    pub config: Config,
+    pub(super) extra: ExtraSettings,
+}
+
+/// The settings that [`Config`] has no field for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct ExtraSettings {
+    pub(super) diff: DiffSettings,
+    pub(super) fork: ForkSettings,
+    /// Whether `run` is `onType`, which [`Config::run`] shows as `OnSave`.
+    pub(super) on_type: Option<bool>,
+}
+
+impl ExtraSettings {
+    /// Fills the unset settings from `weaker`.
+    pub(super) fn over(self, weaker: &Self) -> Self {
+        Self {
+            diff: self.diff.over(&weaker.diff),
+            fork: self.fork.over(&weaker.fork),
+            on_type: self.on_type.or(weaker.on_type),
+        }
+    }
+}
+
+/// The settings of the behaviour diff. Reading a [`Config`] reports the mistakes in them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DiffSettings {
+    /// `diff.enabled`; unset means on.
+    pub enabled: Option<bool>,
+    /// `diff.base`; unset means `HEAD`.
+    pub base: Option<String>,
+}
+
+impl DiffSettings {
+    pub(super) fn over(self, weaker: &Self) -> Self {
+        Self { enabled: self.enabled.or(weaker.enabled), base: self.base.or_else(|| weaker.base.clone()) }
+    }
+}
