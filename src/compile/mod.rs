@@ -4,7 +4,6 @@
 mod annotated;
 mod annotations;
 mod assemble;
-mod attached;
 mod batch;
 mod build;
 mod cache;
@@ -14,6 +13,7 @@ mod compilation;
 mod compiled;
 mod compiler;
 mod deep_json;
+mod details;
 mod evict;
 mod fetch;
 mod file;

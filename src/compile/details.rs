@@ -1,35 +1,34 @@
-//! Attaches a project's [`ToolSettings`] and [`Annotations`] to its builds. [`Build`] is a released struct with only public fields and
-//! cannot take more, so they are kept beside it, for as long as its first source lives.
+//! [`BuildDetails`] is the private part of a [`Build`]. A build passes through the caller's hands between the compiler
+//! and the campaign, and can be written as a struct literal, so it can neither be wrapped nor take a field. The only
+//! opaque value that a build owns alone is a source's line index, so the first source's carries the details.
 
 use super::{
     annotations::Annotations,
-    build::{Build, Contract, Source, SourceRange},
+    build::{Build, Contract, SourceRange},
 };
 use crate::project::{Project, ToolSettings};
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, PoisonError, RwLock, Weak},
-};
+use std::{collections::BTreeSet, sync::Arc};
 
-type Attached = (Arc<ToolSettings>, Arc<Annotations>);
-
-static ATTACHED: RwLock<Vec<(Weak<Source>, Attached)>> = RwLock::new(Vec::new());
+/// The data of a build that is not part of the released struct. New fields go here.
+struct BuildDetails {
+    tools: Arc<ToolSettings>,
+    annotations: Arc<Annotations>,
+}
 
 impl Build {
-    /// The defaults for a build that no compiler made.
-    fn attached(&self) -> Attached {
-        let first = self.sources.first().map(Arc::as_ptr);
-        let attached = ATTACHED.read().unwrap_or_else(PoisonError::into_inner);
-        attached.iter().find(|(source, _)| Some(source.as_ptr()) == first).map(|(_, it)| it.clone()).unwrap_or_default()
+    /// `None` for a build that has no source, or that no compiler made.
+    fn details(&self) -> Option<&BuildDetails> {
+        self.sources.first()?.lines.attachment()
     }
 
     /// The settings of the project's other tools.
     pub(crate) fn tools(&self) -> Arc<ToolSettings> {
-        self.attached().0
+        self.details().map(|it| it.tools.clone()).unwrap_or_default()
     }
 
+    /// The annotations of all sources.
     pub(crate) fn annotations(&self) -> Arc<Annotations> {
-        self.attached().1
+        self.details().map(|it| it.annotations.clone()).unwrap_or_default()
     }
 
     /// The annotations that are not checked because of an error, each with the message.
@@ -54,9 +53,9 @@ impl Build {
     }
 
     pub(super) fn with(self, tools: ToolSettings, annotations: Annotations) -> Self {
-        let mut attached = ATTACHED.write().unwrap_or_else(PoisonError::into_inner);
-        attached.retain(|(source, _)| source.strong_count() > 0);
-        attached.extend(self.sources.first().map(|first| (Arc::downgrade(first), (tools.into(), annotations.into()))));
+        if let Some(first) = self.sources.first() {
+            first.lines.attach(BuildDetails { tools: tools.into(), annotations: annotations.into() });
+        }
         self
     }
 }
