@@ -2,9 +2,30 @@
 //! 1 to 24 of the `ablation` benchmark; reported results use seeds 101 to 124. `cargo bench --bench ablation -- sweep
 //! NAME VALUES` measures other values. Memory limits are defined beside the code that they bound.
 
-/// Declares the parameters, their defaults, and access by name.
+/// Declares the parameters, their defaults, and access by name. [`Tuning`] is released and cannot take a field, so a new
+/// parameter goes below `private`.
 macro_rules! tuning {
-    ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*) => {
+    ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*
+     [private] $( $(#[$private_doc:meta])* $private:ident: $private_type:ty = $private_value:expr; )*) => {
+        /// All search parameters. [`Tuning`] is a view of the released ones.
+        #[derive(Debug, Clone)]
+        pub(crate) struct SearchParameters {
+            $( $(#[$doc])* pub(crate) $name: $type, )*
+            $( $(#[$private_doc])* pub(crate) $private: $private_type, )*
+        }
+
+        impl From<Tuning> for SearchParameters {
+            fn from(view: Tuning) -> Self {
+                Self { $( $name: view.$name, )* $( $private: $private_value, )* }
+            }
+        }
+
+        impl SearchParameters {
+            fn view(&self) -> Tuning {
+                Tuning { $( $name: self.$name, )* }
+            }
+        }
+
         /// The search parameters.
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub struct Tuning {
@@ -179,15 +200,44 @@ tuning! {
     look_interval: u64 = 512;
     /// Transactions before a first build tries to prove its targets unreachable. Most are reached by then.
     late_proofs: u64 = 20_000;
+
+    [private]
+
+    /// `mutations_per_entry` in a test contract.
+    test_mutations_per_entry: u32 = 4;
+    /// `walk_weight` in a test contract.
+    test_walk_weight: u32 = 60;
+    /// `max_walk` in a test contract.
+    test_max_walk: u32 = 32;
+    /// `max_depth` in a test contract. Tuned on the time to break ten invariants, with seeds 1 to 16.
+    test_max_depth: usize = 48;
 }
 
 impl Tuning {
     /// The tuning for test contracts, whose handlers are written for long sequences with arbitrary arguments: longer
-    /// walks and sequences, and fewer mutations per call. `max_depth` was tuned on seeds 1 to 16 of the `invariants`
-    /// benchmark.
+    /// walks and sequences, and fewer mutations per call.
     #[must_use]
     pub fn of_tests(&self) -> Self {
-        Self { mutations_per_entry: 4, walk_weight: 60, max_walk: 32, max_depth: 48, ..self.clone() }
+        SearchParameters::from(self.clone()).of_tests().view()
+    }
+}
+
+impl Default for SearchParameters {
+    fn default() -> Self {
+        Tuning::default().into()
+    }
+}
+
+impl SearchParameters {
+    /// See [`Tuning::of_tests`].
+    pub(crate) fn of_tests(&self) -> Self {
+        Self {
+            mutations_per_entry: self.test_mutations_per_entry,
+            walk_weight: self.test_walk_weight,
+            max_walk: self.test_max_walk,
+            max_depth: self.test_max_depth,
+            ..self.clone()
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! [`LocalCorpus`] holds the entries and states that one fuzzer picks from.
 
 use super::{entry::Entry, state::State};
-use crate::{evm::Snapshot, tuning::Tuning};
+use crate::{evm::Snapshot, tuning::SearchParameters};
 use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
@@ -14,7 +14,7 @@ const MAX_SLOTS: usize = 16_384;
 /// The entries and states of one fuzzer.
 #[derive(Debug)]
 pub(crate) struct LocalCorpus {
-    tuning: Arc<Tuning>,
+    tuning: Arc<SearchParameters>,
     pub(crate) entries: Vec<Arc<Entry>>,
     /// The number of times that each entry was picked.
     pub(crate) picks: Vec<u32>,
@@ -27,7 +27,7 @@ pub(crate) struct LocalCorpus {
 }
 
 impl LocalCorpus {
-    pub(crate) fn new(tuning: Arc<Tuning>) -> Self {
+    pub(crate) fn new(tuning: Arc<SearchParameters>) -> Self {
         Self {
             tuning,
             entries: Vec::new(),

@@ -7,7 +7,7 @@ use crate::{
     evm::{Branch, Edge, Observation, Operator, SlotWrite},
     oracle::arbitrary_write::proven,
     solve::{Difference, Integer, Relation},
-    tuning::Tuning,
+    tuning::SearchParameters,
     witness::sentinel::{distance_from_sentinel, sentinel_near},
 };
 use alloy_primitives::U256;
@@ -49,7 +49,12 @@ pub(super) struct PathConstraint {
 impl PathConstraint {
     /// The constraint of a run; `None` if it did not execute the objective's branch or write. If it did so on several
     /// paths, successive attempts use them in turn, closest first.
-    pub(super) fn new(objective: Objective, observation: &Observation, attempt: u32, tuning: &Tuning) -> Option<Self> {
+    pub(super) fn new(
+        objective: Objective,
+        observation: &Observation,
+        attempt: u32,
+        tuning: &SearchParameters,
+    ) -> Option<Self> {
         let branches = &observation.branches;
         let (length, relation, operands) = match objective {
             Objective::Edge(side) => {
@@ -222,7 +227,7 @@ mod tests {
             Objective::Edge(Edge { program: PROGRAM, pc: 7, taken: true }),
             &seen,
             0,
-            &Tuning::default(),
+            &SearchParameters::default(),
         )
         .unwrap();
         // 41 itself would have taken the side: both neighbours are equally close, and the first one comes earlier.
@@ -233,7 +238,7 @@ mod tests {
                 Objective::Edge(Edge { program: PROGRAM, pc: 7, taken: true }),
                 &far,
                 0,
-                &Tuning::default()
+                &SearchParameters::default()
             )
             .is_none(),
             "too many branches before it"
@@ -249,13 +254,16 @@ mod tests {
         let seen = observation(branches.to_vec(), vec![]);
         let side = Edge { program: PROGRAM, pc: 107, taken: true };
         let left = |attempt| {
-            PathConstraint::new(Objective::Edge(side), &seen, attempt, &Tuning::default()).unwrap().operands.left
+            PathConstraint::new(Objective::Edge(side), &seen, attempt, &SearchParameters::default())
+                .unwrap()
+                .operands
+                .left
         };
         assert_eq!([0, 1, 2, 3].map(left), [1, 50, 90, 1].map(U256::from));
 
         let turn = |before: usize| Objective::EdgeInContext { context: Edge::of(&branches[before]), edge: side };
         let behind = |objective| {
-            PathConstraint::new(objective, &seen, 0, &Tuning::default())
+            PathConstraint::new(objective, &seen, 0, &SearchParameters::default())
                 .map(|constraint| (constraint.prefix.len(), constraint.operands.left))
         };
         assert_eq!(behind(turn(0)), Some((1, U256::from(1))));
@@ -274,7 +282,7 @@ mod tests {
             objective,
             &observation(vec![branch(3, true, 1, 1), branch(9, false, 5, 8)], vec![]),
             0,
-            &Tuning::default(),
+            &SearchParameters::default(),
         )
         .unwrap();
         assert_eq!(constraint.required_change(), Integer::try_from(3).unwrap());
@@ -299,7 +307,8 @@ mod tests {
             seen.writes[0].at = Some((PROGRAM, 40));
             seen
         };
-        let constraint = PathConstraint::new(objective, &wrote(U256::from(3), 1), 0, &Tuning::default()).unwrap();
+        let constraint =
+            PathConstraint::new(objective, &wrote(U256::from(3), 1), 0, &SearchParameters::default()).unwrap();
         assert_eq!(
             constraint.operands.right,
             (SENTINEL_SLOT & !U256::from(7)) | U256::from(3),
@@ -311,12 +320,13 @@ mod tests {
                 Objective::ArbitraryWrite { program: PROGRAM, pc: 41 },
                 &wrote(U256::ZERO, 1),
                 0,
-                &Tuning::default()
+                &SearchParameters::default()
             )
             .is_none()
         );
         // The slot is right, but the word written is the one that it already holds.
-        let nothing = PathConstraint::new(objective, &wrote(SENTINEL_SLOT, 0), 0, &Tuning::default()).unwrap();
+        let nothing =
+            PathConstraint::new(objective, &wrote(SENTINEL_SLOT, 0), 0, &SearchParameters::default()).unwrap();
         assert_eq!((nothing.relation, nothing.required_change()), (Relation::NonZero, Integer::ONE));
         assert_eq!(nothing.evaluate(&wrote(SENTINEL_SLOT, 5)).unwrap().left, U256::from(5));
     }
@@ -327,12 +337,13 @@ mod tests {
         let twice = observation(vec![branch(3, true, 1, 1)], vec![(2, 9), (1, 4), (2, 7)]);
         assert!(!objective.is_reached(&twice));
         assert_eq!(
-            PathConstraint::new(objective, &twice, 0, &Tuning::default()).unwrap().required_change(),
+            PathConstraint::new(objective, &twice, 0, &SearchParameters::default()).unwrap().required_change(),
             Integer::try_from(2).unwrap()
         );
         assert!(objective.is_reached(&observation(vec![], vec![(2, 7), (2, 9)])));
         assert!(
-            PathConstraint::new(objective, &observation(vec![], vec![(1, 9)]), 0, &Tuning::default()).is_none(),
+            PathConstraint::new(objective, &observation(vec![], vec![(1, 9)]), 0, &SearchParameters::default())
+                .is_none(),
             "nobody wrote it"
         );
     }

@@ -1,7 +1,7 @@
 //! [`Search`] is the state of the search between two attempts, and its settings.
 
 use super::{approach::Approach, preimages::Preimages, queue::ObjectiveQueue, writers::Writers};
-use crate::{corpus::MemoryAccount, input::CallId, solve::WorkBudget, tuning::Tuning};
+use crate::{corpus::MemoryAccount, input::CallId, solve::WorkBudget, tuning::SearchParameters};
 use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
@@ -45,7 +45,7 @@ pub(crate) struct Search {
     /// The budget that is left to the current attempt.
     pub(super) budget: WorkBudget,
     pub(super) switches: Switches,
-    pub(super) tuning: Arc<Tuning>,
+    pub(super) tuning: Arc<SearchParameters>,
 }
 
 impl Search {
@@ -53,7 +53,7 @@ impl Search {
     pub(crate) fn new(
         switches: Switches,
         packed: PackedSlots,
-        tuning: Arc<Tuning>,
+        tuning: Arc<SearchParameters>,
         memory: Arc<MemoryAccount>,
     ) -> Self {
         Self {

@@ -9,14 +9,14 @@ use super::{
 use crate::{
     corpus::{Objective, State},
     input::{CallTable, Setup, Transaction},
-    tuning::Tuning,
+    tuning::SearchParameters,
 };
 use std::sync::Arc;
 
 /// One attempt to reach an objective.
 pub(super) struct ObjectiveSearch<'a, R: Runner> {
     pub(super) runner: &'a mut R,
-    pub(super) tuning: Arc<Tuning>,
+    pub(super) tuning: Arc<SearchParameters>,
     /// The state that it starts from.
     pub(super) state: Arc<State>,
     pub(super) objective: Objective,

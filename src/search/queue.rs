@@ -4,7 +4,7 @@
 
 use crate::{
     corpus::{Coverage, Entry, Objective, State},
-    tuning::Tuning,
+    tuning::SearchParameters,
 };
 use alloy_primitives::{
     Address, U256,
@@ -56,23 +56,23 @@ struct Wait {
 }
 
 impl Wait {
-    fn new(tuning: &Tuning) -> Self {
+    fn new(tuning: &SearchParameters) -> Self {
         Self { due: 0, next: tuning.objective_wait }
     }
 
     /// Records an attempt that is made now.
-    fn tried(&mut self, now: u64, tuning: &Tuning) {
+    fn tried(&mut self, now: u64, tuning: &SearchParameters) {
         self.due = now + self.next;
         self.next = (self.next + self.next / 4).min(tuning.max_objective_wait);
     }
 
     /// Doubles the next wait.
-    fn penalise(&mut self, tuning: &Tuning) {
+    fn penalise(&mut self, tuning: &SearchParameters) {
         self.next = (2 * self.next).min(tuning.max_objective_wait);
     }
 
     /// Ends the wait because there is something new to try, and shortens the next waits.
-    fn end(&mut self, tuning: &Tuning) {
+    fn end(&mut self, tuning: &SearchParameters) {
         self.due = 0;
         self.next = (self.next / 8).max(tuning.objective_wait);
     }
@@ -111,7 +111,7 @@ pub(crate) struct Candidate {
 /// All open objectives.
 #[derive(Debug)]
 pub(crate) struct ObjectiveQueue {
-    tuning: Arc<Tuning>,
+    tuning: Arc<SearchParameters>,
     open: Vec<Queued>,
     at: HashMap<Objective, usize>,
     /// No objective is due before this transaction count.
@@ -121,7 +121,7 @@ pub(crate) struct ObjectiveQueue {
 }
 
 impl ObjectiveQueue {
-    pub(super) fn new(tuning: Arc<Tuning>) -> Self {
+    pub(super) fn new(tuning: Arc<SearchParameters>) -> Self {
         Self { tuning, open: Vec::new(), at: HashMap::default(), earliest: 0, is_near_target: false }
     }
 
@@ -313,7 +313,7 @@ impl Queued {
     }
 
     /// Whether it is near a target, untried, and has no rank penalty.
-    fn is_near_target(&self, tuning: &Tuning) -> bool {
+    fn is_near_target(&self, tuning: &SearchParameters) -> bool {
         let is_near = match self.distance {
             TargetDistance::Zero => true,
             TargetDistance::Blocks(blocks) => blocks <= tuning.near_target,
@@ -322,7 +322,7 @@ impl Queued {
         is_near && self.attempts == 0 && self.rank == 0
     }
 
-    fn add(&mut self, entry: &Arc<Entry>, cost: U256, tuning: &Tuning) {
+    fn add(&mut self, entry: &Arc<Entry>, cost: U256, tuning: &SearchParameters) {
         if entry.covers_more {
             self.wait.end(tuning);
         }
@@ -401,8 +401,8 @@ mod tests {
         for (distance, came, is_near) in [
             (TargetDistance::Unguided, false, false),
             (TargetDistance::Zero, true, true),
-            (TargetDistance::Blocks(Tuning::default().near_target), false, true),
-            (TargetDistance::Blocks(Tuning::default().near_target + 1), false, false),
+            (TargetDistance::Blocks(SearchParameters::default().near_target), false, true),
+            (TargetDistance::Blocks(SearchParameters::default().near_target + 1), false, false),
             (TargetDistance::Unreachable, false, false),
         ] {
             let mut missed = ObjectiveQueue::new(Arc::default());
@@ -447,9 +447,9 @@ mod tests {
             missed.record_cost(
                 tried,
                 if tried == objective(1) {
-                    3 * Tuning::default().costly_attempt
+                    3 * SearchParameters::default().costly_attempt
                 } else {
-                    Tuning::default().costly_attempt / 2
+                    SearchParameters::default().costly_attempt / 2
                 },
             );
             tries[usize::from(tried == objective(2))] += 1;
@@ -512,11 +512,11 @@ mod tests {
 
     /// The number of failed attempts at an objective within this many transactions.
     fn tries(transactions: u64) -> u32 {
-        let mut wait = Wait::new(&Tuning::default());
+        let mut wait = Wait::new(&SearchParameters::default());
         let mut tries = 0;
         while wait.due < transactions {
             let now = wait.due;
-            wait.tried(now, &Tuning::default());
+            wait.tried(now, &SearchParameters::default());
             tries += 1;
         }
         tries
@@ -531,22 +531,22 @@ mod tests {
 
     #[test]
     fn progress_resets_the_backoff() {
-        let mut wait = Wait::new(&Tuning::default());
+        let mut wait = Wait::new(&SearchParameters::default());
         let mut now = 0;
         for _ in 0..20 {
-            wait.tried(now, &Tuning::default());
+            wait.tried(now, &SearchParameters::default());
             now = wait.due;
         }
         let long = wait.next;
-        wait.end(&Tuning::default());
-        assert!(wait.due == 0 && wait.next < long / 7 && wait.next >= Tuning::default().objective_wait);
-        wait.penalise(&Tuning::default());
-        wait.tried(now, &Tuning::default());
-        assert!(wait.due >= now + 2 * Tuning::default().objective_wait);
+        wait.end(&SearchParameters::default());
+        assert!(wait.due == 0 && wait.next < long / 7 && wait.next >= SearchParameters::default().objective_wait);
+        wait.penalise(&SearchParameters::default());
+        wait.tried(now, &SearchParameters::default());
+        assert!(wait.due >= now + 2 * SearchParameters::default().objective_wait);
         for _ in 0..500 {
-            wait.tried(now, &Tuning::default());
-            wait.penalise(&Tuning::default());
+            wait.tried(now, &SearchParameters::default());
+            wait.penalise(&SearchParameters::default());
         }
-        assert!(wait.due <= now + Tuning::default().max_objective_wait, "it is tried again some day");
+        assert!(wait.due <= now + SearchParameters::default().max_objective_wait, "it is tried again some day");
     }
 }

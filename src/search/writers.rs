@@ -4,7 +4,7 @@ use crate::{
     corpus::{MemoryAccount, State, memory},
     evm::{SlotWrite, Snapshot},
     input::{CallId, Transaction},
-    tuning::Tuning,
+    tuning::SearchParameters,
 };
 use alloy_primitives::{Address, U256, map::HashMap};
 use rand::{Rng, RngExt};
@@ -43,12 +43,12 @@ pub(crate) struct Writers {
     by_slot: HashMap<(Address, U256), Vec<Writer>>,
     /// The first slots that each function changed, by account.
     examples: BTreeMap<Address, BTreeMap<CallId, Vec<U256>>>,
-    tuning: Arc<Tuning>,
+    tuning: Arc<SearchParameters>,
     memory: Arc<MemoryAccount>,
 }
 
 impl Writers {
-    pub(super) fn new(tuning: Arc<Tuning>, memory: Arc<MemoryAccount>) -> Self {
+    pub(super) fn new(tuning: Arc<SearchParameters>, memory: Arc<MemoryAccount>) -> Self {
         Self { by_slot: HashMap::default(), examples: BTreeMap::new(), tuning, memory }
     }
 

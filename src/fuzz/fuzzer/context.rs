@@ -17,7 +17,7 @@ use crate::{
     input::{Dictionary, Generator, InstanceId, Setup, Transaction},
     oracle::OracleSet,
     search::{PackedSlots, Search},
-    tuning::Tuning,
+    tuning::SearchParameters,
     world::{INITIAL_BALANCE, STRANGERS_CONTRACT, World},
 };
 use alloy_primitives::{
@@ -39,7 +39,7 @@ pub(super) enum InFlight {
 pub(super) struct Context {
     pub(super) session: Arc<Session>,
     pub(super) index: usize,
-    pub(super) tuning: Arc<Tuning>,
+    pub(super) tuning: Arc<SearchParameters>,
     pub(super) oracles: OracleSet,
     pub(super) rng: ChaCha8Rng,
     pub(super) generator: Generator,

@@ -6,7 +6,7 @@ use super::{
     context::{Context, InFlight},
     stages::Stages,
 };
-use crate::{budget::catch, evm::Executor, fuzz::session::Session, input::Sequence, tuning::Tuning};
+use crate::{budget::catch, evm::Executor, fuzz::session::Session, input::Sequence, tuning::SearchParameters};
 use std::sync::Arc;
 
 /// One worker's part of a session.
@@ -100,7 +100,7 @@ impl Fuzzer {
 
     /// The rounds until its next turn.
     pub(crate) fn rounds(&self) -> u64 {
-        let Tuning { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
+        let SearchParameters { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
         let rounds = 1 + self.cx.stale / idle_after.max(1);
         let rounds =
             if self.cx.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };

@@ -1,13 +1,13 @@
 //! [`SearchShare`] bounds the part of all transactions that the search may use: it grows while objectives are reached and
 //! shrinks otherwise.
 
-use crate::tuning::Tuning;
+use crate::tuning::SearchParameters;
 use std::sync::Arc;
 
 /// The part of all transactions that the search may use.
 #[derive(Debug)]
 pub(super) struct SearchShare {
-    tuning: Arc<Tuning>,
+    tuning: Arc<SearchParameters>,
     /// The part, in thousandths.
     share: u64,
     /// Transactions in the window, and those of the search.
@@ -16,7 +16,7 @@ pub(super) struct SearchShare {
 }
 
 impl SearchShare {
-    pub(super) fn new(tuning: Arc<Tuning>) -> Self {
+    pub(super) fn new(tuning: Arc<SearchParameters>) -> Self {
         Self { share: tuning.first_search_share, tuning, all: 0, searching: 0 }
     }
 

@@ -23,7 +23,7 @@ use crate::{
     lookahead::Lookahead,
     oracle::{self, OracleSet, Violation},
     project::{Config, Level},
-    tuning::Tuning,
+    tuning::{SearchParameters, Tuning},
 };
 use std::{
     sync::{
@@ -51,7 +51,7 @@ pub struct Session {
     config: RwLock<Config>,
     pub(crate) seed: u64,
     pub(crate) techniques: Techniques,
-    pub(crate) tuning: Arc<Tuning>,
+    pub(crate) tuning: Arc<SearchParameters>,
     quiet_after: u64,
     /// Whether it only replays the stored corpus.
     pub(crate) replays_only: bool,
@@ -243,7 +243,7 @@ impl Session {
     /// The same session with other tuning numbers.
     #[must_use]
     pub fn with_tuning(self, tuning: Tuning) -> Self {
-        Self { tuning: Arc::new(tuning), ..self }
+        Self { tuning: Arc::new(tuning.into()), ..self }
     }
 
     /// The same session with targets. Targets that are covered already, such as in blocks that did not change since an earlier

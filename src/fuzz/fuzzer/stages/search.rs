@@ -9,7 +9,7 @@ use crate::{
     harness::Action,
     input::{Setup, Transaction},
     search::{self, KeepState, Lent, Reached, Runner},
-    tuning::Tuning,
+    tuning::SearchParameters,
 };
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ pub(super) struct JustMissed {
 }
 
 impl JustMissed {
-    pub(super) fn new(tuning: Arc<Tuning>) -> Self {
+    pub(super) fn new(tuning: Arc<SearchParameters>) -> Self {
         Self { share: SearchShare::new(tuning) }
     }
 }
