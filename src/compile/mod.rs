@@ -31,6 +31,7 @@ mod metadata;
 mod names;
 mod needed;
 mod optional;
+mod output_store;
 mod pragma;
 mod process;
 mod progress;

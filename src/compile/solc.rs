@@ -4,6 +4,7 @@
 
 use super::{
     deep_json,
+    output_store::OutputStore,
     process::{Process, Processes, RunError, Wait, describe_exit},
     search_path::Workspaces,
 };
@@ -152,8 +153,9 @@ pub(super) struct SolcEnvironment {
     /// files there.
     pub(super) folder: PathBuf,
     pub(super) limits: Timeouts,
+    pub(super) outputs: OutputStore,
     /// Notified when a process becomes idle, once nothing holds its lock.
-    pub(super) rests: Sender<()>,
+    pub(super) idle: Sender<()>,
 }
 
 impl SolcEnvironment {
@@ -193,9 +195,9 @@ enum AnswerError {
     Died(String),
     Hung,
     /// The compiler reported an error instead of an answer.
-    Refused(String),
+    Threw(String),
     /// The output cannot be parsed.
-    Nonsense(String),
+    Malformed(String),
     Start(std::io::Error),
 }
 
@@ -224,14 +226,22 @@ impl Solc {
 
     /// Loads an npm package.
     pub(super) fn package(package: Package, environment: SolcEnvironment) -> Result<Self, SolcError> {
-        let (worker, version) = Worker::start(&package, &environment).map_err(|failure| match failure {
+        // With a stored version, the worker starts only for an input that has no stored output.
+        let mut worker = None;
+        let version = environment.outputs.get_or_run("--version", || {
+            let (started, version) = Worker::start(&package, &environment)?;
+            worker = Some(started);
+            Ok(version.to_string().into())
+        });
+        let parse = |version| serde_json::from_value(version).map_err(|error| AnswerError::unreadable(&error));
+        let version = version.and_then(parse).map_err(|failure| match failure {
             AnswerError::Start(source) => SolcError::Start { program: package.node.display().to_string(), source },
             failure => {
                 let version = package.folder.display().to_string();
                 SolcError::Silent { version, message: failure.words(environment.limits.start) }
             }
         })?;
-        Ok(Self { version, kind: SolcKind::Package { package, worker: Mutex::new(Some(worker)) }, environment })
+        Ok(Self { version, kind: SolcKind::Package { package, worker: Mutex::new(worker) }, environment })
     }
 
     /// A second instance that can run concurrently, with a longer timeout for background work.
@@ -270,8 +280,8 @@ impl Solc {
         answer.map_err(|failure| match failure {
             AnswerError::Died(how) => SolcError::Died { version, how, files: files() },
             AnswerError::Hung => SolcError::Hung { version, limit, files: files() },
-            AnswerError::Refused(message) => SolcError::Threw { version, message },
-            AnswerError::Nonsense(message) => SolcError::Silent { version, message },
+            AnswerError::Threw(message) => SolcError::Threw { version, message },
+            AnswerError::Malformed(message) => SolcError::Silent { version, message },
             AnswerError::Start(source) => SolcError::Start { program: format!("solc {version}"), source },
         })
     }
@@ -280,6 +290,10 @@ impl Solc {
         if (wait.is_cancelled)() {
             return Err(AnswerError::Hung);
         }
+        self.environment.outputs.get_or_run(input, || self.ask_process(input, wait))
+    }
+
+    fn ask_process(&self, input: &str, wait: Wait<'_>) -> Result<Value, AnswerError> {
         match &self.kind {
             SolcKind::Native(path) => self.run(path, input, wait),
             SolcKind::Package { package, worker } => {
@@ -290,11 +304,11 @@ impl Solc {
                     None => Worker::start(package, &self.environment)?.0,
                 };
                 let answer = worker.ask(input, wait);
-                if matches!(answer, Ok(_) | Err(AnswerError::Refused(_))) {
+                if matches!(answer, Ok(_) | Err(AnswerError::Threw(_))) {
                     *kept = Some(worker);
                     drop(kept);
                     // The receiver is gone during shutdown.
-                    let _ = self.environment.rests.send(());
+                    let _ = self.environment.idle.send(());
                 }
                 answer
             }
@@ -315,14 +329,14 @@ impl Solc {
             match complaint.lines().rev().find(|line| !line.trim().is_empty()) {
                 _ if output.status.code().is_none() => AnswerError::Died(describe_exit(output.status)),
                 _ if output.status.success() => AnswerError::unreadable(&error),
-                Some(line) => AnswerError::Refused(line.trim().to_owned()),
+                Some(line) => AnswerError::Threw(line.trim().to_owned()),
                 None => AnswerError::Died(describe_exit(output.status)),
             }
         })
     }
 
     /// Ends the process if it was idle for long enough; else returns how long it may still idle. `None` if no process is idle.
-    pub(super) fn end_rest(&self, is_warm: bool) -> Option<Duration> {
+    pub(super) fn stop_if_idle(&self, is_warm: bool) -> Option<Duration> {
         let SolcKind::Package { worker, .. } = &self.kind else { return None };
         let mut kept = match worker.try_lock() {
             Ok(kept) => kept,
@@ -344,14 +358,14 @@ impl Solc {
 impl AnswerError {
     /// An answer that nests too deeply is the fault of one file, which the caller can find.
     fn unreadable(error: &serde_json::Error) -> Self {
-        if error.is_data() { Self::Refused(error.to_string()) } else { Self::Nonsense(error.to_string()) }
+        if error.is_data() { Self::Threw(error.to_string()) } else { Self::Malformed(error.to_string()) }
     }
 
     fn words(self, limit: Duration) -> String {
         match self {
             Self::Died(how) => format!("its process {how}"),
             Self::Hung => format!("it said nothing within {} s", limit.as_secs_f32()),
-            Self::Refused(words) | Self::Nonsense(words) => words,
+            Self::Threw(words) | Self::Malformed(words) => words,
             Self::Start(error) => error.to_string(),
         }
     }
@@ -382,7 +396,7 @@ impl Worker {
         let process = environment.processes.start(command).map_err(AnswerError::Start)?;
         let (stdin, stdout) = process.pipes();
         let (Some(mut stdin), Some(stdout)) = (stdin, stdout) else {
-            return Err(AnswerError::Nonsense("its pipes are missing".to_owned()));
+            return Err(AnswerError::Malformed("its pipes are missing".to_owned()));
         };
         // Write on a thread, so that a worker that does not read cannot block the caller.
         let (requests, to_write) = channel::<Vec<u8>>();
@@ -398,7 +412,7 @@ impl Worker {
         let mut worker = Self { process, requests, answers, asked: 0, asked_at: Instant::now() };
         let ready = worker.line(Wait::of(environment.limits.start))?;
         let version = ready.get("version").and_then(Value::as_str).and_then(|text| Version::parse(text).ok());
-        version.map(|version| (worker, version)).ok_or_else(|| AnswerError::Nonsense(format!("it said {ready}")))
+        version.map(|version| (worker, version)).ok_or_else(|| AnswerError::Malformed(format!("it said {ready}")))
     }
 
     fn ask(&mut self, input: &str, wait: Wait<'_>) -> Result<Value, AnswerError> {
@@ -413,7 +427,7 @@ impl Worker {
             Some(output) => Ok(output),
             None => {
                 let error = answer.get("error").and_then(Value::as_str).unwrap_or("an answer without output");
-                Err(AnswerError::Refused(error.to_owned()))
+                Err(AnswerError::Threw(error.to_owned()))
             }
         }
     }
@@ -421,7 +435,7 @@ impl Worker {
     fn line(&mut self, wait: Wait<'_>) -> Result<Value, AnswerError> {
         match wait.receive(&self.answers) {
             Ok(Ok(line)) => deep_json::parse(line.as_bytes()).map_err(|error| AnswerError::unreadable(&error)),
-            Ok(Err(error)) => Err(AnswerError::Nonsense(error.to_string())),
+            Ok(Err(error)) => Err(AnswerError::Malformed(error.to_string())),
             Err(RecvTimeoutError::Timeout) => Err(AnswerError::Hung),
             Err(RecvTimeoutError::Disconnected) => {
                 Err(AnswerError::Died(self.process.end().map_or_else(|error| error.to_string(), describe_exit)))

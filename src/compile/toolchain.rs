@@ -5,6 +5,7 @@ use super::{
     cache_files::{sweep, write_atomically},
     fetch::{self, Fetch, Fetches, Npm, package_folder},
     hardhat_cache,
+    output_store::{self, OutputStore},
     process::Processes,
     progress::{CompileStage, StageReporter},
     published, releases,
@@ -58,7 +59,9 @@ struct Shared {
     /// The time at which svm's server could not be reached, so that a machine without access to it does not wait for each
     /// version.
     svm_failed: Mutex<Option<Instant>>,
-    rests: Sender<()>,
+    idle: Sender<()>,
+    /// The folder of the [`OutputStore`]s.
+    outputs: Option<PathBuf>,
 }
 
 /// Holds a compiler, and is locked while it starts.
@@ -87,17 +90,23 @@ pub(super) enum CompilerLookup {
 impl Toolchain {
     /// A toolchain that blocks: a build waits for compilers that have to be fetched.
     pub fn waiting(limits: Timeouts) -> Self {
-        Self::new(limits, None)
+        Self::new(limits, None, None)
     }
 
     /// A toolchain that does not block: a build compiles what it can. Whenever a compiler was fetched, or could not be,
     /// `listener` is called on the thread that fetched it, and the next build finds the compiler.
     pub fn telling(limits: Timeouts, listener: impl Fn() + Send + Sync + 'static) -> Self {
-        Self::new(limits, Some(Box::new(listener)))
+        Self::new(limits, Some(Box::new(listener)), None)
     }
 
-    fn new(limits: Timeouts, listener: Option<fetch::FetchListener>) -> Self {
-        let (rests, resting) = channel();
+    /// [`Toolchain::waiting`] for tests: it stores solc's outputs in `folder` by their inputs, and reuses them.
+    #[doc(hidden)]
+    pub fn storing_outputs(limits: Timeouts, folder: PathBuf) -> Self {
+        Self::new(limits, None, Some(folder))
+    }
+
+    fn new(limits: Timeouts, listener: Option<fetch::FetchListener>, outputs: Option<PathBuf>) -> Self {
+        let (idle, idle_events) = channel();
         let shared = Arc::new(Shared {
             processes: Processes::default(),
             workspaces: Workspaces::default(),
@@ -106,11 +115,12 @@ impl Toolchain {
             warm: Mutex::default(),
             fetches: Fetches::new(limits.refetch, listener),
             svm_failed: Mutex::default(),
-            rests,
+            idle,
+            outputs: outputs.or_else(|| std::env::var_os(output_store::VARIABLE).map(PathBuf::from)),
         });
         let weak = Arc::downgrade(&shared);
         if let Err(error) =
-            std::thread::Builder::new().name("rest".to_owned()).spawn(move || end_rests(&weak, &resting))
+            std::thread::Builder::new().name("rest".to_owned()).spawn(move || stop_idle(&weak, &idle_events))
         {
             tracing::warn!("cannot start the thread that ends idle compilers, so they stay: {error}");
         }
@@ -145,10 +155,10 @@ impl Toolchain {
 }
 
 /// Ends compilers that were idle for long enough. Sleeps while none is idle.
-fn end_rests(toolchain: &Weak<Shared>, resting: &Receiver<()>) {
-    while resting.recv().is_ok() {
-        while let Some(next) = toolchain.upgrade().and_then(|shared| shared.end_rests()) {
-            if resting.recv_timeout(next) == Err(RecvTimeoutError::Disconnected) {
+fn stop_idle(toolchain: &Weak<Shared>, idle_events: &Receiver<()>) {
+    while idle_events.recv().is_ok() {
+        while let Some(next) = toolchain.upgrade().and_then(|shared| shared.stop_idle()) {
+            if idle_events.recv_timeout(next) == Err(RecvTimeoutError::Disconnected) {
                 return;
             }
         }
@@ -157,11 +167,11 @@ fn end_rests(toolchain: &Weak<Shared>, resting: &Receiver<()>) {
 
 impl Shared {
     /// Stops the compilers that have idled too long. Returns the time until the next check.
-    fn end_rests(&self) -> Option<Duration> {
+    fn stop_idle(&self) -> Option<Duration> {
         let slots: Vec<_> = lock(&self.found).values().cloned().collect();
         let kept = slots.iter().filter_map(|slot| slot.try_lock().ok()?.clone());
         let warm = lock(&self.warm).clone();
-        kept.filter_map(|solc| solc.end_rest(warm.iter().any(|warm| warm.as_ptr() == Arc::as_ptr(&solc)))).min()
+        kept.filter_map(|solc| solc.stop_if_idle(warm.iter().any(|warm| warm.as_ptr() == Arc::as_ptr(&solc)))).min()
     }
 
     /// Downloads a compiler with svm, or else from npm.
@@ -221,7 +231,7 @@ impl ProjectToolchain {
     pub(super) fn keep_warm(&self) {
         *lock(&self.shared.warm) = lock(&self.searched).values().flatten().map(Arc::downgrade).collect();
         // The previously warm compilers may now be past their idle timeout.
-        let _ = self.shared.rests.send(());
+        let _ = self.shared.idle.send(());
     }
 
     /// Fetches these releases at the same time, if the build waits for them.
@@ -404,13 +414,13 @@ impl ProjectToolchain {
         }
         let solc = std::fs::create_dir_all(&self.folder)
             .map_err(|error| format!("{}: {error}", self.folder.display()))
-            .and_then(|()| make(self.environment()).map_err(|error| error.to_string()));
+            .and_then(|()| make(self.environment(&key)).map_err(|error| error.to_string()));
         match solc {
             Ok(solc) => {
                 let solc = kept.insert(Arc::new(solc)).clone();
                 drop(kept);
                 // Start the idle timer, in case it is never used.
-                let _ = self.shared.rests.send(());
+                let _ = self.shared.idle.send(());
                 Ok(solc)
             }
             Err(error) => {
@@ -420,14 +430,20 @@ impl ProjectToolchain {
         }
     }
 
-    fn environment(&self) -> SolcEnvironment {
+    fn environment(&self, key: &SolcKey) -> SolcEnvironment {
+        // Only a downloaded release is known by its path. Any other executable can change.
+        let store = |folder: &PathBuf| {
+            let release = key.package.as_ref().or(Some(&key.program).filter(|it| it.starts_with(svm::data_dir())))?;
+            Some(OutputStore::new(folder, [release.canonicalize().ok()?.to_str()?, WORKER_SCRIPT]))
+        };
         SolcEnvironment {
+            outputs: self.shared.outputs.as_ref().and_then(store).unwrap_or_default(),
             processes: self.shared.processes.clone(),
             workspaces: self.shared.workspaces.clone(),
             trusted: self.membership.is_trusted(),
             folder: self.folder.clone(),
             limits: self.shared.limits,
-            rests: self.shared.rests.clone(),
+            idle: self.shared.idle.clone(),
         }
     }
 
