@@ -4,7 +4,7 @@
 use crate::{
     client::{Client, project::Project, uri},
     report_schema::violations,
-    support::files::files,
+    support::{assert_fuzzed, cache::lock, files::files},
 };
 use bellwether::{
     code::Programs,
@@ -16,14 +16,17 @@ use bellwether::{
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
+    net::TcpListener,
     path::{Path, PathBuf},
     process::Command,
     sync::Arc,
 };
 
-const RELEASES: [&str; 3] = ["4b5604b", "5b796c7", "82cbfae"];
+const RELEASES: [&str; 4] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8"];
 /// The index of the first release with samples of signatures, callbacks with several calls, a fleet and accepted behaviour.
 const FULLY_SAMPLED: usize = 2;
+/// The sample with test steps, annotation findings and generated tests.
+const WITH_TESTS: &str = "5e34eea8-tests";
 
 fn recorded(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(name)
@@ -37,6 +40,19 @@ fn projects() -> [Project; RELEASES.len()] {
         project.add_copy(&recorded(release), "");
         project
     })
+}
+
+/// A copy of a sample that is a whole project.
+fn sample(name: &str) -> Project {
+    let project = Project::files(&[]);
+    project.add_copy(&recorded(name), "");
+    project
+}
+
+fn edit(project: &Project, file: &str, old: &str, new: &str) {
+    let text = std::fs::read_to_string(project.path(file)).unwrap();
+    assert!(text.contains(old), "{file}: {old}");
+    project.write(file, &text.replace(old, new));
 }
 
 fn read(path: &Path) -> Value {
@@ -56,6 +72,14 @@ fn run(project: &Project, arguments: &str, code: i32) -> String {
 fn resume(project: &Project, options: &str, code: i32) -> Value {
     let arguments = format!("fuzz . --corpus corpus --workers 1 --executions 600 --format json --quiet {options}");
     serde_json::from_str(&run(project, &arguments, code)).unwrap()
+}
+
+/// The report of a run with a fixed seed.
+fn fuzz(project: &Project, options: &str, code: i32) -> Value {
+    let arguments = format!("fuzz . --workers 1 --seed 1 --format json --quiet {options}");
+    let report: Value = serde_json::from_str(&run(project, &arguments, code)).unwrap();
+    assert_fuzzed(&report);
+    report
 }
 
 /// The path and the type of every value that is not null, such as `.findings[].line: number`.
@@ -108,7 +132,7 @@ fn stored_findings_keep_their_ids_severities_and_ignores() {
         let fields = ["id", "oracle", "severity", "file", "line", "column", "executions", "ignored"];
         findings.as_array().into_iter().flatten().map(|it| json!(fields.map(|field| &it[field])).to_string()).collect()
     };
-    for project in projects() {
+    for project in projects().into_iter().chain([sample(WITH_TESTS)]) {
         let (old, new) = (read(&project.path("report.json")), resume(&project, "", 1));
         assert_eq!(summary(&new["findings"]), summary(&old["findings"]));
         assert_eq!(summary(&new["ignored"]), summary(&old["ignored"]));
@@ -123,8 +147,7 @@ fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
         let closed = "pragma solidity ^0.8.20;\n\
             contract Closed { uint256 count; function add() external { require(count > 0, \"closed\"); count++; } }";
         std::fs::write(project.path("src/Closed.sol"), closed).unwrap();
-        let new = run(&project, "fuzz . --workers 1 --seed 1 --executions 30000 --format json --quiet", 1);
-        let new = serde_json::from_str(&new).unwrap();
+        let new = fuzz(&project, "--executions 30000", 1);
         assert_keeps_keys(&old, &new);
         assert_eq!([violations(&old), violations(&new)], ["", ""]);
     }
@@ -132,7 +155,7 @@ fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
 
 #[test]
 fn old_reports_and_findings_are_baselines() {
-    for project in projects() {
+    for project in projects().into_iter().chain([sample(WITH_TESTS)]) {
         let count = read(&project.path("report.json"))["findings"].as_array().unwrap().len();
         for baseline in ["report.json", "findings"] {
             let report = resume(&project, &format!("--baseline {baseline}"), 0);
@@ -267,4 +290,53 @@ fn accepted_behaviour_is_still_the_baseline() {
         client.diagnostics_with(&file, "a difference from the accepted source", reverts);
         client.shut_down_while_fuzzing();
     }
+}
+
+#[test]
+fn the_report_keeps_the_keys_of_tests_and_annotations() {
+    let project = sample(WITH_TESTS);
+    let old = read(&project.path("report.json"));
+    assert_keeps_keys(&old, &fuzz(&project, "--executions 5000", 1));
+    assert_eq!(violations(&old), "");
+}
+
+#[test]
+fn stored_test_steps_run_without_their_test() {
+    let project = sample(WITH_TESTS);
+    edit(&project, "test/Sale.t.sol", "sha256(\"sesame\")", "0");
+    edit(&project, "test/Sale.t.sol", "function test_buy", "function test_nothing() public {} function unused");
+    run(&project, "replay findings/5343c291feac013f.json", 0);
+    for file in files(&project.path("corpus")).iter().filter(|it| it.parent().unwrap().ends_with("findings")) {
+        std::fs::remove_file(file).unwrap();
+    }
+    let options = "--contract Sale --executions 2000";
+    assert_eq!(fuzz(&project, options, 0)["findings"], json!([]));
+    assert_eq!(fuzz(&project, &format!("{options} --corpus corpus"), 1)["findings"][0]["id"], "5343c291feac013f");
+}
+
+#[test]
+fn generated_tests_can_be_extended_and_pass_after_the_fix() {
+    let project = sample(WITH_TESTS);
+    project.add_copy(&project.path("generated"), "test");
+    let output = run(&project, "test findings", 0);
+    assert_eq!([" is already in ", " written to "].map(|words| output.matches(words).count()), [2, 1], "{output}");
+    assert_eq!(fuzz(&project, "--executions 2000", 1)["tests"]["failed"], 3);
+
+    edit(&project, "src/Meter.sol", "total += amount;", "total += amount; require(total <= 300);");
+    edit(&project, "src/Meter.sol", " / 2", "");
+    edit(&project, "src/Sale.sol", "assert", "require");
+    assert_eq!(fuzz(&project, "--executions 2000", 0)["tests"]["passed"], 5);
+}
+
+#[test]
+fn a_stored_fork_cache_is_read_without_a_request() {
+    // The cache knows a node by its URL, so this must be the recorded port.
+    let _lock = lock("recorded-node");
+    let node = TcpListener::bind("127.0.0.1:18547").expect("the recorded port is free");
+    node.set_nonblocking(true).unwrap();
+    let project = sample("5e34eea8-fork");
+    std::fs::rename(project.path("forks"), project.cache().join("forks")).unwrap();
+    project.write("bellwether.toml", "cache = '../cache'\nfork.maxRequests = 0");
+    assert_eq!(fuzz(&project, "--trust --executions 100", 0)["tests"]["passed"], 1);
+    assert!(node.accept().is_err(), "the node was contacted");
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # `record.sh COMMIT EXECUTABLE` records what a release writes and accepts, for `cli/compatibility.rs`. Needs jq.
 # The folder COMMIT holds the release's bellwether.toml, and any sources to add to those of `project`.
+# Since 5e34eea8, the projects COMMIT-tests and COMMIT-fork are recorded too, which needs anvil and curl.
 set -euo pipefail
 executable=$(realpath "$2")
 cd "$(dirname "$0")/$1"
@@ -61,3 +62,41 @@ git init --quiet && git add . && git -c user.name=test -c user.email=test@exampl
   done
 } | "$executable" lsp >/dev/null || true
 sed "s|$PWD|ROOT|g; s|$(git rev-parse HEAD)|COMMIT|" "$work"/cache/projects/*/accepted-1.json >"$release/accepted-1.json"
+
+if [[ $1 == 82cbfae ]]; then exit; fi
+
+# Test steps, annotation findings, and a regression test with its support file.
+rm -rf "$release"-tests/{corpus,findings,generated}
+cp -R "$release-tests" "$work/tests"
+cd "$work/tests"
+"$executable" fuzz . --workers 1 --seed 1 --executions 5000 --format json \
+  --out "$release-tests/report.json" --corpus "$release-tests/corpus" --findings "$release-tests/findings" || [ $? = 1 ]
+"$executable" test "$(grep -l '"invariant can be broken' "$release-tests"/findings/*)"
+"$executable" test "$(grep -l '"assertion can fail' "$release-tests"/findings/*)"
+mkdir "$release-tests/generated"
+cp test/*.bellwether.* "$release-tests/generated"
+
+# The fork cache. It knows a node by its URL, so the port is that of the project's foundry.toml.
+rm -rf "$release-fork/forks"
+cp -R "$release-fork" "$work/fork"
+cd "$work/fork"
+HOME=$work anvil --port 18547 --chain-id 1 >anvil.log &
+anvil=$!
+trap 'kill "$anvil"; rm -rf "$work"' EXIT
+until grep -q 'Listening on' anvil.log; do
+  kill -0 "$anvil"
+  sleep 0.1
+done
+export NO_PROXY=127.0.0.1
+rpc() {
+  curl --silent --fail --json "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"$1\",\"params\":[$2]}" 127.0.0.1:18547 >/dev/null
+}
+cell=$(printf '"0x%040x"' 0xce11)
+# This code returns slot 0.
+rpc anvil_setCode "$cell"',"0x5f545f5260205ff3"'
+rpc anvil_setStorageAt "$cell,$(printf '"0x0","0x%064x"' 7)"
+rpc anvil_setBalance "$cell"',"0x5"'
+rpc anvil_mine '"0x2"'
+echo 'cache = "../cache"' >bellwether.toml
+"$executable" fuzz . --trust --workers 1 --seed 1 --executions 100
+cp -R ../cache/forks "$release-fork"
