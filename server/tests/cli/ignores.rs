@@ -30,7 +30,7 @@ fn fuzz(folder: &TempDir, more: &[&str]) -> Output {
 }
 
 /// The exit code, and the JSON's `findings`, `ignored` and `errors`, each as lines.
-fn told(folder: &TempDir) -> (Option<i32>, Vec<String>) {
+fn outcome(folder: &TempDir) -> (Option<i32>, Vec<String>) {
     let output = fuzz(folder, &["--format", "json"]);
     let json: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
     let list = |key: &str| json[key].as_array().unwrap().clone();
@@ -65,7 +65,7 @@ fn suppressed_findings_are_listed_separately() {
             by("bellwether.toml", 1, "five is meant"),
         ),
     ] {
-        assert_eq!(told(&folder), (Some(0), vec![by]));
+        assert_eq!(outcome(&folder), (Some(0), vec![by]));
     }
 }
 
@@ -77,7 +77,7 @@ fn a_comment_before_a_declaration_covers_all_of_it() {
         let mut lines: Vec<String> = std::fs::read_to_string(&file).unwrap().lines().map(str::to_owned).collect();
         lines.insert(line - 1, "/* bellwether-ignore assertion: an exercise */".to_owned());
         std::fs::write(&file, lines.join("\n")).unwrap();
-        assert_eq!(told(&folder), (Some(0), vec![by("Counter.sol", line as u32, "an exercise")]));
+        assert_eq!(outcome(&folder), (Some(0), vec![by("Counter.sol", line as u32, "an exercise")]));
     }
 }
 
@@ -108,7 +108,7 @@ fn invalid_suppressions_are_reported_and_have_no_effect() {
         ),
     ] {
         let found = vec!["assertion on line 5".to_owned(), said.to_owned()];
-        assert_eq!(told(&counter("", &format!(" {comment}"), "")), (Some(1), found), "{comment}");
+        assert_eq!(outcome(&counter("", &format!(" {comment}"), "")), (Some(1), found), "{comment}");
     }
     let output = fuzz(&counter("", "", &RULE.replace("five is meant", "")), &[]);
     assert_eq!(output.status.code(), Some(1));
@@ -127,24 +127,24 @@ fn an_unused_suppression_is_reported_if_its_code_ran() {
         ]
     };
     let comment = counter("", " // bellwether-ignore compiler-check: meant", "");
-    assert_eq!(told(&comment), (Some(1), idle("Counter.sol:5")));
+    assert_eq!(outcome(&comment), (Some(1), idle("Counter.sol:5")));
     let rule = counter("", "", &RULE.replace("assertion", "compiler-check"));
-    assert_eq!(told(&rule), (Some(1), idle("bellwether.toml:1")));
+    assert_eq!(outcome(&rule), (Some(1), idle("bellwether.toml:1")));
     // Not reported if the code never ran or the oracle is off.
     let elsewhere = counter(
         "",
         "",
         &RULE.replace("Counter.sol\"", "Counter.sol\"\nfunction = \"other\"").replace("assertion", "compiler-check"),
     );
-    assert_eq!(told(&elsewhere).1, ["assertion on line 5"]);
+    assert_eq!(outcome(&elsewhere).1, ["assertion on line 5"]);
     let off = counter("", " // bellwether-ignore checked-arithmetic: meant", "");
-    assert_eq!(told(&off).1, ["assertion on line 5"]);
+    assert_eq!(outcome(&off).1, ["assertion on line 5"]);
     let not_run = counter(
         "",
         "\n        if (by > 1 && by < 1) {\n            n /= by; // bellwether-ignore compiler-check: meant\n        }",
         "",
     );
-    assert_eq!(told(&not_run).1, ["assertion on line 5"]);
+    assert_eq!(outcome(&not_run).1, ["assertion on line 5"]);
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
 }
 
 /// Standard output and standard error of a command that must succeed.
-fn told(folder: &Path, arguments: &[&str]) -> (String, String) {
+fn run_ok(folder: &Path, arguments: &[&str]) -> (String, String) {
     let output = bellwether(folder, arguments);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     (String::from_utf8(output.stdout).unwrap(), String::from_utf8(output.stderr).unwrap())
@@ -153,7 +153,7 @@ fn an_imported_corpus_seeds_a_run() {
     let is_found = [("assertion".to_owned(), "Locked".to_owned())];
     assert_eq!(found(project.path(), &["--corpus", "none"]), []);
 
-    let (out, error) = told(project.path(), &["corpus", "import", "echidna", "kept"]);
+    let (out, error) = run_ok(project.path(), &["corpus", "import", "echidna", "kept"]);
     assert_eq!(out, "kept: 1 sequence for Locked\n");
     let expected = "\
 warning: echidna/reproducers/1.txt: left out: [0]: no `delay`
@@ -166,16 +166,16 @@ warning: echidna: 1 call dropped from sequences: no contract of this project has
 #[test]
 fn a_corpus_round_trips_through_echidna_and_medusa() {
     let project = folder(&[("Locked.sol", LOCKED), ("echidna/coverage/1.txt", &of_echidna())]);
-    told(project.path(), &["corpus", "import", "echidna", "kept"]);
+    run_ok(project.path(), &["corpus", "import", "echidna", "kept"]);
     let sequences = |place: &str| -> Vec<String> {
         let files = files(&project.path().join(place));
         files.into_iter().map(|file| std::fs::read_to_string(file).unwrap()).collect()
     };
     for format in ["echidna", "medusa"] {
         let (there, back) = (format!("to-{format}"), format!("from-{format}"));
-        let (out, error) = told(project.path(), &["corpus", "export", format, "kept", &there]);
+        let (out, error) = run_ok(project.path(), &["corpus", "export", format, "kept", &there]);
         assert_eq!((out, error), (format!("{there}: 1 sequence for Locked\n"), String::new()));
-        told(project.path(), &["corpus", "import", &there, &back]);
+        run_ok(project.path(), &["corpus", "import", &there, &back]);
         assert_eq!(sequences(&back), sequences("kept"), "{format}");
     }
     // The exported calls equal the imported ones, without the unknown function and the pure delay.
@@ -201,13 +201,13 @@ fn each_of_several_projects_has_its_own_part_of_a_corpus() {
     ]);
     for (path, contracts) in [("packages/locked", &["Locked"][..]), ("packages", &["Locked", "Shut"])] {
         let kept = format!("kept-{}", contracts.len());
-        let (out, _) = told(project.path(), &["corpus", "import", "echidna", &kept, path]);
+        let (out, _) = run_ok(project.path(), &["corpus", "import", "echidna", &kept, path]);
         let lines: Vec<String> = contracts.iter().map(|name| format!("{kept}: 1 sequence for {name}\n")).collect();
         assert_eq!(out, lines.concat());
         let expected: Vec<_> = contracts.iter().map(|name| ("assertion".to_owned(), (*name).to_owned())).collect();
         assert_eq!(found_in(project.path(), path, &["--corpus", &kept]), expected, "{path}");
         let out = format!("to-medusa-{}", contracts.len());
-        told(project.path(), &["corpus", "export", "medusa", &kept, &out, path]);
+        run_ok(project.path(), &["corpus", "export", "medusa", &kept, &out, path]);
         let written = files(&project.path().join(&out)).into_iter();
         let written: Vec<_> =
             written.map(|file| file.strip_prefix(project.path().join(&out)).unwrap().to_owned()).collect();
@@ -222,8 +222,8 @@ fn each_of_several_projects_has_its_own_part_of_a_corpus() {
 #[test]
 fn skipped_sequences_and_bad_arguments_are_explained() {
     let project = folder(&[("Locked.sol", LOCKED), ("echidna/coverage/1.txt", &of_echidna())]);
-    told(project.path(), &["corpus", "import", "echidna", "kept"]);
-    let (out, error) = told(project.path(), &["corpus", "export", "forge", "kept", "out"]);
+    run_ok(project.path(), &["corpus", "import", "echidna", "kept"]);
+    let (out, error) = run_ok(project.path(), &["corpus", "export", "forge", "kept", "out"]);
     let expected = "note: Locked: 1 sequence left out: the contract is not a test contract, and forge's corpora are those of tests\n";
     assert_eq!((out.as_str(), error.as_str()), ("", expected));
     for (arguments, words) in [
@@ -268,7 +268,7 @@ fn forge_starts_from_a_corpus_of_bellwether() {
 
     let alone = forge_invariants(project.path());
     assert!(alone.contains("[PASS] invariant_stays()"), "forge does not find it alone: {alone}");
-    let (out, _) = told(project.path(), &["corpus", "export", "forge", "ours", "kept"]);
+    let (out, _) = run_ok(project.path(), &["corpus", "export", "forge", "ours", "kept"]);
     assert!(out.starts_with("kept: ") && out.ends_with(" for LockTest\n"), "{out}");
     let ran = forge_invariants(project.path());
     assert!(ran.contains("[FAIL: stepped]"), "{ran}");
@@ -297,7 +297,7 @@ fn forges_corpus_and_failures_seed_a_run() {
 
     let is_found = [("property".to_owned(), "LockTest".to_owned())];
     for (from, corpus) in [("kept", "from-corpus"), ("cache/invariant/failures", "from-failures")] {
-        let (out, error) = told(project.path(), &["corpus", "import", from, corpus, "--contract", "LockTest"]);
+        let (out, error) = run_ok(project.path(), &["corpus", "import", from, corpus, "--contract", "LockTest"]);
         assert!(
             out.starts_with(&format!("{corpus}: ")) && out.ends_with(" for LockTest\n") && error.is_empty(),
             "{out}{error}"
@@ -317,7 +317,7 @@ contract Book {
 fn medusa_gets_structs_as_objects_and_skips_nonce_checks() {
     let project = folder(&[("Book.sol", BOOK)]);
     found(project.path(), &["--corpus", "kept"]);
-    told(project.path(), &["corpus", "export", "medusa", "kept", "out"]);
+    run_ok(project.path(), &["corpus", "export", "medusa", "kept", "out"]);
     let file = std::fs::read_dir(project.path().join("out/call_sequences")).unwrap().next().unwrap().unwrap();
     let sequence: Value = serde_json::from_slice(&std::fs::read(file.path()).unwrap()).unwrap();
     let call = &sequence[0]["call"];

@@ -230,14 +230,14 @@ impl Client {
         &mut self,
         path: &Path,
         what: &str,
-        is_meant: impl Fn(&[Value]) -> bool,
+        is_match: impl Fn(&[Value]) -> bool,
     ) -> Vec<Value> {
         let deadline = Instant::now() + PATIENCE;
         let mut last = None;
         loop {
             let what = format!("diagnostics of {} with {what} after {last:#?}", path.display());
             let diagnostics = self.diagnostics_until(path, deadline, &what);
-            if is_shrunk(&diagnostics) && is_meant(&diagnostics) {
+            if is_shrunk(&diagnostics) && is_match(&diagnostics) {
                 return diagnostics;
             }
             last = Some(diagnostics);
@@ -292,10 +292,10 @@ impl Client {
     }
 
     /// Waits until the latest status meets a condition.
-    pub(crate) fn status_with(&mut self, is_meant: impl Fn(&Value) -> bool, what: &str) -> Value {
+    pub(crate) fn status_with(&mut self, is_match: impl Fn(&Value) -> bool, what: &str) -> Value {
         let deadline = Instant::now() + PATIENCE;
         loop {
-            if let Some(status) = self.statuses.last().filter(|status| is_meant(status)) {
+            if let Some(status) = self.statuses.last().filter(|status| is_match(status)) {
                 return status.clone();
             }
             self.receive(deadline, what);
@@ -461,13 +461,13 @@ impl Client {
     }
 
     /// Waits for the first matching message.
-    fn wait(&mut self, what: &str, is_meant: impl Fn(&Value) -> bool) -> Value {
-        self.wait_until(Instant::now() + PATIENCE, what, is_meant)
+    fn wait(&mut self, what: &str, is_match: impl Fn(&Value) -> bool) -> Value {
+        self.wait_until(Instant::now() + PATIENCE, what, is_match)
     }
 
-    fn wait_until(&mut self, deadline: Instant, what: &str, is_meant: impl Fn(&Value) -> bool) -> Value {
+    fn wait_until(&mut self, deadline: Instant, what: &str, is_match: impl Fn(&Value) -> bool) -> Value {
         loop {
-            if let Some(at) = self.unread.iter().position(&is_meant) {
+            if let Some(at) = self.unread.iter().position(&is_match) {
                 return self.unread.remove(at).unwrap();
             }
             self.receive(deadline, what);

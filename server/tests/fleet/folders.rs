@@ -234,12 +234,12 @@ fn a_machine_rejoins_a_restored_folder() {
     let running = place.start(project.path(), &["--seed", "1", "--seconds", "0"]);
     poll_until("a finding", || place.status(project.path())["shared"]["findings"].as_u64().is_some_and(|it| it > 0));
     std::fs::rename(&folder, &moved).unwrap();
-    let told = running.hears("joins again when it can");
+    let told = running.wait_for_line("joins again when it can");
     let why = "the folder is not there any more; fuzzing continues alone, and joins again when it can";
     assert_eq!(told, format!("warning: --join {}: {why}", place.address));
     assert!(!folder.exists());
     std::fs::rename(&moved, &folder).unwrap();
-    running.hears("joined again");
+    running.wait_for_line("joined again");
     running.signal("-INT");
     assert_eq!(ids(&running.report()).len(), 1);
     assert_eq!(numbers(&place.status(project.path())), BTreeSet::new());

@@ -102,7 +102,7 @@ impl Place<'_> {
     }
 
     /// Runs a command that must succeed, and returns its standard output.
-    pub(crate) fn told(self, folder: &Path, arguments: &[&str]) -> String {
+    pub(crate) fn run_ok(self, folder: &Path, arguments: &[&str]) -> String {
         let output = self.command(folder, arguments).output().unwrap();
         assert_eq!(output.status.code(), Some(0), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
@@ -207,7 +207,7 @@ pub(crate) fn end_together(place: &str) {
 /// A running process, and the lines of its standard error.
 pub(crate) struct Running {
     child: Child,
-    told: mpsc::Receiver<String>,
+    stderr: mpsc::Receiver<String>,
 }
 
 impl Running {
@@ -217,10 +217,10 @@ impl Running {
 
     pub(crate) fn of(command: &mut Command) -> Self {
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        let (send, told) = mpsc::channel();
+        let (send, stderr) = mpsc::channel();
         let lines = BufReader::new(child.stderr.take().unwrap()).lines();
         std::thread::spawn(move || lines.map_while(Result::ok).try_for_each(|line| send.send(line)));
-        Self { child, told }
+        Self { child, stderr }
     }
 
     /// The lines that it writes on standard output.
@@ -229,8 +229,8 @@ impl Running {
     }
 
     /// Waits for a line with these words.
-    pub(crate) fn hears(&self, words: &str) -> String {
-        self.told.iter().find(|line| line.contains(words)).unwrap_or_else(|| panic!("ended without {words}"))
+    pub(crate) fn wait_for_line(&self, words: &str) -> String {
+        self.stderr.iter().find(|line| line.contains(words)).unwrap_or_else(|| panic!("ended without {words}"))
     }
 
     pub(crate) fn signal(&self, name: &str) {
@@ -249,8 +249,8 @@ impl Running {
         self.child.stdout.take().unwrap().read_to_string(&mut text).unwrap();
         self.child.wait().unwrap();
         serde_json::from_str(&text).unwrap_or_else(|error| {
-            let told: Vec<String> = self.told.iter().collect();
-            panic!("{error}: {text}\n{}", told.join("\n"))
+            let stderr: Vec<String> = self.stderr.iter().collect();
+            panic!("{error}: {text}\n{}", stderr.join("\n"))
         })
     }
 }

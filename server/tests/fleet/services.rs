@@ -83,7 +83,7 @@ fn a_corpus_is_copied_to_a_nats_server_once() {
 
 /// Checks that a missing bucket is an error with this remedy.
 #[track_caller]
-fn nothing_is_there(place: &str, environment: &[(&str, &str)], remedy: &str) {
+fn assert_missing_bucket(place: &str, environment: &[(&str, &str)], remedy: &str) {
     let project = stages();
     let mut fuzz = command(project.path(), &["fuzz", ".", "--join", place]);
     let output = fuzz.envs(environment.to_vec()).output().unwrap();
@@ -98,7 +98,7 @@ fn share_by_a_bucket(scheme: &str, environment: &[(&str, &str)], remedy: &str) {
     let [there, missing] = ["corpora/night", "nothere/a"].map(|path| format!("{scheme}://{path}"));
     share(&there, environment);
     minimise(Place { address: &there, environment });
-    nothing_is_there(&missing, environment, remedy);
+    assert_missing_bucket(&missing, environment, remedy);
 }
 
 #[test]
@@ -127,9 +127,9 @@ fn minimise(place: Place<'_>) {
     let covered = |report: &Value| report["contracts"][0]["branches"]["covered"].clone();
     let alone = fuzz(project.path(), &["--seed", "2", "--executions", "20000", "--corpus", "other"]);
     let other = project.path().join("other");
-    place.told(project.path(), &["corpus", "merge", other.to_str().unwrap(), place.address]);
+    place.run_ok(project.path(), &["corpus", "merge", other.to_str().unwrap(), place.address]);
     let sequences = || number(&place.status(project.path())["shared"]["sequences"]);
-    let (before, told) = (sequences(), place.told(project.path(), &["corpus", "minimise", place.address]));
+    let (before, told) = (sequences(), place.run_ok(project.path(), &["corpus", "minimise", place.address]));
     let after = sequences();
     assert!(after < before, "{after} of {before}");
     assert_eq!(told, format!("{}: {after} of {before} sequences kept\n", place.address));
@@ -201,10 +201,10 @@ fn a_machine_rejoins_after_an_s3_outage() {
     let running = far.start(project.path(), &["--seed", "1", "--seconds", "0"]);
     poll_until("a machine", || numbers(&near.status(project.path())).len() == 1);
     proxy.set_away(true);
-    let away = running.hears("joins again when it can");
+    let away = running.wait_for_line("joins again when it can");
     assert!(away.starts_with("warning: --join s3://corpora/night: "), "{away}");
     proxy.set_away(false);
-    running.hears("warning: --join s3://corpora/night: joined again");
+    running.wait_for_line("warning: --join s3://corpora/night: joined again");
     poll_until("a finding", || number(&near.status(project.path())["shared"]["findings"]) > 0);
     running.signal("-INT");
     let report = running.report();
@@ -259,7 +259,7 @@ fn malformed_messages_are_skipped() {
     day.fuzz(project.path(), &["--seed", "1", "--executions", "2000"]);
     // Records of the contract, and of another one.
     let kept = |place: Place<'_>, folder: &Path| -> Vec<PathBuf> {
-        place.told(folder, &["corpus", "merge", place.address, "kept"]);
+        place.run_ok(folder, &["corpus", "merge", place.address, "kept"]);
         files(&folder.join("kept/1"))
     };
     let (here, copied) = (stages(), kept(night, project.path()));
@@ -517,7 +517,7 @@ fn the_documented_bucket_permissions_suffice() {
     let found = fuzzer.fuzz(project.path(), &["--seed", "1", "--executions", "20000"]);
     assert_eq!(ids(&found).len(), 1, "{found:#}");
     assert_eq!(reader.status(project.path())["findings"][0]["file"], "Stages.sol");
-    reader.told(project.path(), &["corpus", "merge", reader.address, "copy"]);
+    reader.run_ok(project.path(), &["corpus", "merge", reader.address, "copy"]);
     let again = fuzz(project.path(), &["--join", "copy", "--seed", "7", "--executions", FEW]);
     assert_eq!(ids(&again), ids(&found));
     let refused = reader.command(project.path(), &["fuzz", ".", "--quiet", "--join", reader.address]).output().unwrap();
@@ -555,9 +555,9 @@ fn records_survive_worker_and_server_crashes() {
     stopped.signal("-STOP");
     let before = records("before");
     server.kill();
-    lasting.hears("fuzzing continues alone, and joins again when it can");
+    lasting.wait_for_line("fuzzing continues alone, and joins again when it can");
     server.restart();
-    lasting.hears("joined again");
+    lasting.wait_for_line("joined again");
     stopped.signal("-CONT");
     // The killed worker's lease expires.
     poll_until("its number to be free", || numbers(&status()).len() == 2);
@@ -604,10 +604,10 @@ fn a_nats_server_that_lost_its_store_gets_the_records_again() {
     let before = stored(&place.status(project.path()));
 
     server.kill();
-    running.hears("joins again when it can");
+    running.wait_for_line("joins again when it can");
     std::fs::remove_dir_all(store.path().join("jetstream")).unwrap();
     server.restart();
-    running.hears("joined again");
+    running.wait_for_line("joined again");
     let status = place.status(project.path());
     assert!(stored(&status) >= before && numbers(&status).len() == 1, "{before} before: {status:#}");
     assert_eq!(ids(&place.fuzz(project.path(), &["--seed", "5", "--executions", FEW])).len(), 1);

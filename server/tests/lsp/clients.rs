@@ -80,7 +80,7 @@ fn check_opened(client: &mut Client, test: &Path, text: &str) {
     }
 }
 
-fn story(name: &str, encoding: Encoding, way: &Way) {
+fn scenario(name: &str, encoding: Encoding, way: &Way) {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let plain = std::fs::read_to_string(&vault).unwrap();
@@ -158,40 +158,40 @@ fn story(name: &str, encoding: Encoding, way: &Way) {
 
 #[test]
 fn vscode() {
-    story("vscode", Encoding::Utf16, &Way::Action);
+    scenario("vscode", Encoding::Utf16, &Way::Action);
 }
 
 #[test]
 fn neovim() {
-    story("neovim", Encoding::Utf8, &Way::Action);
+    scenario("neovim", Encoding::Utf8, &Way::Action);
 }
 
 #[test]
 fn helix() {
-    story("helix", Encoding::Utf8, &Way::Action);
+    scenario("helix", Encoding::Utf8, &Way::Action);
 }
 
 #[test]
 fn zed() {
-    story("zed", Encoding::Utf16, &Way::Action);
+    scenario("zed", Encoding::Utf16, &Way::Action);
 }
 
 #[test]
 fn emacs_eglot() {
-    story("emacs-eglot", Encoding::Utf32, &Way::Action);
+    scenario("emacs-eglot", Encoding::Utf32, &Way::Action);
 }
 
 #[test]
 fn emacs_lsp_mode() {
-    story("emacs-lsp-mode", Encoding::Utf32, &Way::Action);
+    scenario("emacs-lsp-mode", Encoding::Utf32, &Way::Action);
 }
 
 #[test]
 fn a_client_that_knows_only_commands() {
-    story("commands", Encoding::Utf16, &Way::Command);
+    scenario("commands", Encoding::Utf16, &Way::Command);
 }
 
 #[test]
 fn a_client_without_capabilities() {
-    story("minimal", Encoding::Utf16, &Way::None);
+    scenario("minimal", Encoding::Utf16, &Way::None);
 }

@@ -21,7 +21,7 @@ contract Counter {
 ";
 
 /// The hints of a file, each behind the text of its line.
-fn told(client: &mut Client, file: &Path, source: &str) -> String {
+fn rendered_hints(client: &mut Client, file: &Path, source: &str) -> String {
     let end = json!({ "line": source.lines().count(), "character": 0 });
     let params = json!({ "textDocument": { "uri": uri(file) }, "range": { "start": { "line": 0, "character": 0 }, "end": end } });
     let hints = client.request("textDocument/inlayHint", params);
@@ -44,17 +44,17 @@ fn check(inlay_values: bool, expected: Expect) {
     let mut client = Client::open_folder(&project.root(), options);
     client.open(&file);
     assert_eq!(client.diagnostics(&file).len(), 1);
-    expected.assert_eq(&told(&mut client, &file, SOURCE));
+    expected.assert_eq(&rendered_hints(&mut client, &file, SOURCE));
 
     // Hints move with their lines, and a stale finding has none.
     let moved = SOURCE.replace("pragma", "\n\npragma");
     client.change(&file, json!([{ "text": moved }]));
     client.diagnostics_with(&file, "the finding where it is now", |shown| shown[0]["range"]["start"]["line"] == 12);
-    expected.assert_eq(&told(&mut client, &file, &moved));
+    expected.assert_eq(&rendered_hints(&mut client, &file, &moved));
     let edited = moved.replace("n != 5", "n != 5 ");
     client.change(&file, json!([{ "text": edited }]));
     client.diagnostics_with(&file, "a stale finding", |shown| shown[0]["severity"] == 4);
-    assert_eq!(told(&mut client, &file, &edited), "");
+    assert_eq!(rendered_hints(&mut client, &file, &edited), "");
     client.shut_down();
 }
 

@@ -7,7 +7,7 @@ const SOURCE: &str = "pragma solidity ^0.8.20;\ncontract Counter {\n    uint256 
                       n = by;\n        assert(by != 5);\n    }\n}\n";
 
 /// Diagnostics as `line: severity: message`, with lines from 1.
-fn told(diagnostics: &[Value]) -> Vec<String> {
+fn summary(diagnostics: &[Value]) -> Vec<String> {
     let told = |it: &Value| {
         let line = it["range"]["start"]["line"].as_u64().unwrap() + 1;
         format!("{line}: {}: {}", it["severity"], it["message"].as_str().unwrap())
@@ -22,7 +22,7 @@ fn a_suppression_needs_a_reason_and_is_reported_once_unused() {
     let mut client = Client::open_folder(&project.root(), project.options());
     client.open(&file);
     let found = client.diagnostics(&file);
-    assert_eq!(told(&found), ["6: 1: assertion can fail: check(5)"]);
+    assert_eq!(summary(&found), ["6: 1: assertion can fail: check(5)"]);
 
     // The action writes a comment without a reason, which ignores nothing.
     let params =
@@ -43,7 +43,7 @@ fn a_suppression_needs_a_reason_and_is_reported_once_unused() {
     client.save(&file, &commented);
     let is_told = |shown: &[Value]| shown.len() == 2 && shown[1]["severity"] == 1;
     assert_eq!(
-        told(&client.diagnostics_with(&file, "a mistake", is_told)),
+        summary(&client.diagnostics_with(&file, "a mistake", is_told)),
         [
             "6: 2: this `bellwether-ignore` has no reason yet, so it ignores nothing: write it in place of `<why this is intended>`",
             "7: 1: assertion can fail: check(5)"
@@ -61,7 +61,7 @@ fn a_suppression_needs_a_reason_and_is_reported_once_unused() {
     client.change(&file, whole(&fixed));
     client.save(&file, &fixed);
     let idle = client.diagnostics_with(&file, "a hint", |shown| shown.len() == 1);
-    let told = told(&idle).remove(0);
+    let told = summary(&idle).remove(0);
     assert!(told.starts_with("6: 4: `assertion` found nothing to ignore here in "), "{told}");
     client.shut_down();
 }

@@ -19,9 +19,9 @@ use serde_json::{Value, json};
 use std::io::Write;
 
 /// A deterministic random number generator.
-struct Chance(u64);
+struct Rng(u64);
 
-impl Chance {
+impl Rng {
     fn below(&mut self, limit: u64) -> u64 {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % limit
@@ -35,10 +35,10 @@ fn the_server_recovers_from_a_kill_at_any_point() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
     let original = std::fs::read_to_string(&vault).unwrap();
-    let mut chance = Chance(42);
+    let mut rng = Rng(42);
     for round in 0..rounds {
         // The server is killed after it has received and sent this many messages.
-        let (heard, told) = (1 + chance.below(13), chance.below(8) as usize);
+        let (heard, told) = (1 + rng.below(13), rng.below(8) as usize);
         let mut raw = Raw::start(server());
         let mut text = original.clone();
         for message in 0..heard {

@@ -9,7 +9,7 @@ use crate::support::neovim;
 use std::path::Path;
 
 /// The processes that inherited a variable of the environment.
-fn heirs(variable: &str) -> Vec<String> {
+fn processes_with(variable: &str) -> Vec<String> {
     let processes = std::fs::read_dir("/proc").unwrap().filter_map(Result::ok);
     let inherited = |entry: &std::fs::DirEntry| {
         let environment = std::fs::read(entry.path().join("environ")).unwrap_or_default();
@@ -48,5 +48,7 @@ fn the_plugin_works_in_neovim() {
     assert!(output.status.success() && told.contains("- left"), "{told}\n--- lsp.log\n{log}");
 
     // The server and its children exit with the editor.
-    client::poll::poll_until(format_args!("the end of {:#?}", heirs(&mark)), || heirs(&mark).is_empty());
+    client::poll::poll_until(format_args!("the end of {:#?}", processes_with(&mark)), || {
+        processes_with(&mark).is_empty()
+    });
 }

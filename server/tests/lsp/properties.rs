@@ -84,7 +84,7 @@ contract JarTest {
 ";
 
 /// Diagnostics as severity, code, line and message. Arguments are left out, since they are random.
-fn told(shown: &[Value]) -> String {
+fn summary(shown: &[Value]) -> String {
     shown.iter().fold(String::new(), |mut text, diagnostic| {
         let line = diagnostic["range"]["start"]["line"].as_u64().unwrap() + 1;
         let (severity, code) = (&diagnostic["severity"], diagnostic["code"].as_str().unwrap_or_default());
@@ -117,7 +117,7 @@ fn an_invariant_is_underlined_until_the_contract_is_fixed() {
     client.open(&test);
     let shown = client.diagnostics_with(&test, "the invariant", |shown| !shown.is_empty());
     assert_eq!(
-        told(&shown),
+        summary(&shown),
         "1 property 45: invariant can be broken: handler.put() → handler.give() → invariant_allIsSomebodys()\n"
     );
     let related = shown[0]["relatedInformation"].as_array().unwrap().last().unwrap();

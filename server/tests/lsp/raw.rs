@@ -88,10 +88,10 @@ impl Raw {
     }
 
     /// Reads up to the first matching message.
-    pub(crate) fn until(&mut self, is_meant: impl Fn(&Value) -> bool) -> Value {
+    pub(crate) fn until(&mut self, is_match: impl Fn(&Value) -> bool) -> Value {
         loop {
             let message = self.next().expect("the server ended");
-            if is_meant(&message) {
+            if is_match(&message) {
                 return message;
             }
         }
@@ -104,12 +104,12 @@ impl Raw {
 
     /// Reads on to diagnostics of a file whose findings are shrunk.
     pub(crate) fn diagnostics(&mut self, uri: &str) -> Vec<Value> {
-        let is_meant = |message: &Value| {
+        let is_match = |message: &Value| {
             message["method"] == "textDocument/publishDiagnostics"
                 && message["params"]["uri"] == uri
                 && is_shrunk(message["params"]["diagnostics"].as_array().unwrap())
         };
-        self.until(is_meant)["params"]["diagnostics"].as_array().unwrap().clone()
+        self.until(is_match)["params"]["diagnostics"].as_array().unwrap().clone()
     }
 
     /// Kills the process, and waits until it is gone.

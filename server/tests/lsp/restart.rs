@@ -38,7 +38,7 @@ fn kept(project: &Project, kind: &str) -> BTreeSet<PathBuf> {
 }
 
 /// Settings with which nothing is fuzzed unless it is asked for.
-fn at_rest(project: &Project) -> Value {
+fn manual_options(project: &Project) -> Value {
     let mut options = project.options();
     options["run"] = json!("manual");
     options
@@ -59,7 +59,7 @@ fn findings_survive_a_restart() {
     assert_eq!(kept(&project, "findings").len(), 1);
     assert!(kept(&project, "corpus").len() > 3);
 
-    let mut client = Client::open_folder(&project.root(), at_rest(&project));
+    let mut client = Client::open_folder(&project.root(), manual_options(&project));
     let back = client.diagnostics(&vault);
     assert_eq!((back.len(), said(&back[0])), (1, said(&found[0])));
     client.status("paused");
@@ -72,7 +72,7 @@ fn findings_survive_a_restart() {
     // A finding that was fixed between sessions is not shown, and is deleted.
     let text = std::fs::read_to_string(&vault).unwrap();
     std::fs::write(&vault, text.replace(FIX.0, FIX.1)).unwrap();
-    let mut client = Client::open_folder(&project.root(), at_rest(&project));
+    let mut client = Client::open_folder(&project.root(), manual_options(&project));
     client.status("paused");
     poll_until("the end of what is mended", || kept(&project, "findings").is_empty());
     client.shut_down();
@@ -100,7 +100,7 @@ fn findings_survive_a_kill() {
     raw.kill();
     wait_until_gone(&workers);
 
-    let mut client = Client::open_folder(&project.root(), at_rest(&project));
+    let mut client = Client::open_folder(&project.root(), manual_options(&project));
     let back = client.diagnostics(&vault);
     assert_eq!((back.len(), said(&back[0])), (1, said(&found[0])));
     client.shut_down();
@@ -120,7 +120,7 @@ fn damaged_corpus_files_are_reported_and_skipped() {
         std::fs::write(file, &text[..text.len() * (number % 3) / 3]).unwrap();
         damaged.extend(file.ancestors().nth(2).map(Path::to_owned));
     }
-    let mut client = Client::open_folder(&project.root(), at_rest(&project));
+    let mut client = Client::open_folder(&project.root(), manual_options(&project));
     assert_eq!(client.diagnostics(&vault).len(), 1, "the finding is whole");
     client.status("paused");
     client.wait_for_complaints(damaged.len());
@@ -162,7 +162,7 @@ fn an_unwritable_cache_falls_back_to_memory_with_a_warning() {
 fn clear_deletes_the_corpus_and_findings() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");
-    let mut client = Client::open_folder(&project.root(), at_rest(&project));
+    let mut client = Client::open_folder(&project.root(), manual_options(&project));
     client.status("paused");
     client.request("workspace/executeCommand", json!({ "command": "bellwether.resume" }));
     let found = client.diagnostics(&vault);

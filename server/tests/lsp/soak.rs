@@ -15,9 +15,9 @@ use serde_json::{Value, json};
 use std::{io::Write, path::Path};
 
 /// A deterministic random number generator.
-struct Chance(u64);
+struct Rng(u64);
 
-impl Chance {
+impl Rng {
     fn below(&mut self, limit: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         ((self.0 >> 33) % limit as u64) as usize
@@ -44,22 +44,22 @@ fn contract(lines: usize, fix: &str, more: &str) -> String {
     )
 }
 
-fn any_contract(number: usize, chance: &mut Chance) -> String {
-    let fix = ["", " - queued"][chance.below(2)];
-    let more = match chance.below(4) {
+fn any_contract(number: usize, rng: &mut Rng) -> String {
+    let fix = ["", " - queued"][rng.below(2)];
+    let more = match rng.below(4) {
         0 => "    function more(uint256 n) external { queued += n % 7; }\n".to_owned(),
-        1 => format!("    function less() external {{ shares -= {}; }}\n", chance.below(5)),
+        1 => format!("    function less() external {{ shares -= {}; }}\n", rng.below(5)),
         _ => String::new(),
     };
     contract(number % 50, fix, &more)
 }
 
-fn edit(number: usize, chance: &mut Chance) -> Text {
-    let good = any_contract(number, chance);
-    if chance.below(5) != 0 {
+fn edit(number: usize, rng: &mut Rng) -> Text {
+    let good = any_contract(number, rng);
+    if rng.below(5) != 0 {
         return Text::Good(good);
     }
-    Text::Broken(match chance.below(5) {
+    Text::Broken(match rng.below(5) {
         0 => good.replace("uint256 shares;", "uint256 shares").into_bytes(),
         1 => good.replace("contract Day", "import \"./Missing.sol\";\ncontract Day").into_bytes(),
         2 => good.as_bytes()[..good.len() / 2].to_vec(),
@@ -116,7 +116,7 @@ fn median(values: &[u64]) -> u64 {
 #[ignore = "slow"]
 fn diagnostics_after_many_edits_match_a_fresh_server() {
     let edits: usize = std::env::var("BELLWETHER_EDITS").map_or(40, |edits| edits.parse().unwrap());
-    let mut chance = Chance(1);
+    let mut rng = Rng(1);
     let first = Text::Good(contract(0, "", ""));
     let Text::Good(text) = &first else { unreachable!() };
     let project = Project::files(&[("foundry.toml", "[profile.default]\n"), ("src/Day.sol", text)]);
@@ -132,8 +132,8 @@ fn diagnostics_after_many_edits_match_a_fresh_server() {
     let mut memory = Vec::new();
     for number in 1..=edits {
         // Several in quick succession: only the last one counts.
-        let burst = if chance.below(8) == 0 { 10 } else { 1 };
-        let texts: Vec<Text> = (0..burst).map(|_| edit(number, &mut chance)).collect();
+        let burst = if rng.below(8) == 0 { 10 } else { 1 };
+        let texts: Vec<Text> = (0..burst).map(|_| edit(number, &mut rng)).collect();
         texts.iter().for_each(|text| save(&mut client, &day, text));
         wait_for(&mut client, &day, &texts[burst - 1]);
         memory.push(raw::resident(client.process_id()));

@@ -41,7 +41,7 @@ fn commit(folder: &Path) {
 }
 
 /// Severity, line and message of each.
-fn told(diagnostics: &[Value]) -> Vec<String> {
+fn summary(diagnostics: &[Value]) -> Vec<String> {
     let tell = |it: &Value| {
         format!("{} {} {}", it["severity"], it["range"]["start"]["line"], it["message"].as_str().unwrap_or_default())
     };
@@ -65,7 +65,7 @@ fn without_git_a_save_is_compared_with_the_first_build() {
     let (owner, fee) = ("    address public owner", "    uint256 public fee;\n    address public owner");
     edit(&mut client, BEFORE, owner, fee);
     let found = client.diagnostics_with(&vault, "the changed layout", |shown| !shown.is_empty());
-    assert_eq!(told(&found), [FOUND]);
+    assert_eq!(summary(&found), [FOUND]);
     edit(&mut client, &after(), fee, owner);
     client.diagnostics_with(&vault, "nothing once the layout is as it was", <[Value]>::is_empty);
     client.shut_down();
@@ -80,7 +80,7 @@ fn earlier_edits_are_compared_with_the_last_commit() {
     let mut client = Client::open_folder(&project.root(), project.options());
     client.open(&vault);
     let found = client.diagnostics_with(&vault, "the changed layout", |shown| !shown.is_empty());
-    assert_eq!(told(&found), [FOUND]);
+    assert_eq!(summary(&found), [FOUND]);
     // A commit becomes the new baseline.
     git(&project.root(), &["commit", "--quiet", "--all", "--message", "another vault"]);
     client.save(&vault, &format!("{}// the same\n", after()));
