@@ -1,7 +1,7 @@
 //! Compares the findings in the fixtures with their `//~` notes, and the counterexamples across seeds.
 
 use crate::{
-    campaign::{build, fuzz_build},
+    campaign::{build, fuzz_with_errors},
     support::{fixture, report::line},
 };
 use bellwether::{oracle::OracleMeta, project::Project};
@@ -41,7 +41,7 @@ pub fn measure(seeds: u64) {
         let name = root.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let [planted, possible] = ["ERROR", "GOAL"].map(|kind| notes(&project, kind));
         for seed in 1..=seeds {
-            let findings = fuzz_build(&build, &project.config, seed, EXECUTIONS).findings;
+            let findings = fuzz_with_errors(&build, &project.config, seed, EXECUTIONS, &[]).findings;
             let mut found = Notes::new();
             for finding in &findings {
                 let note = (finding.file.clone(), finding.lines.line, finding.violation.oracle.to_owned());

@@ -2,7 +2,7 @@
 //! of its own. The oracles were tuned on them, so the result is not a measure of recall.
 
 use crate::{
-    campaign::{build, fuzz_build},
+    campaign::{build, fuzz_with_errors},
     fixtures::{Notes, notes},
     support::report::line,
 };
@@ -44,7 +44,7 @@ pub fn measure(seeds: u64, executions: u64, wanted: impl Fn(&str) -> bool) {
             let build = build(&project);
             let labels = notes(&project, "ERROR");
             for seed in 1..=seeds {
-                let findings = fuzz_build(&build, &project.config, seed, executions).findings;
+                let findings = fuzz_with_errors(&build, &project.config, seed, executions, &[]).findings;
                 let place = |finding: &bellwether::finding::Finding| {
                     (finding.file.clone(), finding.lines.line, finding.violation.oracle.to_owned())
                 };
