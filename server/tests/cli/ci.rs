@@ -385,6 +385,8 @@ fn the_action_fits_its_schema_and_scripts_pass_shellcheck() {
     let scripts = [
         ".ci/run",
         ".ci/api",
+        ".ci/cargo",
+        ".ci/timed",
         ".ci/common.sh",
         ".ci/install",
         ".ci/rustdoc-json",
