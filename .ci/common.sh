@@ -3,9 +3,29 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/bellwether"
-export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$cache/target}"
-# A new clone cannot reuse incremental state, and a panic names its line without debug information. Both lengthen the build.
-export CARGO_INCREMENTAL="${CARGO_INCREMENTAL:-0}" CARGO_PROFILE_DEV_DEBUG="${CARGO_PROFILE_DEV_DEBUG:-false}"
+export CARGO_TARGET_DIR="$cache/build/target"
+
+# Copies the work tree to a fixed folder, commits it there and enters that folder. Cargo goes by paths and modification
+# times, so it would rebuild everything in each clone. In the copy, a file is touched only if its content has changed.
+enter_copy() {
+  local copy="$cache/build/source" tree
+  if [ "$PWD" -ef "$copy" ]; then return; fi
+  git init --quiet "$copy"
+  # One run at a time. Close this descriptor for commands whose children may outlive them.
+  exec 9>"$cache/build/lock"
+  if command -v flock >/dev/null && ! flock --nonblock 9; then
+    echo "waiting for another run in $copy" >&2
+    flock 9
+  fi
+  tree=$(git ls-files -z --cached --others --exclude-standard | {
+    export GIT_DIR="$copy/.git" GIT_WORK_TREE="$PWD" GIT_INDEX_FILE="$copy/.git/incoming"
+    rm -f "$GIT_INDEX_FILE"
+    git update-index --add --remove -z --stdin && git write-tree
+  })
+  cd "$copy"
+  git reset --quiet --hard "$(git -c user.name=ci -c user.email= commit-tree -m "Work tree" "$tree")"
+  git clean --quiet -dx --force
+}
 
 # `tool NAME VERSION ARGUMENT...` runs a pinned tool. The first run installs it from conda-forge, or else builds it.
 tool() {
