@@ -2,6 +2,5 @@
 
 mod javascript;
 mod layers;
-mod released_paths;
 mod settings;
 mod statistics;

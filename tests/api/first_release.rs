@@ -1,5 +1,4 @@
 //! The public paths of release 4b5604b still resolve, except those that `docs/compatibility.md` lists as removed.
-//! `.ci/api` checks the API of 5b796c7.
 
 #![allow(deprecated, unused_imports, reason = "the imports are the test")]
 
