@@ -10,7 +10,7 @@ const os = require('node:os');
 const path = require('node:path');
 const { after, before, describe, test } = require('node:test');
 
-const WORKER = path.join(__dirname, '..', 'src', 'compile', 'solc_worker.js');
+const WORKER = path.join(__dirname, '..', 'crates', 'source', 'src', 'compile', 'solc_worker.js');
 const CACHE = path.join(process.env.BELLWETHER_TEST_CACHE ?? path.join(os.tmpdir(), 'bellwether-test-cache'), 'solc');
 const NEWEST = '0.8';
 const RELEASES = ['0.4.11', '0.4.26', '0.5.17', '0.6.12', '0.7.6', NEWEST];

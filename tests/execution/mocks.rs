@@ -49,7 +49,9 @@ fn reaches_assert(source: &str) {
 
 #[test]
 fn the_shipped_bytecode_is_compiled_from_the_shipped_source() {
-    let read = |name| std::fs::read_to_string(format!("{}/src/world/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    let read = |name| {
+        std::fs::read_to_string(format!("{}/crates/world/src/world/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    };
     let settings = "[profile.default]\nevm_version = \"byzantium\"\noptimizer = true\noptimizer_runs = 200";
     let build =
         Sandbox::new(&format!("//- foundry.toml\n{settings}\n//- src/mocks.sol\n{}", read("mocks.sol"))).build();

@@ -9,10 +9,9 @@ use std::{collections::BTreeSet, path::Path};
 
 /// The modules of the engine, the lowest layer first. A module imports only from itself and from those before it.
 const LAYERS: [&str; 27] = [
-    "names",
-    "tuning",
     "budget",
     "fork",
+    "names",
     "syntax",
     "project",
     "spec",
@@ -30,6 +29,7 @@ const LAYERS: [&str; 27] = [
     "judge",
     "oracle",
     "finding",
+    "tuning",
     "corpus",
     "search",
     "diff",
@@ -39,8 +39,12 @@ const LAYERS: [&str; 27] = [
 ];
 
 fn imports() -> Imports {
-    // Aliases of moved items cross layers. The `deprecated` lint keeps the engine from using them.
-    Imports::of_crate(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")).without("compat")
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    // Each crate imports the modules of lower crates at its root, so together they read as one.
+    let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
+    let folders = Vec::from_iter(crates.chain([root.to_owned()]).map(|folder| folder.join("src")));
+    // Re-exports and aliases cross layers. The `deprecated` lint keeps the engine from using the aliases.
+    Imports::of_crates(&folders).without("api").without("compat")
 }
 
 fn layer(module: &str) -> usize {
@@ -66,7 +70,7 @@ fn modules_import_only_from_lower_layers() {
 }
 
 #[test]
-fn files_of_one_module_do_not_import_each_other_in_a_circle() {
-    let circles = imports().circles();
-    assert!(circles.is_empty(), "imports in a circle:\n{}", circles.join("\n\n"));
+fn files_of_one_module_do_not_import_each_other_in_a_cycle() {
+    let cycles = imports().cycles();
+    assert!(cycles.is_empty(), "imports in a cycle:\n{}", cycles.join("\n\n"));
 }

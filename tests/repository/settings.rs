@@ -70,7 +70,8 @@ fn snake_case(key: &str) -> String {
 
 /// All source code except the parsing of settings and unit tests.
 fn code() -> String {
-    let mut folders: Vec<PathBuf> = ["src", "server/src", "vscode-extension/src"].iter().map(|it| path(it)).collect();
+    let mut folders: Vec<PathBuf> =
+        ["src", "crates", "server/src", "vscode-extension/src"].iter().map(|it| path(it)).collect();
     let mut code = String::new();
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).unwrap() {

@@ -114,8 +114,10 @@ pub fn solc_executable(version: &str) -> PathBuf {
     }
     // The server's tests use this file as well, from one folder further down.
     let folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-    let script =
-        folders.map(|folder| folder.join("src/compile/solc_worker.js")).find(|script| script.is_file()).unwrap();
+    let script = folders
+        .map(|folder| folder.join("crates/source/src/compile/solc_worker.js"))
+        .find(|script| script.is_file())
+        .unwrap();
     let executable = cache().join("solc").join(version);
     provide_script(
         &executable,

@@ -1,8 +1,8 @@
 //! [`Imports`] lists which modules of a crate name which others. It reads the text of the files: `use`, and any other path, also within
 //! macros and tests. A path leads to the innermost module with a file of its own that it names. No other crate is known here.
 //!
-//! A crate is a tree, and at each module of it a level: that module's own file, and each module below it with all that is in it. A circle
-//! of files is a circle of some level, and so is a circle of folders in which no single file takes part twice.
+//! A crate is a tree, and at each module of it a level: that module's own file, and each module below it with all that is in it. A cycle
+//! of files is a cycle of some level, and so is a cycle of folders in which no single file takes part twice.
 
 mod tokens;
 
@@ -38,17 +38,17 @@ pub(crate) struct Imports {
 }
 
 impl Imports {
-    /// Reads the files of a crate whose root stands in this folder.
-    pub(crate) fn of_crate(folder: &Path) -> Self {
-        let (mut files, mut folders) = (Vec::new(), vec![folder.to_owned()]);
-        while let Some(inside) = folders.pop() {
+    /// Reads the crates whose roots are in these folders, as if they were one.
+    pub(crate) fn of_crates(roots: &[PathBuf]) -> Self {
+        let (mut files, mut folders) = (Vec::new(), Vec::from_iter(roots.iter().map(|root| (root, root.clone()))));
+        while let Some((root, inside)) = folders.pop() {
             for entry in std::fs::read_dir(inside).unwrap() {
                 let path = entry.unwrap().path();
                 if path.is_dir() {
-                    folders.push(path);
+                    folders.push((root, path));
                 } else if path.extension().is_some_and(|extension| extension == "rs") {
                     let text = std::fs::read_to_string(&path).unwrap();
-                    files.push((path.strip_prefix(folder).unwrap().to_owned(), text));
+                    files.push((path.strip_prefix(root).unwrap().to_owned(), text));
                 }
             }
         }
@@ -76,32 +76,32 @@ impl Imports {
         self.all.iter()
     }
 
-    /// The shortest circle of each level, with a line for each import that it is made of.
-    pub(crate) fn circles(&self) -> Vec<String> {
+    /// The shortest cycle of each level, with a line for each import that it is made of.
+    pub(crate) fn cycles(&self) -> Vec<String> {
         let mut levels: BTreeMap<&[String], Level<'_>> = BTreeMap::new();
         for import in &self.all {
             let shared = import.from.iter().zip(&import.to).take_while(|(one, other)| one == other).count();
             let (from, to) = (import.from.get(shared), import.to.get(shared));
             levels.entry(&import.from[..shared]).or_default().entry(from).or_default().entry(to).or_insert(import);
         }
-        levels.values().filter_map(shortest_circle).map(|circle| told(&circle)).collect()
+        levels.values().filter_map(shortest_cycle).map(|cycle| describe(&cycle)).collect()
     }
 }
 
-/// A circle, with a line for each of its imports.
-fn told(circle: &[&Import]) -> String {
-    circle.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+/// A cycle, with a line for each of its imports.
+fn describe(cycle: &[&Import]) -> String {
+    cycle.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
 /// What imports what at one level: a module below, or else the level's own file.
 type Level<'a> = BTreeMap<Option<&'a String>, BTreeMap<Option<&'a String>, &'a Import>>;
 
-fn shortest_circle<'a>(level: &Level<'a>) -> Option<Vec<&'a Import>> {
-    level.keys().filter_map(|start| circle_through(level, *start)).min_by_key(Vec::len)
+fn shortest_cycle<'a>(level: &Level<'a>) -> Option<Vec<&'a Import>> {
+    level.keys().filter_map(|start| cycle_through(level, *start)).min_by_key(Vec::len)
 }
 
 /// The shortest way from one back to itself.
-fn circle_through<'a>(level: &Level<'a>, start: Option<&'a String>) -> Option<Vec<&'a Import>> {
+fn cycle_through<'a>(level: &Level<'a>, start: Option<&'a String>) -> Option<Vec<&'a Import>> {
     let mut ways = VecDeque::from([(start, Vec::new())]);
     let mut seen = BTreeSet::new();
     while let Some((at, way)) = ways.pop_front() {

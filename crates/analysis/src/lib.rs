@@ -1,0 +1,11 @@
+//! Static reachability and arithmetic that guide the search.
+//!
+//! An inner crate of `bellwether`, with no stable API of its own.
+
+mod compat;
+pub mod lookahead;
+pub mod solve;
+
+use bellwether_evm::{code, evm};
+#[cfg(test)]
+use bellwether_source::compile;

@@ -1,0 +1,59 @@
+//! `code` decodes bytecode into instructions and basic blocks with source locations. It never runs code.
+
+mod arithmetic;
+mod block;
+mod change;
+mod claims;
+mod condition;
+mod contract_types;
+mod definitions;
+mod delegates;
+mod embedded;
+mod entries;
+mod forwarding;
+mod instruction;
+mod layout;
+mod lines;
+mod memo;
+mod numbering;
+mod outline;
+mod predecessor;
+mod prefixes;
+mod program;
+mod programs;
+mod recognition;
+mod sides;
+mod used_layout;
+
+pub use arithmetic::{Arithmetic, ArithmeticSite, ProgramArithmetic};
+pub use block::{Block, BlockId, Exit};
+pub use change::without_comments;
+pub use change::{CodeChange, ContractLineage};
+pub use claims::{
+    Contests, HashedSlot, Namespace, OwnerKind, ProgramClaims, RawSlot, SlotOwner, SlotWatch, StatedSlot, derivation_of,
+};
+pub use condition::{Conditions, StackEffect, Test, WordOrigin};
+pub use contract_types::{ContractTypes, Kept};
+pub use definitions::Definitions;
+pub use delegates::Delegates;
+#[doc(hidden)]
+pub use delegates::may_be_upgraded;
+pub use forwarding::forwards_calls;
+pub use instruction::{Instruction, disassemble};
+pub use layout::Declarers;
+pub use layout::Field as StorageField;
+pub use layout::Lineage;
+pub use layout::named_layout;
+pub use layout::{
+    Change as LayoutChange, ChangeKind, Clash, Derivation, DerivationStep, GetterArgument, Layout, Leaf, Part,
+    Type as StorageType,
+};
+pub use lines::{Line, Lines};
+pub use numbering::Numbering;
+pub use outline::{FunctionOutline, ProgramOutline};
+#[doc(hidden)]
+pub use predecessor::predecessor;
+pub use program::PANIC_SELECTOR;
+pub use program::{Program, ProgramId, Stage};
+pub use programs::Programs;
+pub use used_layout::upgrade_layouts;

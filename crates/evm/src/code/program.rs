@@ -1,0 +1,280 @@
+//! A [`Program`] is a contract's creation or runtime code, decoded into instructions, blocks, branches and source
+//! locations.
+
+use super::{
+    block::{self, Block, BlockId, Exit},
+    condition::Conditions,
+    instruction::{self, Instruction, disassemble},
+};
+use crate::compile::{Bytecode, ContractId, Jump, Link, SourceElement};
+use alloy_primitives::{Bytes, U256, keccak256};
+use revm::bytecode::opcode;
+use std::{collections::BTreeSet, sync::OnceLock};
+
+/// No index.
+const NONE: u32 = u32::MAX;
+
+/// More data than this after the code is not read as instructions. A test contract can hold megabytes of other
+/// contracts' code, and reading a byte takes about 25 bytes of tables.
+const MAX_DATA_READ: usize = 32 << 10;
+
+/// Identifies a program. A contract keeps the ids of its programs from build to build (see [`Numbering`](super::Numbering)).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ProgramId(pub u32);
+
+/// The time at which code runs: once at deployment, or afterwards.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Stage {
+    /// Creation code.
+    Creation,
+    /// Deployed code.
+    Runtime,
+}
+
+/// The code of a contract at one stage.
+#[derive(Debug)]
+pub struct Program {
+    /// The contract whose code it is.
+    pub contract: ContractId,
+    /// Creation code or deployed code.
+    pub stage: Stage,
+    /// The bytes, as compiled.
+    pub code: Bytes,
+    /// In order. A large amount of data after the code is left out.
+    pub instructions: Vec<Instruction>,
+    /// In order.
+    pub blocks: Vec<Block>,
+    /// The conditions that its JUMPIs test.
+    pub conditions: Conditions,
+    /// Byte offsets of the instructions that compare for some condition, in order. The index is the `site`.
+    pub sites: Vec<u32>,
+    pub(super) links: Vec<Link>,
+    elements: Vec<SourceElement>,
+    instruction_at: Vec<u32>,
+    block_at: Vec<u32>,
+    constants: OnceLock<BTreeSet<U256>>,
+    hash: OnceLock<u64>,
+    pub(super) written_jumps: OnceLock<Vec<u32>>,
+    pub(super) source_jumps: OnceLock<Vec<u32>>,
+    function_entries: OnceLock<BTreeSet<BlockId>>,
+}
+
+impl Program {
+    /// Reads the code of `contract`.
+    pub fn new(contract: ContractId, stage: Stage, bytecode: &Bytecode) -> Self {
+        let code = bytecode.code.clone();
+        let length = length_to_read(bytecode);
+        let instructions = disassemble(&code[..length]);
+        let blocks = block::cut(&instructions);
+        let conditions = Conditions::read(&code, &instructions, &blocks);
+        let sites = conditions.sites();
+        let mut instruction_at = vec![NONE; length];
+        for (index, instruction) in instructions.iter().enumerate() {
+            instruction_at[instruction.pc as usize] = index as u32;
+        }
+        let mut block_at = vec![NONE; length];
+        for (index, block) in blocks.iter().enumerate() {
+            for instruction in &instructions[block.instructions.start as usize..block.instructions.end as usize] {
+                block_at[instruction.pc as usize] = index as u32;
+            }
+        }
+        let elements = bytecode.map.clone();
+        Self {
+            contract,
+            stage,
+            code,
+            instructions,
+            blocks,
+            conditions,
+            sites: sites.into_iter().collect(),
+            links: bytecode.links.clone(),
+            elements,
+            instruction_at,
+            block_at,
+            constants: OnceLock::new(),
+            hash: OnceLock::new(),
+            written_jumps: OnceLock::new(),
+            source_jumps: OnceLock::new(),
+            function_entries: OnceLock::new(),
+        }
+    }
+
+    /// The number of bytes that were read as instructions.
+    pub(crate) fn read_length(&self) -> usize {
+        self.instruction_at.len()
+    }
+
+    /// The hash of the code as compiled, by which other processes know it: the first eight bytes of its Keccak-256.
+    pub fn hash(&self) -> u64 {
+        *self.hash.get_or_init(|| {
+            let first: U256 = U256::from_be_bytes(keccak256(&self.code).0) >> 192;
+            first.saturating_to()
+        })
+    }
+
+    /// The source range of the instruction at `pc`.
+    pub fn element(&self, pc: u32) -> Option<&SourceElement> {
+        let index = self.instruction_at.get(pc as usize).copied().filter(|index| *index != NONE)?;
+        self.elements.get(index as usize)
+    }
+
+    /// Whether the source contains the instruction at `pc`: false in the dispatcher and in code that the compiler adds.
+    pub fn is_in_source(&self, pc: u32) -> bool {
+        let whole = self.element(0).map(|element| element.span);
+        self.element(pc).is_some_and(|element| element.source.is_some() && Some(element.span) != whole)
+    }
+
+    /// Whether an instruction of the code, and not of the trailing data, has this opcode.
+    pub fn has_opcode(&self, opcode: u8) -> bool {
+        self.instructions[..self.mapped_instructions()].iter().any(|instruction| instruction.opcode == opcode)
+    }
+
+    /// The block that holds the instruction at `pc`.
+    pub fn block_of(&self, pc: u32) -> Option<BlockId> {
+        self.block_at.get(pc as usize).copied().filter(|index| *index != NONE).map(BlockId)
+    }
+
+    /// The block that a jump to `pc` enters, if one can jump there.
+    pub fn jump_target(&self, pc: U256) -> Option<BlockId> {
+        let pc = u32::try_from(pc).ok()?;
+        let id = self.block_of(pc)?;
+        let first = self.instructions_of(self.block(id)).first()?;
+        (first.pc == pc && first.opcode == opcode::JUMPDEST).then_some(id)
+    }
+
+    /// The block that the jump at the end of a block leads to, if its destination is pushed right before.
+    pub fn jumps_to(&self, block: &Block) -> Option<BlockId> {
+        let [.., push, _] = self.instructions_of(block) else { return None };
+        self.jump_target(push.pushed(&self.code)?)
+    }
+
+    /// The blocks at which internal functions begin.
+    pub(super) fn function_entries(&self) -> &BTreeSet<BlockId> {
+        self.function_entries.get_or_init(|| {
+            let is_call = |block: &&Block| {
+                let last = self.instructions_of(block).last().and_then(|last| self.element(last.pc));
+                last.is_some_and(|element| element.jump == Jump::In)
+            };
+            self.blocks.iter().filter(is_call).filter_map(|block| self.jumps_to(block)).collect()
+        })
+    }
+
+    /// All block ids, in order.
+    pub fn block_ids(&self) -> impl Iterator<Item = BlockId> + use<> {
+        (0..self.blocks.len() as u32).map(BlockId)
+    }
+
+    /// The fall-through successor of a block, if any.
+    pub fn block_behind(&self, id: BlockId) -> Option<BlockId> {
+        let next = BlockId(id.0 + 1);
+        ((next.0 as usize) < self.blocks.len()).then_some(next)
+    }
+
+    /// The blocks that are code and not trailing data.
+    pub fn code_blocks(&self) -> impl ExactSizeIterator<Item = BlockId> + use<> {
+        let mapped = self.mapped_instructions() as u32;
+        let count = self.blocks.partition_point(|block| block.instructions.start < mapped);
+        (0..count as u32).map(BlockId)
+    }
+
+    /// A block by id.
+    pub fn block(&self, id: BlockId) -> &Block {
+        &self.blocks[id.0 as usize]
+    }
+
+    /// The instructions of a block.
+    pub fn instructions_of(&self, block: &Block) -> &[Instruction] {
+        &self.instructions[block.instructions.start as usize..block.instructions.end as usize]
+    }
+
+    /// Whether the block raises a `Panic(uint256)`, judging by the selector that it pushes.
+    pub fn is_panic(&self, block: &Block) -> bool {
+        self.instructions_of(block).iter().any(|instruction| {
+            instruction
+                .pushed(&self.code)
+                .is_some_and(|word| word == U256::from(PANIC_SELECTOR) || word == U256::from(PANIC_SELECTOR) << 224)
+        })
+    }
+
+    /// Whether the block raises `Panic(1)`, as a failing `assert` does.
+    pub fn is_failing_assertion(&self, block: &Block) -> bool {
+        self.panics_with(block, 0x01)
+    }
+
+    /// Whether the block raises a `Panic` with this code.
+    pub(super) fn panics_with(&self, block: &Block, code: u8) -> bool {
+        let pushed = |instruction: &Instruction| instruction.pushed(&self.code);
+        let is_code = |three: &[Instruction]| {
+            let [word, at, store] = three else { return false };
+            (pushed(word), pushed(at), store.opcode) == (Some(U256::from(code)), Some(U256::from(4)), opcode::MSTORE)
+        };
+        self.is_panic(block) && self.instructions_of(block).windows(3).any(is_code)
+    }
+
+    /// Whether the block reverts, panics or halts exceptionally.
+    pub fn fails(&self, block: &Block) -> bool {
+        matches!(block.exit, Exit::Revert | Exit::Fail) || self.is_panic(block)
+    }
+
+    /// The number of instructions in the source map, which excludes trailing data.
+    pub fn mapped_instructions(&self) -> usize {
+        self.elements.len().min(self.instructions.len())
+    }
+
+    /// The constants that the code pushes, without jump targets and masks: words that conditions are likely to compare with.
+    pub fn constants(&self) -> &BTreeSet<U256> {
+        self.constants.get_or_init(|| {
+            let targets: BTreeSet<U256> =
+                self.instructions.iter().filter(|i| i.opcode == opcode::JUMPDEST).map(|i| U256::from(i.pc)).collect();
+            self.instructions[..self.mapped_instructions()]
+                .iter()
+                .filter(|instruction| instruction.immediate > 0)
+                .filter_map(|instruction| instruction.pushed(&self.code))
+                .filter(|word| !targets.contains(word))
+                .collect()
+        })
+    }
+}
+
+/// All of the code, or, if the source map leaves much data, the code and the `INVALID` that ends it.
+fn length_to_read(bytecode: &Bytecode) -> usize {
+    let Bytecode { code, map, .. } = bytecode;
+    match instruction::instructions(code).nth(map.len()) {
+        Some(Instruction { pc, opcode: opcode::INVALID, .. }) if code.len() - pc as usize > MAX_DATA_READ => {
+            pc as usize + 1
+        }
+        _ => code.len(),
+    }
+}
+
+/// The selector of `Panic(uint256)`.
+pub const PANIC_SELECTOR: u32 = 0x4e48_7b71;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::compile::Span;
+
+    /// Three instructions and `data` bytes after them. The source map covers the first `mapped` instructions.
+    fn program(mapped: usize, data: usize) -> Program {
+        let code = [&[opcode::PUSH1, 1, opcode::POP, opcode::STOP, opcode::INVALID][..], &vec![opcode::JUMPDEST; data]]
+            .concat();
+        let map = vec![SourceElement { source: None, span: Span::default(), jump: Jump::Regular }; mapped];
+        Program::new(ContractId(0), Stage::Runtime, &Bytecode { code: code.into(), links: Vec::new(), map })
+    }
+
+    #[test]
+    fn large_trailing_data_is_not_decoded() {
+        let large = program(3, MAX_DATA_READ);
+        assert_eq!((large.instructions.len(), large.read_length(), large.code.len()), (4, 5, 5 + MAX_DATA_READ));
+        assert_eq!(large.block_of(5), None);
+        assert_eq!(program(3, 100).instructions.len(), 104);
+    }
+
+    #[test]
+    fn code_that_the_source_map_does_not_cover_is_read() {
+        for mapped in [0, 2] {
+            assert_eq!(program(mapped, MAX_DATA_READ).read_length(), 5 + MAX_DATA_READ);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! Maps the sides of a JUMPI to the results of its source condition. The compiler may negate a condition, so the
+//! mapping is inferred from the successor blocks.
+
+use super::program::Program;
+use crate::compile::{Ast, Build, Decision, SourceId, SourceRange};
+use std::collections::BTreeSet;
+
+/// Codes of `Panic(uint256)`.
+const OVERFLOW: u8 = 0x11;
+const ALLOCATION: u8 = 0x41;
+/// The statements of inline assembly that branch. The AST has no decisions for them.
+const YUL_BRANCHES: [&str; 4] = ["if", "switch", "case", "for"];
+
+impl Program {
+    /// The pc and source location of each user-written JUMPI, in code order.
+    pub fn written_branches(&self) -> impl Iterator<Item = (u32, SourceRange)> {
+        self.written_jumps().filter_map(|pc| Some((pc, self.range(pc)?)))
+    }
+
+    /// The JUMPIs that count for branch coverage, in order: those of an `if`, a loop, `? :`, `&&`, `||`, `try`, `require` or `assert`.
+    /// The checks that the compiler adds to calls, indices and parameters have source ranges too, and are left out.
+    #[doc(hidden)]
+    pub fn source_jumps(&self, build: &Build) -> &[u32] {
+        self.source_jumps.get_or_init(|| {
+            let sources: BTreeSet<SourceId> = self.written_branches().map(|(_, (source, _))| source).collect();
+            let mut decisions = BTreeSet::new();
+            for (id, source) in sources.into_iter().map(|id| (id, build.source(id))) {
+                for Decision { span, condition, .. } in &source.ast.decisions {
+                    decisions.insert((id, *span));
+                    // Via-IR may give the jump the range of its condition. A call or an index has checks of its own there.
+                    decisions.extend((!condition.text(&source.text).ends_with([')', ']'])).then_some((id, *condition)));
+                }
+            }
+            let is_through_ir = build.contract(self.contract).is_through_ir();
+            let is_written = |(_, (id, span)): &(u32, SourceRange)| {
+                let source = build.source(*id);
+                let keyword = span.text(&source.text).split([' ', '\t', '\r', '\n', '{']).next().unwrap_or_default();
+                // Via-IR may also give it the range of an operand, such as the constant that is a `require`'s message.
+                let is_operand = is_through_ir && source.ast.smallest(*span, |node| node.span == *span).is_none();
+                let is_annotation = keyword.starts_with('#');
+                decisions.contains(&(*id, *span))
+                    || is_operand && !is_annotation
+                    || YUL_BRANCHES.contains(&keyword)
+                    || source.ast.nodes.is_empty()
+            };
+            self.written_branches().filter(is_written).map(|(pc, _)| pc).collect()
+        })
+    }
+
+    /// The byte offsets of the JUMPIs with a source range, in order.
+    #[doc(hidden)]
+    pub fn written_jumps(&self) -> impl Iterator<Item = u32> {
+        let find = || self.conditions.branches.keys().copied().filter(|pc| self.is_written_jump(*pc)).collect();
+        self.written_jumps.get_or_init(find).iter().copied()
+    }
+
+    /// Whether a JUMPI has a source range of its own. Via-IR inlines the compiler's overflow and allocation checks, and gives them
+    /// the range of any code nearby, even of a string constant.
+    fn is_written_jump(&self, pc: u32) -> bool {
+        let is_check = |to| [OVERFLOW, ALLOCATION].iter().any(|code| self.panics_with(self.block(to), *code));
+        self.is_in_source(pc) && !self.block_of(pc).and_then(|id| self.jumps_to(self.block(id))).is_some_and(is_check)
+    }
+
+    /// Which result of a condition makes the JUMPI at `pc` go this way. `None` where that is not certain.
+    pub fn result_of_side(&self, decision: &Decision, source: SourceId, pc: u32, taken: bool) -> Option<bool> {
+        let id = self.block_of(pc)?;
+        let behind = if taken { self.jumps_to(self.block(id)) } else { self.block_behind(id) };
+        let behind = self.block(behind?);
+        decision.leads_to(&self.ranges_in(behind, source), self.fails(behind))
+    }
+
+    /// Whether the JUMPI at `pc` is taken when the source condition holds. Defaults to `false`, as in unoptimized code.
+    pub fn is_taken_if_true(&self, ast: &Ast, pc: u32, (source, span): SourceRange) -> bool {
+        let of_side = |taken| self.result_of_side(ast.decision_at(span)?, source, pc, taken);
+        of_side(true).or_else(|| of_side(false).map(|result| !result)).unwrap_or(false)
+    }
+}

@@ -1,0 +1,74 @@
+//! The layouts of two versions of a contract. Each struct placed with `.slot :=` becomes a namespace at the slot that
+//! the code actually computes, and so does each constant assembly slot that has moved.
+
+use super::{
+    claims::{PlacedStruct, RawSlot, placed_storage},
+    layout::Layout,
+    program::Stage,
+    programs::Programs,
+};
+use crate::compile::{Build, ContractId};
+use std::collections::BTreeSet;
+
+/// A contract with its build and programs.
+pub(crate) type Compiled<'a> = (&'a Build, &'a Programs, ContractId);
+
+/// The old layout and the new one; `None` if one is not known. A struct that only one version uses keeps the slot of its annotation,
+/// or is left out: a facet need not use all storage of its diamond.
+pub fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]> {
+    let [old, new] = versions.map(|(build, _, contract)| Layout::of(build, contract));
+    let mut layouts = [old?, new?];
+    let [(old, old_words), (new, new_words)] =
+        versions.map(|(build, programs, id)| placed_storage(build, programs.get(programs.id(id, Stage::Runtime))));
+    let mut keys = BTreeSet::new();
+    for placed in &old {
+        let Some(successor) = successor(placed, [&old, &new]) else { continue };
+        let read = |side: usize, it: &PlacedStruct| Layout::of_struct(versions[side].0, it.source, &it.name, it.slot);
+        let Some(members) = read(0, placed).zip(read(1, successor)) else { continue };
+        let name = annotation(versions[0].0, placed).unwrap_or(&placed.name);
+        let key = if keys.insert(name) { name.to_owned() } else { format!("{name} at {:#x}", placed.slot) };
+        for (layout, members) in layouts.iter_mut().zip(<[Layout; 2]>::from(members)) {
+            layout.namespaces.insert(key.clone(), members.fields);
+            for (name, fields) in members.structs {
+                layout.structs.entry(name).or_insert(fields);
+            }
+        }
+    }
+    for (name, words) in moved_words(&old_words, &new_words) {
+        for (layout, word) in layouts.iter_mut().zip(words) {
+            layout.add_word(name, word.stated.slot, word.stated.constant);
+        }
+    }
+    Some(layouts)
+}
+
+/// The slot constants whose value changed, unless the new code still accesses the old slot, as a migration would.
+fn moved_words<'a>(old: &'a [RawSlot], new: &'a [RawSlot]) -> impl Iterator<Item = (&'a str, [&'a RawSlot; 2])> {
+    let abandoned = old.iter().filter(|word| word.is_stored && new.iter().all(|it| it.stated.slot != word.stated.slot));
+    abandoned.filter_map(|word| {
+        let is_successor =
+            |it: &&RawSlot| it.name == word.name && old.iter().all(|known| known.stated.slot != it.stated.slot);
+        Some((word.name.as_deref()?, [word, new.iter().find(is_successor)?]))
+    })
+}
+
+/// The struct that takes the place of an old one: one at the same slot, or else the same struct if each version has it once.
+fn successor<'a>(placed: &PlacedStruct, [old, new]: [&'a [PlacedStruct]; 2]) -> Option<&'a PlacedStruct> {
+    let is_new = |it: &&PlacedStruct| old.iter().all(|known| known.name != it.name || known.slot != it.slot);
+    let mut at_slot = new.iter().filter(|it| it.slot == placed.slot);
+    let only = |all: &'a [PlacedStruct]| {
+        let mut same = all.iter().filter(|it| it.name == placed.name);
+        same.next().filter(|_| same.next().is_none())
+    };
+    at_slot
+        .clone()
+        .find(|it| it.name == placed.name)
+        .or_else(|| at_slot.find(is_new))
+        .or_else(|| only(old).and(only(new)))
+}
+
+fn annotation<'a>(build: &'a Build, placed: &PlacedStruct) -> Option<&'a str> {
+    let near = std::iter::once(placed.source).chain(build.source(placed.source).imports.iter().copied());
+    let mut structs = near.flat_map(|source| &build.source(source).ast.declarations.structs);
+    structs.find(|it| it.name == placed.name)?.namespace.as_deref()
+}

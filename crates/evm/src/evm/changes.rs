@@ -1,0 +1,90 @@
+//! The [`Changes`] of a call, and the [`ReadSet`] of another. Both come from the journal, so they include what cheatcodes did.
+
+use super::snapshot::Snapshot;
+use alloy_primitives::{Address, U256, map::HashSet};
+use revm::state::EvmState;
+
+/// The most slots and accounts in a read set. Beyond that, any change counts. Heuristic.
+const MAX_READS: usize = 4096;
+
+/// What one call or several changed.
+#[derive(Debug, Clone, Default)]
+pub struct Changes {
+    slots: Vec<(Address, U256)>,
+    balances: Vec<Address>,
+    code: Vec<Address>,
+    /// Whether the block environment changed.
+    block: bool,
+    /// Whether cheatcode state, such as a mocked call, changed.
+    cheats: bool,
+}
+
+impl Changes {
+    pub(super) fn of(before: &Snapshot, journal: &EvmState, block: bool, cheats: bool) -> Self {
+        let mut changes = Self { block, cheats, ..Self::default() };
+        for (&address, account) in journal.iter().filter(|(_, account)| account.is_touched()) {
+            let slots = account.storage.iter().filter(|(_, slot)| slot.is_changed());
+            changes.slots.extend(slots.map(|(slot, _)| (address, *slot)));
+            if account.info.balance != before.balance(address) {
+                changes.balances.push(address);
+            }
+            if account.is_selfdestructed() || account.info.code_hash != before.code_hash(address) {
+                changes.code.push(address);
+            }
+        }
+        changes
+    }
+
+    /// Adds those of another call.
+    pub fn extend(&mut self, other: Self) {
+        self.slots.extend(other.slots);
+        self.balances.extend(other.balances);
+        self.code.extend(other.code);
+        self.block |= other.block;
+        self.cheats |= other.cheats;
+    }
+}
+
+/// What the calls of a function have read so far.
+#[derive(Debug, Default)]
+pub struct ReadSet {
+    slots: HashSet<(Address, U256)>,
+    accounts: HashSet<Address>,
+    pub reads_balances: bool,
+    pub reads_block: bool,
+    /// Whether a call switched forks, which drops earlier reads from the journal.
+    pub(super) changes_fork: bool,
+}
+
+impl ReadSet {
+    pub(super) fn add(&mut self, journal: &EvmState) {
+        if self.is_full() {
+            return;
+        }
+        for (&address, account) in journal {
+            self.accounts.insert(address);
+            self.slots.extend(account.storage.keys().map(|slot| (address, *slot)));
+        }
+    }
+
+    fn is_full(&self) -> bool {
+        self.slots.len() + self.accounts.len() > MAX_READS
+    }
+
+    /// Whether the calls used an account.
+    pub fn has_account(&self, address: Address) -> bool {
+        self.accounts.contains(&address)
+    }
+
+    /// Whether a call may end differently after these changes.
+    pub fn is_affected_by(&self, changes: &Changes) -> bool {
+        let has_any = |accounts: &[Address]| accounts.iter().any(|account| self.has_account(*account));
+        changes.cheats
+            || self.changes_fork
+            || self.is_full()
+            || self.reads_block && changes.block
+            || self.reads_balances && has_any(&changes.balances)
+            || has_any(&changes.code)
+            || changes.slots.iter().any(|slot| self.slots.contains(slot))
+    }
+}

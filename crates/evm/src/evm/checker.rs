@@ -1,0 +1,169 @@
+//! The state of the annotations in one transaction.
+
+use super::{cheats::ExpectedCall, mapping_keys::Keys, observation::SlotWrite, shadow_frame::Frame};
+use crate::{
+    code::ProgramId,
+    compile::Annotations,
+    spec::{AnnotationId, hook::Hook},
+};
+use alloy_primitives::{Address, Bytes, U256, map::HashMap};
+use revm::{
+    context_interface::journaled_state::JournalCheckpoint,
+    interpreter::{CallInput, Gas, InterpreterAction},
+};
+
+/// One evaluation of an annotation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Check {
+    pub id: AnnotationId,
+    pub account: Address,
+    pub program: Option<ProgramId>,
+    /// The depth of the call in which it was evaluated.
+    pub(crate) depth: usize,
+    pub result: CheckResult,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum CheckResult {
+    /// `is_changed` says whether the transaction had changed the state that it reads.
+    Held {
+        is_changed: bool,
+    },
+    /// No clause was evaluated: each had a false antecedent or an empty range. Or it called a mock, whose result proves
+    /// nothing.
+    Vacuous,
+    /// With the values of its operands by number, and the last write to storage that it reads.
+    Broken {
+        clause: u16,
+        operands: Vec<(u16, U256)>,
+        write: Option<SlotWrite>,
+    },
+    /// An invariant that cheatcodes had broken before the call.
+    AlreadyBroken,
+    Error(EvaluationError),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EvaluationError {
+    /// With the code of a panic.
+    Reverts(Option<u8>),
+    OutOfGas,
+    ChangesState,
+}
+
+impl EvaluationError {
+    /// What the annotation does, and the remedy.
+    pub fn describe(self) -> (String, &'static str) {
+        match self {
+            Self::Reverts(code) => {
+                let cause = code.and_then(|code| super::panic::words(code.into())).map(|it| format!(" ({it})"));
+                (format!("it reverts{}", cause.unwrap_or_default()), "guard the part that reverts with `==>`")
+            }
+            Self::OutOfGas => ("it runs out of gas".to_owned(), "give its loops a smaller range"),
+            Self::ChangesState => ("it changes state".to_owned(), "call only `view` and `pure` functions"),
+        }
+    }
+}
+
+/// What an evaluation has reported so far.
+#[derive(Debug, Default)]
+pub(super) struct Evaluation {
+    pub(super) has_held: bool,
+    pub(super) has_called_stand_in: bool,
+    pub(super) broken: Option<u16>,
+    pub(super) operands: Vec<(u16, U256)>,
+    pub(super) value: Option<Bytes>,
+    /// The error of a saved value that it tried to load.
+    pub(super) error: Option<EvaluationError>,
+    /// The bytes for the next `Copy`.
+    pub(super) bytes: Bytes,
+    /// The keys of the mappings that it ranges over, by slot.
+    pub(super) keys: HashMap<U256, Vec<Bytes>>,
+}
+
+/// The value of an `old()` expression or a `#let`.
+#[derive(Debug)]
+pub(super) struct Saved {
+    pub(super) hook: Hook,
+    pub(super) value: Result<Bytes, EvaluationError>,
+}
+
+/// A saved frame and state, so that whatever runs next can be undone.
+#[derive(Debug)]
+pub(super) struct Fork {
+    /// `None` for an entry, which only forks again.
+    pub(super) hook: Option<Hook>,
+    pub(super) depth: usize,
+    /// The number of storage reads before it.
+    pub(super) reads: usize,
+    pub(super) pc: usize,
+    pub(super) stack: Vec<U256>,
+    pub(super) memory: Vec<u8>,
+    pub(super) gas: Gas,
+    pub(super) return_data: Bytes,
+    pub(super) is_static: bool,
+    pub(super) checkpoint: JournalCheckpoint,
+    pub(super) shadow: Option<Frame>,
+    /// The test's expected calls and storage recording flag, suspended during the evaluation.
+    pub(super) cheats: Option<(Vec<ExpectedCall>, bool)>,
+}
+
+/// A call in progress.
+#[derive(Debug, Default)]
+pub(super) struct Call {
+    pub(super) depth: usize,
+    pub(super) account: Address,
+    /// The code whose annotations apply to the whole call, if any do.
+    pub(super) program: Option<ProgramId>,
+    /// The number of checks before it.
+    pub(super) first_check: usize,
+    pub(super) saved: Vec<Saved>,
+    /// The entries that are still to be run, by selector.
+    pub(super) entries: Vec<[u8; 4]>,
+    /// The calldata and the value, while an entry runs.
+    pub(super) input: Option<(CallInput, U256)>,
+    /// How it ends, while the entries after it run.
+    pub(super) ending: Option<InterpreterAction>,
+    /// The state after it, while its invariants are evaluated again on the state before it.
+    pub(super) after: Option<Box<revm::context::JournalInner<revm::JournalEntry>>>,
+    /// Whether a `#require` is false.
+    pub(super) is_discarded: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Checker {
+    /// The checks so far, except those in reverted calls.
+    pub(super) checks: Vec<Check>,
+    pub(super) keys: Option<Keys>,
+    /// Mocks whose return values the fuzzer generates.
+    pub(super) stand_ins: Vec<Address>,
+    pub(super) calls: Vec<Call>,
+    /// An entry, an evaluation, or an evaluation inside of an entry.
+    pub(super) forks: Vec<Fork>,
+    /// The fork that the running code has asked for.
+    pub(super) request: Option<Hook>,
+    pub(super) evaluation: Evaluation,
+    /// For the annotations that ran out of gas: the evaluations that are still to be skipped, and the length of that pause.
+    pub(super) pauses: HashMap<AnnotationId, (u32, u32)>,
+}
+
+impl Checker {
+    /// `None` for a build without annotations.
+    pub(super) fn of(annotations: &Annotations) -> Option<Box<Self>> {
+        let keys = annotations.literals.as_ref().map(|_| Keys::default());
+        (!annotations.all.is_empty()).then(|| Box::new(Self { keys, ..Self::default() }))
+    }
+
+    /// Forgets the last transaction.
+    pub(super) fn begin(&mut self) {
+        self.checks.clear();
+        self.calls.clear();
+        self.forks.clear();
+        self.request = None;
+        self.keys.iter_mut().for_each(Keys::begin);
+    }
+
+    pub(super) fn is_evaluating(&self) -> bool {
+        self.forks.last().is_some_and(|fork| fork.hook.is_some())
+    }
+}

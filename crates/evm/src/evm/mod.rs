@@ -1,0 +1,79 @@
+//! `evm` runs one transaction on a snapshot and returns an observation. It decides nothing: the layers above choose what to run
+//! and what an observation means.
+
+mod account_code;
+mod account_state;
+mod annotations;
+mod block_history;
+mod block_set;
+mod call_tree;
+mod changes;
+mod cheatcodes;
+mod cheats;
+mod checker;
+mod creation;
+mod decide;
+mod edge;
+mod executor;
+mod forks;
+pub mod formula;
+mod frame;
+mod hash_cache;
+mod hooks;
+mod instrument;
+mod instruments;
+mod mapping_keys;
+mod moment;
+mod observation;
+mod observed;
+mod outcome;
+mod panic;
+mod placed_write;
+mod program_table;
+mod recorder;
+mod scripted;
+pub mod selectors;
+mod shadow;
+mod shadow_frame;
+mod shared_map;
+pub mod signatures;
+mod snapshot;
+mod wrap;
+
+pub use account_code::AccountCode;
+pub use account_state::AccountState;
+pub use block_set::BlockSet;
+pub use call_tree::Constructor;
+pub use call_tree::{CallEvent, CallKind, CallNode, CallTree, StorageAccess};
+pub use changes::{Changes, ReadSet};
+pub use cheatcodes::with_secrets as cheatcode_with_secrets;
+pub use cheatcodes::{
+    CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, Support, all as cheatcodes, document as cheatcode_document,
+    interface as cheatcode_interface,
+};
+pub use cheats::{
+    ASSUME, Artifacts, BuildArtifacts, CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, DEFAULT_SENDER,
+    FAILED_SLOT, SKIP, TEST_ADDRESS, TEST_GAS,
+};
+pub use checker::{Check, CheckResult, EvaluationError};
+pub use creation::Creation;
+pub use edge::Edge;
+pub use executor::DRAWN_CONSTRUCTOR_GAS;
+pub use executor::{CALL_GAS, CREATE_GAS};
+pub use executor::{Call, CallTarget, Executor};
+pub use instrument::{TRANSFER_BATCH, TRANSFER_SINGLE};
+pub use instruments::{Instruments, WriteWatch};
+pub use moment::{Moment, START};
+pub use observation::{
+    BlockVisit, Branch, Comparison, Failure, FailureKind, MAX_BRANCHES, MAX_TRACE, Observation, Operator, Preimage,
+    SlotAccess, SlotWrite, TraceStep, Unpaid,
+};
+pub use outcome::{Outcome, Status};
+pub use placed_write::PlacedWrite;
+pub use recorder::spread;
+pub use scripted::Scripted;
+pub use shadow::Shadow;
+pub use shadow_frame::Message;
+pub use snapshot::Snapshot;
+pub use snapshot::block_hash;
+pub use wrap::{Exact, Wrap};

@@ -1,0 +1,165 @@
+//! An [`Outcome`] is the result of a call: its status and output.
+
+use super::{
+    cheats::{ASSUME, SKIP},
+    instrument::TRANSFER_EVENT,
+    panic,
+};
+use alloy_primitives::{Address, Bytes, Log, U256, hex};
+use revm::context::result::HaltReason;
+
+/// Characters of a revert reason that are shown. Heuristic.
+const MAX_REASON: usize = 200;
+
+/// How a call ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Status {
+    /// It succeeded.
+    Success,
+    /// REVERT.
+    Revert,
+    /// It consumed all its gas: INVALID, a bad jump, or out of gas.
+    Halt(HaltReason),
+    /// It did not run: the sender cannot pay, or state of a fork is missing.
+    Refused,
+}
+
+/// The result of a call.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outcome {
+    /// How it ended.
+    pub status: Status,
+    /// The data that it returned or reverted with.
+    pub output: Bytes,
+    /// The contract that it created.
+    pub created: Option<Address>,
+    /// Gas used.
+    pub gas: u64,
+    /// Its logs, in order; `None` if it failed.
+    pub logs: Vec<Log>,
+}
+
+impl Outcome {
+    /// Whether `vm.assume` or `vm.skip` rejected the run.
+    pub fn is_given_up(&self) -> bool {
+        self.status == Status::Revert && (self.output.as_ref() == ASSUME || self.output.starts_with(SKIP))
+    }
+
+    /// Whether it needed missing state of a fork. The output is then the reason.
+    #[doc(hidden)]
+    pub fn is_void(&self) -> bool {
+        self.status == Status::Refused && !self.output.is_empty()
+    }
+
+    /// Whether a test skipped itself.
+    #[doc(hidden)]
+    pub fn is_skipped(&self) -> bool {
+        self.status == Status::Revert && self.output.starts_with(SKIP)
+    }
+
+    /// Whether an account is a net recipient of a token, according to its `Transfer` events (ERC-20 and ERC-721).
+    pub fn gives_tokens(&self, token: Address, account: Address) -> bool {
+        let moves = self.logs.iter().filter(|log| log.address == token).filter_map(|log| match log.topics() {
+            [event, from, to, number @ ..] if U256::from_be_bytes(event.0) == TRANSFER_EVENT => {
+                let amount = || log.data.data.get(..32).map(U256::from_be_slice);
+                // An ERC-721 token id is a topic; an ERC-20 amount is in the data.
+                let amount = if number.is_empty() { amount()? } else { U256::from(1) };
+                Some((Address::from_word(*from), Address::from_word(*to), amount))
+            }
+            _ => None,
+        });
+        let (gets, gives) = moves.fold((U256::ZERO, U256::ZERO), |(gets, gives), (from, to, amount)| {
+            let of = |whose: Address, sum: U256| if whose == account { sum.saturating_add(amount) } else { sum };
+            (of(to, gets), of(from, gives))
+        });
+        gets > gives
+    }
+
+    /// The outcome of a failed call.
+    #[doc(hidden)]
+    pub fn failed(status: Status, output: Bytes, gas: u64) -> Self {
+        Self { status, output, created: None, gas, logs: Vec::new() }
+    }
+
+    /// Like [`told`](Self::told), with the meaning of a panic code appended.
+    pub fn told_in_words(&self, error: impl FnOnce([u8; 4]) -> Option<String>) -> String {
+        let told = self.told(error);
+        let code = told.strip_prefix("panic 0x").and_then(|code| u64::from_str_radix(code, 16).ok());
+        match code.and_then(panic::words) {
+            Some(words) => format!("{told}: {words}"),
+            None => told,
+        }
+    }
+
+    /// Formats the outcome as in the JSON output: `ok`, `panic 0x01`, `revert "reason"`, `revert Error`, `invalid`.
+    /// `error` resolves a custom error's selector to its name.
+    pub fn told(&self, error: impl FnOnce([u8; 4]) -> Option<String>) -> String {
+        match &self.status {
+            Status::Success => "ok".to_owned(),
+            Status::Refused if self.is_void() => format!("not run: {}", String::from_utf8_lossy(&self.output)),
+            Status::Refused => "refused: the sender cannot pay".to_owned(),
+            Status::Halt(reason) => match reason {
+                HaltReason::InvalidFEOpcode => "invalid".to_owned(),
+                HaltReason::OutOfGas(_) => "out of gas".to_owned(),
+                other => format!("halt {other:?}"),
+            },
+            Status::Revert => match self.output.split_first_chunk::<4>() {
+                Some(([0x4e, 0x48, 0x7b, 0x71], code)) if code.len() == 32 => {
+                    format!("panic {:#04x}", U256::from_be_slice(code))
+                }
+                // `Error(string)` or `CheatcodeError(string)`.
+                Some(([0x08, 0xc3, 0x79, 0xa0] | [0xee, 0xaa, 0x9e, 0x6f], message)) => {
+                    let decoded = alloy_dyn_abi::DynSolType::Bytes.abi_decode(message);
+                    let bytes = decoded.ok().and_then(|value| value.as_bytes().map(<[u8]>::to_vec)).unwrap_or_default();
+                    match std::str::from_utf8(&bytes) {
+                        Ok(text) => format!("revert {:?}", shortened(text)),
+                        Err(_) => format!("revert {}", shortened(&hex::encode_prefixed(&bytes))),
+                    }
+                }
+                Some((selector, _)) => {
+                    error(*selector).map_or_else(|| "revert".to_owned(), |name| format!("revert {name}"))
+                }
+                None => "revert".to_owned(),
+            },
+        }
+    }
+}
+
+/// Truncates a revert reason, which can be as long as gas allows.
+fn shortened(text: &str) -> String {
+    match text.char_indices().nth(MAX_REASON) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn revert_reasons_are_shown_as_utf8_or_hex() {
+        for (reason, told) in [(&b"early"[..], "revert \"early\""), (&[0x92, 0x2c, 0x1e, 0x6f], "revert 0x922c1e6f")] {
+            let mut output = vec![0x08, 0xc3, 0x79, 0xa0];
+            output.extend(U256::from(32).to_be_bytes::<32>());
+            output.extend(U256::from(reason.len()).to_be_bytes::<32>());
+            output.extend(reason);
+            output.resize(4 + 96, 0);
+            assert_eq!(Outcome::failed(Status::Revert, output.into(), 0).told(|_| None), told);
+        }
+    }
+
+    #[test]
+    fn known_panic_codes_are_described() {
+        for (code, told) in [
+            (0x01, "panic 0x01: assertion failed"),
+            (0x11, "panic 0x11: arithmetic overflow"),
+            (0x32, "panic 0x32: index out of bounds"),
+            (0x99, "panic 0x99"),
+        ] {
+            let output = [[0x4e, 0x48, 0x7b, 0x71].as_slice(), &U256::from(code).to_be_bytes::<32>()].concat();
+            assert_eq!(Outcome::failed(Status::Revert, output.into(), 0).told_in_words(|_| None), told);
+        }
+        assert_eq!(Outcome::failed(Status::Revert, Bytes::new(), 0).told_in_words(|_| None), "revert");
+    }
+}

@@ -1,0 +1,467 @@
+//! The [`Recorder`] builds an [`Observation`] from the instruments' callbacks. It is part of the EVM context, reuses
+//! its buffers between runs, and reads programs through small cached tables.
+
+mod coverage;
+mod events;
+
+use super::{
+    block_history::BlockHistory,
+    call_tree::{CallKind, CallNode},
+    decide::SeenOperands,
+    instruments::Instruments,
+    observation::{FailureKind, Observation, TraceStep},
+    program_table::{NONE, Table},
+};
+use crate::{
+    code::{HashedSlot, ProgramArithmetic, ProgramId, Programs, SlotWatch, Stage},
+    compile::ContractId,
+};
+use alloy_primitives::{Address, B256, Bytes, U256, map::HashMap};
+use revm::bytecode::opcode;
+use std::{hash::BuildHasher, sync::Arc};
+
+/// The most reads, writes or hashes recorded per run. Heuristic.
+const MAX_SLOT_ACCESSES: usize = 4096;
+/// The most failures recorded per run. Heuristic. Each has a block history and is judged by the oracles.
+const MAX_FAILURES: usize = 256;
+/// Sites for which the operand buffer keeps its capacity between runs. Heuristic. A deep recursion allocates more,
+/// which is freed afterwards.
+const MAX_SEEN: usize = 1 << 16;
+/// Frames whose block histories keep their allocation between runs. Heuristic.
+const MAX_HISTORIES: usize = 16;
+/// The most code hashes cached. Heuristic. Init code has a new hash for each set of constructor arguments, so the cache
+/// needs a bound.
+const MAX_KNOWN: usize = 1024;
+
+/// A program, with the number of the run in which each of its parts was last seen.
+#[derive(Debug)]
+struct Stamped {
+    table: Arc<Table>,
+    /// For each block.
+    visited: Vec<u32>,
+    /// For both sides of each branch.
+    crossed: Vec<u32>,
+}
+
+/// One frame of the running transaction.
+#[derive(Debug, Clone)]
+struct FrameRecord {
+    program: u32,
+    depth: u32,
+    /// Where this frame's sites start in `seen`.
+    base: usize,
+    /// How many failures there were when it started: events and writes of a reverted frame do not count.
+    failures: usize,
+    kind: CallKind,
+    /// Its index in the call tree, if it is kept there.
+    call: Option<usize>,
+    /// Its latest CALL or STATICCALL, if failed calls are tracked.
+    called: Option<CallSite>,
+    /// Whether a call that it made failed.
+    is_failed_by_callee: bool,
+}
+
+/// The call site of a CALL or STATICCALL.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct CallSite {
+    /// The byte offset of the instruction.
+    pub(super) pc: usize,
+    /// The selector of the calling frame.
+    pub(super) selector: Option<[u8; 4]>,
+    /// The caller.
+    pub(super) account: Address,
+    /// The callee.
+    pub(super) to: Address,
+    /// Whether the call sends ether.
+    pub(super) pays: bool,
+}
+
+/// How a frame ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum FrameEnd {
+    /// It succeeded.
+    Success,
+    /// REVERT.
+    Revert,
+    /// For any other reason, such as INVALID, or a lack of gas.
+    Halt,
+}
+
+/// Collects an observation.
+#[derive(Debug)]
+pub(crate) struct Recorder {
+    /// The record since the last [`Recorder::begin`].
+    pub(super) observation: Observation,
+    /// Whether this is a detailed run, which records preimages, the trace and the full call tree.
+    pub(super) detailed: bool,
+    /// Whether hashes are kept in a run that is not detailed.
+    pub(super) keeps_preimages: bool,
+    /// Whether an `AssertionFailed` event outlasts a revert.
+    pub(super) keeps_reverted_events: bool,
+    /// The code and the selector of the frames that returned without a revert.
+    pub(super) returned: Vec<(ProgramId, [u8; 4])>,
+    /// The enabled instruments.
+    instruments: Instruments,
+    pub(super) programs: Arc<Programs>,
+    /// The programs that have run, in order of first use. In a large build most never run.
+    seen_programs: Vec<Stamped>,
+    /// The index of a program in `seen_programs`.
+    places: HashMap<u32, u32>,
+    known: HashMap<B256, Vec<ProgramId>>,
+    /// The contract to choose where several have the same code.
+    pub(super) preferred: Option<ContractId>,
+    /// The EOA that has code in this transaction.
+    pub(super) scripted: Option<Address>,
+    frames: Vec<FrameRecord>,
+    /// The program of the running frame, or [`NONE`], and its index in `seen_programs`.
+    program: u32,
+    place: usize,
+    table: Option<Arc<Table>>,
+    base: usize,
+    clock: u64,
+    seen: Vec<SeenOperands>,
+    epoch: u32,
+    /// One history for each frame, reused from run to run.
+    histories: Vec<BlockHistory>,
+    /// The running program's unchecked arithmetic sites, if instrumented.
+    arithmetic: Option<Arc<ProgramArithmetic>>,
+    /// The running program's slot collisions, if instrumented.
+    watch: Option<Arc<SlotWatch>>,
+    /// The hashes computed by programs with a watch, or by all if delegated writes are tracked.
+    hashes: Vec<HashedSlot>,
+    /// The instruction that saturates instead of wrapping.
+    pub(super) saturates: Option<(ProgramId, u32)>,
+    /// The forks of annotations that are open. In them only branches, blocks and reads are recorded.
+    forks: u32,
+}
+
+impl Recorder {
+    pub(super) fn new(programs: Arc<Programs>) -> Self {
+        Self {
+            observation: Observation::default(),
+            detailed: false,
+            keeps_preimages: false,
+            returned: Vec::new(),
+            keeps_reverted_events: false,
+            instruments: Instruments::default(),
+            programs,
+            seen_programs: Vec::new(),
+            places: HashMap::default(),
+            known: HashMap::default(),
+            preferred: None,
+            scripted: None,
+            frames: Vec::new(),
+            program: NONE,
+            place: 0,
+            table: None,
+            base: 0,
+            clock: 0,
+            seen: Vec::new(),
+            epoch: 0,
+            histories: Vec::new(),
+            arithmetic: None,
+            watch: None,
+            hashes: Vec::new(),
+            saturates: None,
+            forks: 0,
+        }
+    }
+
+    /// Switches on these instruments, and off all others.
+    pub(super) fn set_instruments(&mut self, instruments: &Instruments) {
+        self.instruments.clone_from(instruments);
+    }
+
+    /// Forgets the last transaction.
+    pub(super) fn begin(&mut self) {
+        self.observation.clear();
+        self.frames.clear();
+        self.returned.clear();
+        self.forks = 0;
+        (self.program, self.table, self.base) = (NONE, None, 0);
+        (self.arithmetic, self.watch) = (None, None);
+        self.hashes.clear();
+        self.histories.truncate(MAX_HISTORIES);
+        if self.seen.len() > MAX_SEEN {
+            self.seen.truncate(MAX_SEEN);
+            self.seen.shrink_to_fit();
+        }
+        self.epoch = self.epoch.wrapping_add(1);
+        if self.epoch == 0 {
+            // The run counter wraps after 2^32 runs, and old stamps would look new.
+            let stamps = self.seen_programs.iter_mut().flat_map(|seen| [&mut seen.visited, &mut seen.crossed]);
+            stamps.for_each(|stamps| stamps.fill(0));
+            self.epoch = 1;
+        }
+    }
+
+    /// A cheap cache key for init code. Keccak-256 would take a fifth of a large `setUp()`.
+    pub(super) fn digest(&self, code: &[u8]) -> B256 {
+        U256::from_limbs([self.known.hasher().hash_one(code), code.len() as u64, 0, 0]).into()
+    }
+
+    /// The program of the code with this hash. The code is compared once for each hash, as long as the hash is remembered.
+    fn recognise(&mut self, hash: B256, code: &[u8], stage: Stage) -> u32 {
+        let programs = &self.programs;
+        if self.known.len() >= MAX_KNOWN && !self.known.contains_key(&hash) {
+            // Programs that still run are recognised again at once.
+            self.known.clear();
+        }
+        let candidates = self.known.entry(hash).or_insert_with(|| programs.recognise(code, stage));
+        let preferred = candidates.iter().find(|id| Some(programs.get(**id).contract) == self.preferred);
+        preferred.or(candidates.first()).map_or(NONE, |id| id.0)
+    }
+
+    /// Whether the code with this hash is of a contract of the build.
+    pub(super) fn knows(&mut self, hash: B256, code: &[u8]) -> bool {
+        self.recognise(hash, code, Stage::Runtime) != NONE
+    }
+
+    /// Whether the call tree is recorded. A scripted account needs it, since its callbacks appear there.
+    pub(super) fn keeps_calls(&self) -> bool {
+        let Instruments { calls, storage, logs, .. } = self.instruments;
+        (calls || storage || logs || self.detailed || self.scripted.is_some()) && self.forks == 0
+    }
+
+    /// Whether logs are kept.
+    pub(super) fn keeps_logs(&self) -> bool {
+        self.instruments.logs || self.detailed
+    }
+
+    /// Adds a call to the tree, below the running frame.
+    pub(super) fn open_call(&mut self, call: CallNode) -> Option<usize> {
+        let parent = self.frames.last().and_then(|frame| frame.call);
+        self.observation.calls.open(CallNode { parent, ..call })
+    }
+
+    /// Records the start of a frame. `call` is its index in the call tree, if any.
+    pub(super) fn enter(&mut self, kind: CallKind, depth: u32, hash: B256, code: &[u8], call: Option<usize>) {
+        let stage = if kind == CallKind::Create { Stage::Creation } else { Stage::Runtime };
+        let program = self.recognise(hash, code, stage);
+        if let Some(call) = call.filter(|_| kind == CallKind::Create && program != NONE) {
+            let program = ProgramId(program);
+            let arguments = code.get(self.programs.get(program).code.len()..).unwrap_or_default().to_vec().into();
+            self.observation.calls.constructors.push(super::call_tree::Constructor { call, program, arguments });
+        }
+        self.push_frame(program, kind, depth, call);
+        self.trace(TraceStep::Enter((program != NONE).then_some(ProgramId(program))));
+        // A JUMPDEST records its own block entry.
+        if program != NONE && code.first() != Some(&opcode::JUMPDEST) {
+            self.arrive(0);
+        }
+    }
+
+    /// An annotation's fork begins, in the running code or at the start of `entered`. It has a block history of its own.
+    pub(super) fn fork(&mut self, entered: Option<ProgramId>) {
+        self.forks += 1;
+        let depth = self.frames.last().map_or(0, |frame| frame.depth);
+        self.push_frame(entered.map_or(self.program, |id| id.0), CallKind::Static, depth, None);
+    }
+
+    pub(super) fn join(&mut self) {
+        self.forks -= 1;
+        self.frames.pop();
+        self.switch();
+    }
+
+    /// The program of the running frame.
+    pub(super) fn program(&self) -> Option<ProgramId> {
+        (self.program != NONE).then_some(ProgramId(self.program))
+    }
+
+    fn push_frame(&mut self, program: u32, kind: CallKind, depth: u32, call: Option<usize>) {
+        let outer = self.frames.last().map(|frame| (frame.base, frame.program));
+        let base = outer.map_or(0, |(base, program)| base + self.sites_of(program));
+        let failures = self.observation.failures.len();
+        self.frames.push(FrameRecord {
+            program,
+            depth,
+            base,
+            failures,
+            kind,
+            call,
+            called: None,
+            is_failed_by_callee: false,
+        });
+        match self.histories.get_mut(self.frames.len() - 1) {
+            Some(history) => history.clear(),
+            None => self.histories.push(BlockHistory::new()),
+        }
+        self.switch();
+        let needed = base + self.sites_of(program);
+        if self.seen.len() < needed {
+            self.seen.resize(needed, SeenOperands::default());
+        }
+    }
+
+    /// Records the end of the running frame, with its return or revert data.
+    pub(super) fn leave(&mut self, end: FrameEnd, output: &Bytes, selector: Option<[u8; 4]>) {
+        let success = end == FrameEnd::Success;
+        let Some(frame) = self.frames.pop() else { return };
+        self.trace(TraceStep::Leave(success));
+        if success && self.forks == 0 && frame.program != NONE && self.returned.len() < MAX_SLOT_ACCESSES {
+            self.returned.extend(selector.map(|selector| (ProgramId(frame.program), selector)));
+        }
+        if !success {
+            let mut index = 0;
+            self.observation.failures.retain(|failure| {
+                index += 1;
+                index <= frame.failures
+                    || !failure.kind.is_dropped_on_revert()
+                    || self.keeps_reverted_events && failure.kind == FailureKind::Event
+            });
+        }
+        if let Some(call) = frame.call {
+            self.observation.calls.close(call, success, output);
+        }
+        self.switch();
+        if !success {
+            self.record_callee_failure(&frame, end, output);
+        }
+    }
+
+    /// Records that a callee of the running frame failed.
+    fn record_callee_failure(&mut self, callee: &FrameRecord, end: FrameEnd, output: &Bytes) {
+        let Some(caller) = self.frames.last_mut() else { return };
+        caller.is_failed_by_callee = true;
+        let Some(CallSite { pc, selector, account, to, pays }) = caller.called else { return };
+        if callee.kind == CallKind::Call && self.instruments.failed_calls {
+            self.fail(FailureKind::FailedCall { account, to, pays }, pc, selector);
+        }
+        let is_panic = output.starts_with(&crate::code::PANIC_SELECTOR.to_be_bytes());
+        if self.instruments.refusals
+            && end == FrameEnd::Revert
+            && matches!(callee.kind, CallKind::Call | CallKind::Static)
+            && callee.program != NONE
+            && !callee.is_failed_by_callee
+            && !is_panic
+            && account != to
+        {
+            self.fail(FailureKind::Refused { account, by: to }, pc, selector);
+        }
+    }
+
+    fn sites_of(&mut self, program: u32) -> usize {
+        if program == NONE {
+            return 0;
+        }
+        let place = self.place_of(program);
+        self.seen_programs[place].table.sites as usize
+    }
+
+    /// The index of a program in `seen_programs`, to which it is added if it is new.
+    fn place_of(&mut self, program: u32) -> usize {
+        let next = self.seen_programs.len() as u32;
+        let place = *self.places.entry(program).or_insert(next);
+        if place == next {
+            let code = self.programs.get(ProgramId(program));
+            self.seen_programs.push(Stamped {
+                table: Table::of(code),
+                visited: vec![0; code.blocks.len()],
+                crossed: vec![0; code.conditions.branches.len() * 2],
+            });
+        }
+        place as usize
+    }
+
+    /// Makes the innermost frame the running one.
+    fn switch(&mut self) {
+        let (program, base) = self.frames.last().map_or((NONE, 0), |frame| (frame.program, frame.base));
+        self.place = if program == NONE { 0 } else { self.place_of(program) };
+        self.table = (program != NONE).then(|| self.seen_programs[self.place].table.clone());
+        (self.program, self.base) = (program, base);
+        let arithmetic = self.instruments.arithmetic.as_ref();
+        self.arithmetic = arithmetic.and_then(|sites| sites.of_program(ProgramId(program))).cloned();
+        let contests = self.instruments.contests.as_ref();
+        self.watch = contests.and_then(|contests| contests.of_program(ProgramId(program))).cloned();
+    }
+}
+
+/// Spreads the bits of a number over the word (the finalizer of SplitMix64).
+#[inline]
+pub fn spread(mut word: u64) -> u64 {
+    word = (word ^ (word >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    word = (word ^ (word >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    word ^ (word >> 31)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::compile::{Build, Bytecode, Contract, ContractKind, SourceId, Span};
+
+    /// The programs of a sourceless contract with this runtime code.
+    fn programs(code: &'static [u8]) -> Arc<Programs> {
+        let contract = Contract {
+            name: "A".to_owned(),
+            source: SourceId(0),
+            span: Span::default(),
+            kind: ContractKind::Contract,
+            abi: Default::default(),
+            creation: Bytecode::default(),
+            runtime: Bytecode { code: code.into(), ..Bytecode::default() },
+            immutables: Vec::new(),
+            storage: None,
+            solc: semver::Version::new(0, 8, 0),
+            evm_version: Default::default(),
+            settings: "".into(),
+        };
+        Arc::new(Programs::of(&Build { contracts: vec![Arc::new(contract)], ..Build::default() }))
+    }
+
+    /// A recorder whose first frame runs that code.
+    fn recorder(code: &'static [u8]) -> Recorder {
+        let mut recorder = Recorder::new(programs(code));
+        recorder.begin();
+        enter(&mut recorder, B256::ZERO, code);
+        recorder
+    }
+
+    fn enter(recorder: &mut Recorder, hash: B256, code: &[u8]) {
+        let depth = recorder.frames.len() as u32;
+        recorder.enter(CallKind::Call, depth, hash, code, None);
+    }
+
+    /// JUMPDEST, INVALID, JUMPDEST, INVALID.
+    const TWO: &[u8] = &[0x5b, 0xfe, 0x5b, 0xfe];
+
+    #[test]
+    fn duplicate_failures_do_not_crowd_out_others() {
+        let mut recorder = recorder(TWO);
+        for _ in 0..2 * MAX_FAILURES {
+            enter(&mut recorder, B256::ZERO, TWO);
+            recorder.visit(0);
+            recorder.fail(FailureKind::Invalid, 1, None);
+            recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
+        }
+        recorder.visit(2);
+        recorder.fail(FailureKind::Panic(1), 3, None);
+        let failures_seen: Vec<_> =
+            recorder.observation.failures.iter().map(|failure| (failure.kind, failure.pc)).collect();
+        assert_eq!(failures_seen, [(FailureKind::Invalid, 1), (FailureKind::Panic(1), 3)]);
+    }
+
+    #[test]
+    fn a_reverted_event_can_be_recorded_again() {
+        let mut recorder = recorder(TWO);
+        enter(&mut recorder, B256::ZERO, TWO);
+        recorder.visit(0);
+        recorder.fail(FailureKind::Event, 1, None);
+        recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
+        assert_eq!(recorder.observation.failures, []);
+        recorder.visit(0);
+        recorder.fail(FailureKind::Event, 1, None);
+        assert_eq!(recorder.observation.failures.len(), 1);
+    }
+
+    #[test]
+    fn the_code_hash_cache_is_bounded() {
+        let mut recorder = recorder(TWO);
+        for number in 1..=10 * MAX_KNOWN {
+            enter(&mut recorder, U256::from(number).into(), TWO);
+            assert!(recorder.is_ours(), "recognised, remembered or not");
+            recorder.leave(FrameEnd::Success, &Bytes::new(), None);
+            assert!(recorder.known.len() <= MAX_KNOWN);
+        }
+    }
+}

@@ -1,0 +1,221 @@
+//! Signature placeholders. A sequence says who signs, not what: the executor captures the digest that reaches
+//! `ecrecover` and writes a real signature over the placeholder. Mutated, shrunk and rebuilt calls are thus signed again.
+
+use super::cheatcodes::keys::{Signed, account_of};
+use alloy_primitives::{Address, B256, U256};
+use dashmap::DashMap;
+use k256::ecdsa::SigningKey;
+use std::sync::LazyLock;
+
+/// The `ecrecover` precompile.
+pub const ECRECOVER: Address = Address::with_last_byte(1);
+/// The start of a placeholder's `r`, which ends with a serial number and the signer's index. Stored sequences contain it.
+const MARK: &[u8; 30] = b"bellwether signature r, signer";
+/// A placeholder's `s`. It is in the lower half of the curve order, which libraries check before they recover.
+pub const PLACEHOLDER_S: B256 = B256::new(*b"bellwether signature placeholder");
+/// A placeholder's `v`.
+pub const PLACEHOLDER_V: u8 = 27;
+/// The serial number of a placeholder that stands for `(r, n - s)`, which `ecrecover` also accepts.
+const MIRRORED: u8 = u8::MAX;
+/// Signatures in one transaction at most. Heuristic.
+const MAX_SIGNATURES: usize = 8;
+
+/// The most signatures that are cached. Heuristic.
+const MAX_CACHED: usize = 4_096;
+
+/// The parity, `r` and `s` of a signature.
+type Parts = (bool, U256, U256);
+
+/// Recent signatures, by signer and digest.
+static SIGNED: LazyLock<DashMap<(Address, B256), Parts>> = LazyLock::new(DashMap::new);
+
+/// An account whose private key is known.
+#[derive(Debug)]
+pub struct Signer {
+    pub name: &'static str,
+    pub address: Address,
+    pub secret: U256,
+    key: SigningKey,
+}
+
+/// The signers by ascending address, the order that multisigs require.
+pub static SIGNERS: LazyLock<[Signer; 3]> = LazyLock::new(|| {
+    let mut signers = [0xbe11_0001_u32, 0xbe11_0002, 0xbe11_0003].map(U256::from).map(|secret| {
+        let key = SigningKey::from_slice(&secret.to_be_bytes::<32>()).expect("a number below the curve order");
+        Signer { name: "", address: account_of(&key), secret, key }
+    });
+    signers.sort_by_key(|signer| signer.address);
+    signers.iter_mut().zip(["signer1", "signer2", "signer3"]).for_each(|(signer, name)| signer.name = name);
+    signers
+});
+
+impl Signer {
+    pub fn at(address: Address) -> Option<&'static Self> {
+        SIGNERS.iter().find(|signer| signer.address == address)
+    }
+
+    /// Signing costs as much as many transactions, and replays sign the same digests.
+    fn sign(&self, digest: B256) -> Option<Parts> {
+        let key = (self.address, digest);
+        if let Some(known) = SIGNED.get(&key) {
+            return Some(*known);
+        }
+        let Signed { is_odd, r, s } = Signed::of(&self.key, digest).ok()?;
+        if SIGNED.len() >= MAX_CACHED {
+            SIGNED.clear();
+        }
+        SIGNED.insert(key, (is_odd, r, s));
+        Some((is_odd, r, s))
+    }
+
+    /// The signer of the placeholder that these bytes start with.
+    pub fn of_placeholder(bytes: &[u8]) -> Option<&'static Self> {
+        SIGNERS.get(usize::from(*bytes.strip_prefix(MARK)?.get(1)?))
+    }
+}
+
+/// A placeholder's `r`. The serial number tells apart two signatures of one signer in a transaction.
+pub fn placeholder_r(signer: u8, serial: u8) -> B256 {
+    B256::from_slice(&[&MARK[..], &[serial, signer]].concat())
+}
+
+/// Makes the placeholder that these bytes start with stand for the other `s` of its signature.
+pub fn mirror(placeholder: &mut [u8]) {
+    placeholder[MARK.len()] = MIRRORED;
+}
+
+pub fn is_mirrored(placeholder: &[u8]) -> bool {
+    placeholder.strip_prefix(MARK).is_some_and(|rest| rest.first() == Some(&MIRRORED))
+}
+
+pub fn has_placeholder(data: &[u8]) -> bool {
+    static FINDER: LazyLock<memchr::memmem::Finder<'static>> = LazyLock::new(|| memchr::memmem::Finder::new(MARK));
+    data.len() >= 64 && FINDER.find(data).is_some()
+}
+
+/// A signature in the calldata of a transaction.
+#[derive(Debug, Clone)]
+pub struct Signature {
+    pub signer: &'static Signer,
+    pub digest: B256,
+    pub r_at: usize,
+    pub s_at: usize,
+    /// The offset of `v`; `None` for a compact signature (EIP-2098).
+    pub v_at: Option<usize>,
+    /// Whether its `s` is in the upper half of the curve order.
+    pub is_mirrored: bool,
+    /// The input of `ecrecover` that yields the signer.
+    input: Vec<u8>,
+}
+
+impl Signature {
+    /// Writes it over its placeholder.
+    pub fn write(&self, calldata: &mut [u8]) {
+        calldata[self.r_at..][..32].copy_from_slice(&self.input[64..96]);
+        calldata[self.s_at..][..32].copy_from_slice(&self.input[96..]);
+        match (self.v_at, self.input[63]) {
+            (Some(at), v) => calldata[at] = v,
+            (None, v) => calldata[self.s_at] |= (v - PLACEHOLDER_V) << 7,
+        }
+    }
+}
+
+/// The signatures of the running transaction.
+#[derive(Debug, Default)]
+pub(super) struct Signatures {
+    /// During the dry run: each placeholder's `r`, with the first digest that it was checked against.
+    captured: Option<Vec<(B256, B256)>>,
+    pub(super) made: Vec<Signature>,
+    /// Whether `ecrecover` was called.
+    pub(super) recovers: bool,
+}
+
+impl Signatures {
+    /// Starts the dry run, in which placeholders are valid.
+    pub(super) fn capturing() -> Self {
+        Self { captured: Some(Vec::new()), ..Self::default() }
+    }
+
+    /// The result of `ecrecover`, if it is known without curve arithmetic.
+    pub(super) fn recover(&mut self, input: &[u8]) -> Option<Address> {
+        self.recovers = true;
+        let Some(captured) = &mut self.captured else {
+            return self.made.iter().find(|it| it.input == input).map(|it| it.signer.address);
+        };
+        let signer = Signer::of_placeholder(input.get(64..)?)?;
+        let (digest, r) = (B256::from_slice(&input[..32]), B256::from_slice(&input[64..96]));
+        if captured.len() < MAX_SIGNATURES && captured.iter().all(|known| known.0 != r) {
+            captured.push((r, digest));
+        }
+        captured.contains(&(r, digest)).then_some(signer.address)
+    }
+
+    /// Ends the dry run. Returns the calldata with real signatures, or `None` if no placeholder was checked.
+    pub(super) fn sign(&mut self, calldata: &[u8]) -> Option<Vec<u8>> {
+        let captured = self.captured.take().filter(|captured| !captured.is_empty())?;
+        let mut data = calldata.to_vec();
+        for (placeholder, digest) in captured {
+            let Some(signer) = Signer::of_placeholder(&placeholder[..]) else { continue };
+            let Some((is_odd, r, s)) = signer.sign(digest) else { continue };
+            let is_mirrored = is_mirrored(&placeholder[..]);
+            let order = U256::from_be_slice(&(-k256::Scalar::ONE).to_bytes()) + U256::ONE;
+            let (is_odd, s) = if is_mirrored { (!is_odd, order - s) } else { (is_odd, s) };
+            let v = PLACEHOLDER_V + u8::from(is_odd);
+            let input = [digest, B256::with_last_byte(v), r.into(), s.into()].map(|word| word.0).concat();
+            for r_at in memchr::memmem::find_iter(calldata, &placeholder) {
+                let Some(stride) = stride(calldata, r_at) else { continue };
+                let (s_at, v_at) = (r_at + stride, find_v(calldata, r_at, stride));
+                let signature = Signature { signer, digest, r_at, s_at, v_at, is_mirrored, input: input.clone() };
+                signature.write(&mut data);
+                self.made.push(signature);
+            }
+        }
+        Some(data)
+    }
+}
+
+/// The distance from `r` to its `s`: one word, or the size of the array if `r` and `s` are in arrays of their own.
+fn stride(data: &[u8], r_at: usize) -> Option<usize> {
+    let is_s = |at: usize| data.get(at..at + 32) == Some(&PLACEHOLDER_S[..]);
+    let before = data[..r_at].rchunks_exact(32).take_while(|word| word.starts_with(MARK)).count();
+    let mut strides = (1..=SIGNERS.len() + 1).map(|words| 32 * words);
+    strides.find(|stride| is_s(r_at - 32 * before + stride)).filter(|stride| is_s(r_at + stride))
+}
+
+/// The offset of `v` in 65 packed bytes, in `(v, r, s)` or in `(r, s, v)`.
+fn find_v(data: &[u8], r_at: usize, stride: usize) -> Option<usize> {
+    let is_word = |at: &usize| data.get(*at..at + 32) == Some(&B256::with_last_byte(PLACEHOLDER_V)[..]);
+    let word = || r_at.checked_sub(stride).into_iter().chain([r_at + 2 * stride]).find(is_word).map(|at| at + 31);
+    (data.get(r_at + 64) == Some(&PLACEHOLDER_V)).then_some(r_at + 64).or_else(word)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use revm::precompile::secp256k1::ecrecover;
+
+    proptest! {
+        #[test]
+        fn the_real_precompile_recovers_the_signer(digest: [u8; 32], index in 0..3_u8, is_mirrored: bool) {
+            let packed = [&placeholder_r(index, MIRRORED * u8::from(is_mirrored))[..], &PLACEHOLDER_S[..], &[PLACEHOLDER_V]].concat();
+            let mut signatures = Signatures::capturing();
+            let signer = signatures.recover(&[&digest[..], &[0; 32], &packed[..64]].concat()).unwrap();
+            let data = signatures.sign(&packed).unwrap();
+            let recovered = ecrecover(data[..64].try_into().unwrap(), data[64] - 27, &digest.into()).unwrap();
+            prop_assert_eq!(data[32] >= 0x80, is_mirrored);
+            prop_assert_eq!(recovered, signer.into_word());
+        }
+    }
+
+    #[test]
+    fn a_truncated_placeholder_is_not_signed() {
+        let input = [&[0; 64], &placeholder_r(0, 0)[..], &PLACEHOLDER_S[..]].concat();
+        for length in 0..input.len() {
+            let mut signatures = Signatures::capturing();
+            signatures.recover(&input[..length]);
+            signatures.sign(&input[..length]);
+            assert!(signatures.made.is_empty());
+        }
+    }
+}

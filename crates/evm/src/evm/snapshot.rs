@@ -1,0 +1,485 @@
+//! A [`Snapshot`] is the state of a chain at one moment. It is cheap to copy: accounts are shared until one of the copies
+//! changes them.
+
+mod forked;
+
+use super::{
+    account_state::AccountState,
+    cheats::{
+        CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
+        FAILED_SLOT, SVM_ADDRESS,
+    },
+    forks::Forks,
+    moment::Moment,
+    scripted::Scripted,
+    shared_map::SharedMap,
+};
+use crate::project::ChainConfig;
+use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256};
+use revm::{
+    bytecode::Bytecode,
+    database_interface::Database,
+    primitives::{StorageKey, StorageValue},
+    state::{AccountInfo, EvmState},
+};
+use std::{convert::Infallible, sync::Arc};
+
+/// The accounts and the block environment.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Snapshot {
+    accounts: SharedMap<Address, Arc<AccountState>>,
+    moment: Moment,
+    created: Option<Arc<Created>>,
+    /// The cheatcode state; `None` for the default.
+    cheats: Option<Arc<CheatState>>,
+    /// The chain settings, if a configuration gives any.
+    chain: Option<Arc<ChainConfig>>,
+    chain_id: u64,
+    /// The paths of the hashed slots that were written, where annotations range over keys.
+    mapping_paths: Option<SharedMap<U256, MappingPath>>,
+    /// While one is selected, `accounts` has only those that differ from its chain.
+    forks: Option<Arc<Forks>>,
+}
+
+/// The steps from a slot up to a state variable: each the slot of a mapping or an array, and the key.
+pub(super) type MappingPath = Arc<[(U256, Bytes)]>;
+
+/// A contract that a run created, and those before it.
+#[derive(Debug, PartialEq)]
+struct Created {
+    address: Address,
+    earlier: Option<Arc<Self>>,
+    count: usize,
+}
+
+/// The most created contracts listed, since a factory may create any number. Heuristic.
+const MAX_CREATED: usize = 64;
+
+impl Snapshot {
+    /// The empty state at a moment.
+    pub fn empty(moment: Moment) -> Self {
+        Self {
+            accounts: SharedMap::default(),
+            moment,
+            created: None,
+            cheats: None,
+            chain: None,
+            chain_id: 1,
+            mapping_paths: None,
+            forks: None,
+        }
+    }
+
+    /// The block environment.
+    pub fn moment(&self) -> Moment {
+        self.moment
+    }
+
+    /// The listed created contracts that still have code, latest first.
+    pub fn created(&self) -> impl Iterator<Item = Address> {
+        let all = std::iter::successors(self.created.as_deref(), |created| created.earlier.as_deref());
+        all.map(|created| created.address).filter(|address| self.has_code(*address))
+    }
+
+    /// Whether the two list the same created contracts.
+    pub fn has_created_the_same(&self, other: &Self) -> bool {
+        match (&self.created, &other.created) {
+            (Some(own), Some(others)) => Arc::ptr_eq(own, others),
+            (own, others) => own.is_none() && others.is_none(),
+        }
+    }
+
+    /// The accounts that have code.
+    #[doc(hidden)]
+    pub fn contracts(&self) -> impl Iterator<Item = Address> {
+        self.accounts.iter().filter(|(_, account)| !account.info.is_empty_code_hash()).map(|(address, _)| *address)
+    }
+
+    /// The accounts without code that have sent a transaction, in order.
+    #[doc(hidden)]
+    pub fn deployers(&self) -> impl Iterator<Item = Address> {
+        let used = self.accounts.iter().filter(|(_, it)| it.info.is_empty_code_hash() && it.info.nonce > 0);
+        std::collections::BTreeSet::from_iter(used.map(|(address, _)| *address)).into_iter()
+    }
+
+    /// Reads from an account, if it exists here or on the selected fork.
+    fn read<T>(&self, address: Address, read: impl Fn(&AccountInfo) -> T) -> Option<T> {
+        match self.accounts.get(&address) {
+            Some(account) => Some(read(&account.info)),
+            None => self.forked_block()?.account(address, read),
+        }
+    }
+
+    /// A copy of an account, to be changed.
+    fn copy(&self, address: Address) -> AccountState {
+        self.accounts.get(&address).map(|account| account.share()).unwrap_or_else(|| AccountState {
+            info: self.read(address, AccountInfo::clone).unwrap_or_default(),
+            is_forked: self.forked_block().is_some(),
+            ..AccountState::default()
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn nonce(&self, address: Address) -> u64 {
+        self.read(address, |info| info.nonce).unwrap_or(0)
+    }
+
+    /// Whether an account has code.
+    pub fn has_code(&self, address: Address) -> bool {
+        self.read(address, AccountInfo::is_empty_code_hash) == Some(false)
+    }
+
+    /// The code of an account.
+    pub fn code(&self, address: Address) -> Bytes {
+        self.read(address, |info| info.code.as_ref().map(Bytecode::original_bytes)).flatten().unwrap_or_default()
+    }
+
+    /// The hash of the code of an account; that of no code if there is none.
+    pub fn code_hash(&self, address: Address) -> B256 {
+        self.read(address, |info| info.code_hash).unwrap_or(KECCAK256_EMPTY)
+    }
+
+    /// The balance of an account, in wei.
+    pub fn balance(&self, address: Address) -> U256 {
+        self.read(address, |info| info.balance).unwrap_or_default()
+    }
+
+    /// The value of a storage slot.
+    pub fn slot(&self, address: Address, slot: U256) -> U256 {
+        let account = self.accounts.get(&address);
+        account.and_then(|account| account.storage.get(&slot).copied()).unwrap_or_else(|| {
+            let block = self.forked_block().filter(|_| account.is_none_or(|account| account.is_forked));
+            block.map_or(U256::ZERO, |block| block.slot(address, slot))
+        })
+    }
+
+    /// The words that an account stores, other than zero, in no order.
+    pub fn words(&self, address: Address) -> impl Iterator<Item = U256> {
+        self.storage_of(address).map(|(_, word)| word).filter(|word| !word.is_zero())
+    }
+
+    /// The slots of an account with their words, in no order.
+    pub(super) fn storage_of(&self, address: Address) -> impl Iterator<Item = (U256, U256)> {
+        self.accounts
+            .get(&address)
+            .into_iter()
+            .flat_map(|account| account.storage.iter().map(|(slot, word)| (*slot, *word)))
+    }
+
+    pub(super) fn mapping_path(&self, slot: U256) -> Option<&MappingPath> {
+        self.mapping_paths.as_ref()?.get(&slot)
+    }
+
+    /// The one-word keys of a mapping's stored entries whose paths are known.
+    #[doc(hidden)]
+    pub fn mapping_keys(&self, address: Address, mapping: U256) -> impl Iterator<Item = U256> {
+        let steps =
+            self.storage_of(address).filter_map(|(slot, _)| self.mapping_path(slot)).flat_map(|path| path.iter());
+        steps
+            .filter(move |(parent, key)| *parent == mapping && key.len() == 32)
+            .map(|(_, key)| U256::from_be_slice(key))
+    }
+
+    pub(super) fn with_mapping_paths(mut self, paths: Vec<(U256, MappingPath)>) -> Self {
+        paths.into_iter().for_each(|(slot, path)| self.mapping_paths.get_or_insert_default().insert(slot, path));
+        self
+    }
+
+    /// Slots that differ between two snapshots: `(address, slot, here, there)`, sorted.
+    pub fn changes(&self, other: &Self) -> Vec<(Address, U256, U256, U256)> {
+        let mut changes = Vec::new();
+        for (address, there) in other.accounts.iter() {
+            let here = self.accounts.get(address);
+            if here.is_some_and(|here| Arc::ptr_eq(here, there)) {
+                continue;
+            }
+            let slots = there.storage.iter().chain(here.iter().flat_map(|here| here.storage.iter()));
+            for (slot, _) in slots {
+                let (before, after) = (self.slot(*address, *slot), other.slot(*address, *slot));
+                if before != after {
+                    changes.push((*address, *slot, before, after));
+                }
+            }
+        }
+        changes.sort_unstable();
+        changes.dedup();
+        changes
+    }
+
+    /// The accounts that may differ in a later state, in order.
+    #[doc(hidden)]
+    pub fn touched(&self, later: &Self) -> std::collections::BTreeSet<Address> {
+        let is_shared = |address: &Address| {
+            self.accounts
+                .get(address)
+                .zip(later.accounts.get(address))
+                .is_some_and(|(here, there)| Arc::ptr_eq(here, there))
+        };
+        self.accounts
+            .iter()
+            .chain(later.accounts.iter())
+            .map(|(address, _)| *address)
+            .filter(|it| !is_shared(it))
+            .collect()
+    }
+
+    /// Whether one of these slots holds another word in the other state.
+    pub fn differs_at(&self, other: &Self, slots: impl IntoIterator<Item = (Address, U256)>) -> bool {
+        slots.into_iter().any(|(address, slot)| self.slot(address, slot) != other.slot(address, slot))
+    }
+
+    /// The same state with another word in one slot. No transaction need be able to reach it.
+    #[must_use]
+    pub fn with_slot(&self, address: Address, slot: U256, word: U256) -> Self {
+        self.with_account(address, |account| account.storage.insert(slot, word))
+    }
+
+    /// The same with another balance in one account.
+    #[must_use]
+    pub fn with_balance(&self, address: Address, balance: U256) -> Self {
+        self.with_account(address, |account| (account.info.balance, account.is_preset) = (balance, true))
+    }
+
+    /// The same with this code in one account.
+    #[must_use]
+    pub fn with_code(&self, address: Address, code: Bytes) -> Self {
+        self.with_account(address, |account| {
+            account.set_code(code.into());
+            account.is_preset = true;
+        })
+    }
+
+    /// A copy with a scripted account's code and storage installed.
+    pub(super) fn with_scripted(&self, scripted: &Scripted) -> Self {
+        self.with_account(scripted.account, |account| {
+            account.set_code(scripted.code.clone());
+            scripted.storage.iter().for_each(|(slot, word)| account.storage.insert(*slot, *word));
+        })
+    }
+
+    /// The same with one account changed.
+    fn with_account(&self, address: Address, change: impl FnOnce(&mut AccountState)) -> Self {
+        let mut accounts = self.accounts.share();
+        let mut account = self.copy(address);
+        change(&mut account);
+        accounts.insert(address, Arc::new(account));
+        Self {
+            accounts,
+            moment: self.moment,
+            created: self.created.clone(),
+            cheats: self.cheats.clone(),
+            chain: self.chain.clone(),
+            chain_id: self.chain_id,
+            mapping_paths: self.mapping_paths.clone(),
+            forks: self.forks.clone(),
+        }
+    }
+
+    /// The approximate number of bytes that this holds and `other` does not: shared data counts with `other`.
+    pub fn bytes_beside(&self, other: Option<&Self>) -> u64 {
+        let shares_cheats = other.and_then(|other| other.cheats.as_ref()).zip(self.cheats.as_ref());
+        let is_shared = shares_cheats.is_some_and(|(one, other)| Arc::ptr_eq(one, other));
+        let cheats = self.cheats.as_ref().filter(|_| !is_shared).map_or(0, |cheats| cheats.bytes());
+        if other.is_some_and(|other| self.accounts.is_same(&other.accounts)) {
+            return cheats;
+        }
+        let accounts = self.accounts.iter().map(|(address, account)| {
+            let before = other.and_then(|other| other.accounts.get(address));
+            match before {
+                Some(before) if Arc::ptr_eq(before, account) => 0,
+                _ => account.bytes_beside(before.map(Arc::as_ref)),
+            }
+        });
+        self.accounts.own_bytes() + accounts.sum::<u64>() + cheats
+    }
+
+    /// The initial state of forge tests: block 1 at timestamp 1, a funded sender, the cheatcode and console accounts,
+    /// and the CREATE2 factory. The test contract is deployed from [`DEFAULT_SENDER`] at
+    /// [`TEST_ADDRESS`](super::TEST_ADDRESS).
+    pub fn for_tests() -> Self {
+        Self { chain: None, chain_id: 1, ..Self::for_tests_on(Arc::default()) }
+    }
+
+    /// The state that forge's tests begin in under these settings.
+    #[doc(hidden)]
+    pub fn for_tests_on(chain: Arc<ChainConfig>) -> Self {
+        let balance = chain.initial_balance;
+        Self::empty(Moment::new(1, 1))
+            .with_cheatcodes()
+            .with_code(CREATE2_FACTORY, Bytes::from_static(CREATE2_FACTORY_CODE))
+            .with_balance(chain.test_address, balance)
+            .with_balance(DEFAULT_SENDER, balance)
+            .with_account(chain.sender, |account| (account.info.balance, account.info.nonce) = (balance, 1))
+            .with_preset(chain.sender)
+            .with_chain(chain)
+    }
+
+    /// The same accounts at the first block of a chain. Every transaction on this state or a later one follows its settings.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_chain(self, chain: Arc<ChainConfig>) -> Self {
+        let ChainConfig { timestamp, number, prevrandao, base_fee, coinbase, chain_id, .. } = *chain;
+        Self {
+            moment: Moment { timestamp, number, prevrandao, base_fee, coinbase },
+            chain: Some(chain),
+            chain_id,
+            ..self
+        }
+    }
+
+    /// The same with another `block.chainid`.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_chain_id(self, chain_id: u64) -> Self {
+        Self { chain_id, ..self }
+    }
+
+    /// `block.chainid`, unless a cheatcode has changed it.
+    #[doc(hidden)]
+    pub fn chain_id(&self) -> u64 {
+        self.chain_id
+    }
+
+    /// The chain settings, if a configuration gives any.
+    #[doc(hidden)]
+    pub fn chain(&self) -> Option<&Arc<ChainConfig>> {
+        self.chain.as_ref()
+    }
+
+    /// Where a test contract is deployed on this chain.
+    #[doc(hidden)]
+    pub fn test_address(&self) -> Address {
+        self.chain_or_forge().test_address
+    }
+
+    /// The chain settings, or else forge's defaults.
+    pub(super) fn chain_or_forge(&self) -> &ChainConfig {
+        static FORGE: ChainConfig = ChainConfig::FORGE;
+        self.chain.as_deref().unwrap_or(&FORGE)
+    }
+
+    /// A copy with one byte of code at the cheatcode and console addresses, to pass EXTCODESIZE checks.
+    #[must_use]
+    pub fn with_cheatcodes(&self) -> Self {
+        let code = Bytes::from_static(&[0]);
+        self.with_code(CHEATCODE_ADDRESS, code.clone())
+            .with_code(SVM_ADDRESS, code.clone())
+            .with_code(CONSOLE_ADDRESS, code)
+    }
+
+    /// The cheatcode that ends a prank or a broadcast which a test function or `setUp()` left open.
+    #[doc(hidden)]
+    pub fn stop_cheatcode(&self) -> Option<&'static str> {
+        let cheats = self.cheats.as_ref()?;
+        cheats.pranks.at(1).map(|_| "stopPrank").or(cheats.broadcast.map(|_| "stopBroadcast"))
+    }
+
+    /// Whether a test has set the global failure flag.
+    pub fn has_failed(&self) -> bool {
+        !self.slot(CHEATCODE_ADDRESS, FAILED_SLOT).is_zero()
+    }
+
+    /// The name of an account, if a test gave it one.
+    pub fn label(&self, address: Address) -> Option<&str> {
+        self.cheats.as_ref()?.labels.get(&address).map(String::as_str)
+    }
+
+    /// The cheatcode state.
+    pub(super) fn cheats(&self) -> Option<&Arc<CheatState>> {
+        self.cheats.as_ref()
+    }
+
+    /// Replaces the cheatcode state.
+    pub(super) fn with_cheats(mut self, cheats: Option<Arc<CheatState>>) -> Self {
+        self.cheats = cheats;
+        self
+    }
+
+    /// Whether its cheatcode state is the same allocation as `other`.
+    pub(super) fn has_cheats(&self, other: Option<&Arc<CheatState>>) -> bool {
+        self.cheats.as_ref().map(Arc::as_ptr) == other.map(Arc::as_ptr)
+    }
+
+    /// Its accounts, for `snapshotState`.
+    pub(super) fn accounts(&self) -> &SharedMap<Address, Arc<AccountState>> {
+        &self.accounts
+    }
+
+    /// The state after what `changes` describes, at `moment`.
+    pub(super) fn with(&self, changes: EvmState, moment: Moment) -> Self {
+        let mut accounts = self.accounts.share();
+        let mut new: Vec<Address> = Vec::new();
+        for (address, change) in changes {
+            if !change.is_touched() {
+                continue;
+            }
+            if change.is_selfdestructed() {
+                match self.forked_block() {
+                    Some(_) => accounts.insert(address, Arc::default()),
+                    None => accounts.remove(&address),
+                }
+                continue;
+            }
+            let mut account = self.copy(address);
+            account.info = change.info;
+            if change.status.contains(revm::state::AccountStatus::Created) {
+                (account.storage, account.is_forked) = (SharedMap::default(), false);
+                new.push(address);
+            }
+            for (key, slot) in change.storage.iter().filter(|(_, slot)| slot.present_value != slot.original_value) {
+                if slot.present_value.is_zero() && !account.is_forked {
+                    account.storage.remove(key);
+                } else {
+                    account.storage.insert(*key, slot.present_value);
+                }
+            }
+            accounts.insert(address, Arc::new(account));
+        }
+        // The journal's iteration order is arbitrary.
+        new.sort_unstable();
+        let mut created = self.created.clone();
+        for address in new {
+            let count = created.as_ref().map_or(0, |created| created.count) + 1;
+            if count <= MAX_CREATED {
+                created = Some(Arc::new(Created { address, earlier: created, count }));
+            }
+        }
+        Self {
+            accounts,
+            moment,
+            created,
+            cheats: self.cheats.clone(),
+            chain: self.chain.clone(),
+            chain_id: self.chain_id,
+            mapping_paths: self.mapping_paths.clone(),
+            forks: self.forks.clone(),
+        }
+    }
+}
+
+impl Database for Snapshot {
+    type Error = Infallible;
+
+    fn basic(&mut self, address: Address) -> Result<Option<AccountInfo>, Infallible> {
+        Ok(self.read(address, AccountInfo::clone))
+    }
+
+    fn code_by_hash(&mut self, hash: B256) -> Result<Bytecode, Infallible> {
+        let account = self.accounts.iter().find(|(_, account)| account.info.code_hash == hash);
+        Ok(account.and_then(|(_, account)| account.info.code.clone()).unwrap_or_default())
+    }
+
+    fn storage(&mut self, address: Address, slot: StorageKey) -> Result<StorageValue, Infallible> {
+        Ok(self.slot(address, slot))
+    }
+
+    fn block_hash(&mut self, number: u64) -> Result<B256, Infallible> {
+        let forked = self.forked_block().filter(|block| number <= block.number);
+        Ok(forked.map_or_else(|| block_hash(number), |block| block.block_hash(number)))
+    }
+}
+
+/// A synthetic, deterministic block hash.
+pub fn block_hash(number: u64) -> B256 {
+    alloy_primitives::keccak256(number.to_be_bytes())
+}

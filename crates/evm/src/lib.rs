@@ -1,0 +1,10 @@
+//! Bytecode, and its instrumented execution with cheatcodes.
+//!
+//! An inner crate of `bellwether`, with no stable API of its own.
+
+pub mod code;
+mod compat;
+pub mod evm;
+
+use bellwether_fork::{budget, fork};
+use bellwether_source::{compile, names, project, spec, syntax};

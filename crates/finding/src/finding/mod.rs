@@ -1,0 +1,77 @@
+//! A [`Finding`] is a confirmed bug: a violation, a sequence that reproduces it, and a readable form of that sequence.
+//! It exists only after a replay from a clean world on the build that it is shown for. It starts with the first
+//! sequence found, which a shrunk one later replaces.
+
+mod annotation;
+mod call_site;
+mod compared;
+mod confirm;
+mod decided;
+mod distinct;
+mod divergence;
+mod escape;
+mod explain;
+mod failing_check;
+mod fix;
+mod identity;
+mod ignore;
+mod impossible;
+mod line_values;
+mod mock_helpers;
+mod model;
+mod on_base;
+mod overflow;
+mod overwritten;
+mod pattern;
+mod regression;
+mod saved;
+mod shrink;
+mod signatures;
+mod slots;
+mod staleness;
+mod story;
+mod summary;
+mod trace;
+mod turning_point;
+mod upgrade;
+mod wrapper;
+
+pub use self::{
+    ignore::{HINT, ignored_at},
+    regression::{Assertion, pinning_test, test_path, verify_pin},
+    signatures::Signatures,
+    slots::Slots,
+    story::name as account_name,
+    summary::summarise,
+};
+pub use compared::Compared;
+
+pub use compared::{ComparedValue, Comparison};
+pub use confirm::{Unproven, describe, last_violations, shows, shows_while};
+pub use distinct::distinct;
+pub use escape::{escape_markdown, escape_terminal};
+pub use identity::id as finding_id;
+pub use ignore::{
+    BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
+};
+pub use impossible::without_impossible_steps;
+pub use line_values::LineValues;
+pub use mock_helpers::MockCalls;
+pub use model::{Discovery, Finding, TextRange};
+pub use pattern::{Pattern, patterns};
+#[doc(hidden)]
+pub use regression::{FileChange, GeneratedTest, TestFiles};
+pub use regression::{
+    RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
+    regression_test_at,
+};
+pub use saved::{FindingError, Saved};
+pub use shrink::{Shrinker, shrink};
+pub use story::{Change, Step, Story, tell, told_setup_calls};
+pub use story::{ending, told_call};
+pub use trace::trace;
+pub use turning_point::TurningPoint;
+pub use upgrade::not_compared;
+pub use upgrade::{LAST_COMMIT, LayoutChecks, upgrade_findings};
+#[doc(hidden)]
+pub mod scaffold;

@@ -1,0 +1,233 @@
+//! The types of a finding.
+
+use super::{
+    compared::Comparison,
+    ignore::{self, Ignored},
+    line_values::{LineValues, line_values},
+    story::Story,
+    turning_point::TurningPoint,
+};
+use crate::{
+    code::Line,
+    compile::{SourceRange, Span},
+    evm::BlockSet,
+    harness::Harness,
+    input::Sequence,
+    oracle::{OracleMeta, Place, StoredRead, Violation, is_layout_change},
+    project::{Config, Level},
+    witness::Witness,
+};
+use std::{
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+/// A range in a source as editors show it: counted from 1, columns in Unicode scalars.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TextRange {
+    /// First line.
+    pub line: u32,
+    /// Column of the first character.
+    pub column: u32,
+    /// Last line.
+    pub end_line: u32,
+    /// Column after the last character.
+    pub end_column: u32,
+}
+
+/// When in a session a finding was found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Discovery {
+    /// The session's seed.
+    pub seed: u64,
+    /// Transactions executed in the session until then.
+    pub executions: u64,
+    /// Time from the session's start, compile time excluded; `None` if it was found in another process.
+    pub elapsed: Option<Duration>,
+}
+
+/// A bug with its proof.
+#[derive(Debug, Clone)]
+pub struct Finding {
+    /// An id short enough to be typed, the same for the same bug of the same source.
+    pub id: String,
+    /// The violated property and its place.
+    pub violation: Violation,
+    /// The severity: the configured one, but none above `most`.
+    pub level: Level,
+    /// The highest severity that its proof allows.
+    pub most: Level,
+    /// The suppression that applies to it, if any.
+    pub ignored: Option<Ignored>,
+    /// The explanation of the bug and its severity.
+    pub because: String,
+    /// The comparison that failed.
+    pub comparison: Comparison,
+    /// The contract that was fuzzed.
+    pub contract: String,
+    /// The source's name, relative to the root.
+    pub file: String,
+    /// The source's absolute path.
+    pub path: PathBuf,
+    /// The failing expression.
+    pub span: Span,
+    /// The same in lines and columns.
+    pub lines: TextRange,
+    /// The title, without the calls.
+    pub what: String,
+    /// One line with the calls.
+    pub message: String,
+    /// When and how it was found.
+    pub discovery: Discovery,
+    /// The sequence that shows the bug.
+    pub sequence: Sequence,
+    /// The lines that its last call ran, in order.
+    pub passed: Vec<Line>,
+    /// The blocks that its calls entered; without calls, those of the failing step of its setup.
+    #[doc(hidden)]
+    pub blocks: BlockSet,
+    /// The values on the lines that it ran, computed on first use.
+    #[doc(hidden)]
+    pub line_values: Arc<OnceLock<Vec<LineValues>>>,
+    /// Whether shrinking has finished: until then a shorter sequence may follow, under the same id.
+    pub shrunk: bool,
+    /// The sequence in readable form.
+    pub story: Story,
+    /// The short form of the story.
+    #[doc(hidden)]
+    pub summary: Story,
+    /// The project's own code that leads to a violation in a dependency. `file`, `path`, `span` and `lines` are then of this place.
+    #[doc(hidden)]
+    pub call_site: Option<Place>,
+    /// Why the sequence shows a bug.
+    #[doc(hidden)]
+    pub witness: Arc<Witness>,
+    /// For an invariant, the call that broke it.
+    pub turning_point: Option<TurningPoint>,
+    /// For a layout change, the old build's storage that a test must write before the last call.
+    pub stored: Option<StoredRead>,
+    /// The harness that it was replayed on.
+    pub harness: Arc<Harness>,
+}
+
+impl Finding {
+    /// Where it is shown: the place of its violation, or the nearest frame in the project's own code if that is in a dependency.
+    pub fn place(&self) -> Place {
+        self.call_site.unwrap_or(self.violation.place)
+    }
+
+    /// The location by which it is deduplicated: the function at fault, or else that of its violation.
+    pub(super) fn own_place(&self) -> Place {
+        self.call_site.filter(|_| self.witness.blame.is_some()).unwrap_or(self.violation.place)
+    }
+
+    /// The file and line in a dependency where it fails, if it is shown elsewhere.
+    pub fn dependency_line(&self) -> Option<(&str, u32)> {
+        let Place { source, span, .. } =
+            self.call_site.filter(|_| self.witness.blame.is_none()).and(Some(self.violation.place))?;
+        let source = self.harness.build.source(source);
+        Some((&source.name, source.lines.line(span.start)))
+    }
+
+    /// Other code that contributes to the bug, each with its role.
+    pub fn related(&self) -> &[(SourceRange, &'static str)] {
+        &self.witness.related
+    }
+
+    /// The assertion or call at which a test fails.
+    #[doc(hidden)]
+    pub fn failing_check(&self) -> Option<SourceRange> {
+        self.witness.failing_check
+    }
+
+    /// Whether its level was lowered for a reason that another sequence may not have.
+    #[doc(hidden)]
+    pub fn is_provisional(&self) -> bool {
+        !self.witness.caveats.is_empty()
+    }
+
+    /// The story with its setup in one step, repeated calls once, and only the state that the last call uses.
+    pub fn summary(&self) -> &Story {
+        &self.summary
+    }
+
+    /// The same finding with the level and the ignores of a configuration.
+    #[must_use]
+    pub fn under(self, config: &Config) -> Self {
+        let (level, ignored) = self.judged_by(config);
+        Self { level, ignored, ..self }
+    }
+
+    /// The same for a shared finding, which is copied only if it changes.
+    pub fn shared_under(this: &Arc<Self>, config: &Config) -> Arc<Self> {
+        let (level, ignored) = this.judged_by(config);
+        let is_same = this.level == level && this.ignored == ignored;
+        if is_same { this.clone() } else { Arc::new(Self { level, ignored, ..Self::clone(this) }) }
+    }
+
+    fn judged_by(&self, config: &Config) -> (Level, Option<Ignored>) {
+        let (build, violation) = (&self.harness.build, &self.violation);
+        let level = config.level_at(violation.oracle, &self.own_place().names(build)).max(self.most);
+        let mut places = std::iter::once(violation.place).chain(self.call_site);
+        (
+            level,
+            places.find_map(|place| ignore::ignored(build, &Violation { place, ..*violation }, ignore::rules(config))),
+        )
+    }
+
+    /// Lowers a finding in a test, mock or example to information. `support` is the folder, file or contract name that
+    /// marks it as one.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn of_support(self, support: &str) -> Self {
+        self.for_information(&format!("since `{support}` says that this is a test, a mock or an example"))
+    }
+
+    /// Lowers a finding in production code to information if it needs calls of a test, mock or example.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn shown_by_support(self, support: &str) -> Self {
+        let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
+        self.for_information(&format!("{reason} `{support}` says"))
+    }
+
+    /// The same finding if it needs this call of a mock's helper.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn needing_helper(self, call: &str) -> Self {
+        let because = format!("{} Reported as information: it needs `{call}`, which only a mock has.", self.because);
+        Self { most: self.most.max(Level::Information), because, ..self }
+    }
+
+    fn for_information(self, reason: &str) -> Self {
+        let because = format!("{} It is for information, {reason}; name it in `include` if it is not.", self.because);
+        Self { most: self.most.max(Level::Information), because, ..self }
+    }
+
+    /// The values on the lines that its last call ran. The first use replays the sequence.
+    pub fn line_values(&self) -> &[LineValues] {
+        self.line_values.get_or_init(|| match self.sequence.transactions.is_empty() {
+            true => Vec::new(),
+            false => line_values(&self.harness, &self.sequence),
+        })
+    }
+
+    /// The title and the calls that reproduce it.
+    pub fn told(&self, separator: &str) -> String {
+        // A layout change without a proving call lists no calls.
+        let is_shown = !self.sequence.transactions.is_empty() || !is_layout_change(&self.violation);
+        let calls = if is_shown { format!(": {}", self.summary.calls(separator)) } else { String::new() };
+        format!("{}{calls}", self.what)
+    }
+
+    /// Whether it fails a build: it is a warning or an error, and not suppressed.
+    pub fn is_serious(&self) -> bool {
+        self.level <= Level::Warning && self.ignored.is_none()
+    }
+
+    /// The SWC entry of its oracle.
+    pub fn swc(&self) -> &'static str {
+        OracleMeta::of(self.violation.oracle).map_or("", |oracle| oracle.swc)
+    }
+}

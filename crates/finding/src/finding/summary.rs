@@ -1,0 +1,161 @@
+//! The summary of a story, for hovers and terminals: the setup in one line, repeated calls once, and only the state that the failing
+//! call depends on. The trace has the rest.
+
+use super::story::{Change, Step, Story, ending, sender};
+use crate::{
+    evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Outcome, SlotAccess, Status},
+    harness::{self, Harness, HarnessKind},
+    input::{
+        InstanceId, Sequence, SetupStep, Transaction,
+        print::{Names, display_call},
+    },
+};
+use alloy_dyn_abi::DynSolType;
+use alloy_primitives::{Log, keccak256};
+use std::cmp::Reverse;
+
+/// Changes that are shown for one call, at most.
+const MAX_CHANGES: usize = 5;
+/// Identical calls in a row are shown once from this count on.
+const MIN_REPEATS: usize = 3;
+/// Characters of a logged failure that are shown.
+const MAX_MESSAGE: usize = 200;
+
+/// Replays a sequence and summarises it.
+pub fn summarise(harness: &Harness, sequence: &Sequence) -> Story {
+    let mut summary = Summary::default();
+    let story = super::story::describe_steps(harness, sequence, &mut harness.executor(), |step, slots, names| {
+        summary.record(harness, step, slots, names)
+    });
+    summary.of(harness, sequence, &story)
+}
+
+/// What a replay records for the summary.
+#[derive(Debug, Default)]
+pub(super) struct Summary {
+    /// The slot of each change of each step; `None` for ether balances.
+    slots: Vec<Vec<Option<SlotAccess>>>,
+    /// The slots that the last step used, the most relevant last.
+    used: Vec<SlotAccess>,
+    /// Why the last step failed, if its result does not say so.
+    reason: Option<String>,
+}
+
+impl Summary {
+    pub(super) fn record(
+        &mut self,
+        harness: &Harness,
+        step: &harness::Step<'_>,
+        slots: Vec<Option<SlotAccess>>,
+        names: Names<'_>,
+    ) {
+        // What a failing test wrote is its own preparation, which its source shows.
+        let is_test = step.action.transaction().is_some_and(|call| harness.calls.property(call.call).is_some());
+        self.slots.push(if is_test && step.left == 0 { Vec::new() } else { slots });
+        if step.left == 0 {
+            let observation = step.executor.observation();
+            let lasting = observation.writes.iter().filter(|_| step.outcome.status == Status::Success);
+            let written = lasting.map(|write| SlotAccess { address: write.address, slot: write.slot });
+            self.used =
+                observation.reads.iter().copied().chain(written).filter(|it| it.address != CHEATCODE_ADDRESS).collect();
+            self.reason = harness.has_fixed_setup().then(|| reason(harness, step, names)).flatten();
+        }
+    }
+
+    pub(super) fn of(self, harness: &Harness, sequence: &Sequence, story: &Story) -> Story {
+        let steps = story.steps.iter().zip(&self.slots);
+        let mut steps: Vec<Step> =
+            steps.map(|(step, slots)| Step { changes: self.relevant(step, slots), ..step.clone() }).collect();
+        if let Some((last, reason)) = steps.last_mut().zip(self.reason) {
+            last.ending = reason;
+        }
+        let (setup, calls) = steps.split_at(steps.iter().filter(|step| step.is_setup).count());
+        let is_repeat = |one: &Step, next: &Step| {
+            (&one.call, &one.sender, &one.ending, &one.wait) == (&next.call, &next.sender, &next.ending, &next.wait)
+        };
+        let calls = calls.chunk_by(is_repeat).flat_map(folded);
+        let repeated = harness.test_steps(&sequence.setup);
+        let (setup, of_test) = setup.split_at(setup.len().saturating_sub(repeated.len()));
+        let of_test = of_test.iter().zip(repeated).filter(|(_, step)| !harness.is_mark(step)).map(|(it, _)| it.clone());
+        Story { steps: setup_line(harness, sequence, setup).into_iter().chain(of_test).chain(calls).collect() }
+    }
+
+    fn relevant(&self, step: &Step, slots: &[Option<SlotAccess>]) -> Vec<Change> {
+        if step.is_setup {
+            return Vec::new();
+        }
+        let rank = |slot: &Option<SlotAccess>| {
+            slot.map_or(Some(usize::MAX), |slot| self.used.iter().rposition(|used| *used == slot))
+        };
+        let mut ranked: Vec<_> =
+            slots.iter().enumerate().filter_map(|(index, slot)| Some((Reverse(rank(slot)?), index))).collect();
+        ranked.sort_unstable();
+        ranked.truncate(MAX_CHANGES);
+        ranked.sort_unstable_by_key(|(_, index)| *index);
+        ranked.into_iter().map(|(_, index)| step.changes[index].clone()).collect()
+    }
+}
+
+/// The step that stands for the setup: the one that fails, `setUp()`, or the deployment of the contract.
+fn setup_line(harness: &Harness, sequence: &Sequence, setup: &[Step]) -> Option<Step> {
+    let last = setup.last()?;
+    if harness.kind() == HarnessKind::Test && setup.len() > 1 {
+        return Some(Step { call: format!("{}.{}", harness.compiled().name, last.call), ..last.clone() });
+    }
+    if harness.has_fixed_setup() || sequence.transactions.is_empty() || setup.len() == 1 {
+        return Some(last.clone());
+    }
+    let is_main = |step: &SetupStep| matches!(step, SetupStep::Deploy(it) if it.instance == InstanceId::MAIN);
+    let main = sequence.setup.steps().iter().position(is_main).and_then(|at| setup.get(at)).unwrap_or(last);
+    let (others, plural) = (setup.len() - 1, if setup.len() == 2 { "" } else { "s" });
+    Some(Step { ending: format!("{} (and {others} more setup step{plural})", main.ending), ..main.clone() })
+}
+
+/// A run of identical calls as one step with their combined changes.
+fn folded(run: &[Step]) -> Vec<Step> {
+    if run.len() < MIN_REPEATS {
+        return run.to_vec();
+    }
+    let mut changes: Vec<Change> = Vec::new();
+    for change in run.iter().flat_map(|step| &step.changes) {
+        match changes.iter_mut().find(|known| known.name == change.name) {
+            Some(known) => known.after.clone_from(&change.after),
+            None => changes.push(change.clone()),
+        }
+    }
+    changes.truncate(MAX_CHANGES);
+    vec![Step { call: format!("{} × {}", run[0].call, run.len()), changes, ..run[0].clone() }]
+}
+
+/// Why a test failed: the assertion that ds-test logged, or the call whose revert it passed on.
+fn reason(harness: &Harness, step: &harness::Step<'_>, names: Names<'_>) -> Option<String> {
+    if step.outcome.status == Status::Success {
+        let logged = step.outcome.logs.iter().find_map(logged_error).map(|error| format!(": {error:?}"));
+        // ds-test's flag stays set for all later calls.
+        let fails = step.after.has_failed() && !step.before.has_failed();
+        return fails.then(|| format!("assertion failed{}", logged.unwrap_or_default()));
+    }
+    let is_own = |call: &&CallNode| call.depth == 1 && call.kind != CallKind::Create;
+    let call = step.executor.observation().calls.nodes().iter().rfind(is_own)?;
+    let callee = harness.calls.at(call.target).filter(|_| !call.success)?;
+    let decoded = Transaction { value: call.value, ..Transaction::decode(&call.input, callee, &harness.calls).ok()? };
+    let [caller, callee] = [call.caller, call.target].map(|address| sender(names, address));
+    let function = display_call(&decoded, &harness.calls, names);
+    let inner = ending(harness, &Outcome { output: call.output.clone(), ..step.outcome.clone() });
+    let reason = format!("{inner}, when {caller} calls {callee}.{function}");
+    let is_mismatch = step.outcome.told(|_| None).contains("!= expected error");
+    match call.output == step.outcome.output {
+        true => Some(reason),
+        false => is_mismatch.then(|| format!("{reason}; the test expects another error")),
+    }
+}
+
+/// The message of `log("Error: …")` or `log_named_string("Error", …)`.
+fn logged_error(log: &Log) -> Option<String> {
+    let topic = *log.topics().first()?;
+    let strings =
+        1 + ["log(string)", "log_named_string(string,string)"].iter().position(|it| keccak256(it) == topic)?;
+    let values = DynSolType::Tuple(vec![DynSolType::String; strings]).abi_decode_params(&log.data.data).ok()?;
+    let parts: Vec<&str> = values.as_tuple()?.iter().filter_map(|value| value.as_str()).collect();
+    Some(parts.join(": ").strip_prefix("Error: ")?.chars().take(MAX_MESSAGE).collect())
+}

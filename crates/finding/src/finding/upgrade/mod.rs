@@ -1,0 +1,95 @@
+//! Findings that compare storage layouts: a contract with its earlier versions, and a proxy with its implementations. They need no
+//! search. A finding is an error only if running the code shows the effect.
+
+mod changes;
+mod facets;
+mod initializer;
+mod proof;
+mod proxy;
+mod report;
+mod versions;
+
+pub use changes::not_compared;
+pub use changes::{LAST_COMMIT, upgrade_findings};
+
+use super::model::{Discovery, Finding};
+use crate::{
+    code::{Delegates, Layout, upgrade_layouts},
+    compile::{Build, ContractId},
+    harness::Harness,
+    oracle::{LAYOUT_CHANGE, LAYOUT_COLLISION},
+    project::Config,
+};
+use std::sync::{Arc, OnceLock};
+use versions::{Earlier, Version};
+
+/// The layout comparisons that a project's own files call for, whatever its git history.
+#[derive(Debug)]
+pub struct LayoutChecks {
+    versions: Vec<Version>,
+    delegates: OnceLock<Delegates>,
+}
+
+impl LayoutChecks {
+    /// Pairs the versions in a build, and reads the scripts and upgrades manifests below its root.
+    pub fn of(build: &Build, config: &Config) -> Self {
+        let versions = if config.looks_for(LAYOUT_CHANGE) { versions::of(build, config) } else { Vec::new() };
+        Self { versions, delegates: OnceLock::new() }
+    }
+
+    /// Whether a contract of that build runs on a proxy's storage: it says so, or it is the target of a `delegatecall`.
+    #[doc(hidden)]
+    pub fn is_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
+        Layout::is_upgradeable(&harness.build, harness.contract)
+            || self.delegates(harness, config).targets.contains(&harness.contract)
+    }
+
+    /// Whether it may, although nothing says so: it needs initializing, and the project has a proxy.
+    #[doc(hidden)]
+    pub fn may_be_upgradeable(&self, harness: &Harness, config: &Config) -> bool {
+        self.delegates(harness, config).possible.contains(&harness.contract) && initializer::needs_initializing(harness)
+    }
+
+    /// Lowers a finding of a contract that only [may be upgradeable](Self::may_be_upgradeable).
+    #[doc(hidden)]
+    pub fn lowered(finding: Finding) -> Finding {
+        let doubt = "only its initializer and the project's proxy suggest that it is upgraded. Confirm it with `/// @custom:oz-upgrades`";
+        report::doubtful(finding, doubt)
+    }
+
+    fn delegates(&self, Harness { build, programs, .. }: &Harness, config: &Config) -> &Delegates {
+        self.delegates.get_or_init(|| Delegates::of(build, programs, &versions::implementations(build, config)))
+    }
+
+    /// Whether the project has an earlier version of this contract to compare with.
+    pub fn has_earlier_version(&self, contract: ContractId) -> bool {
+        self.versions.iter().any(|version| version.contract == contract)
+    }
+
+    /// The findings of one contract of that build.
+    pub fn findings(&self, harness: &Arc<Harness>, config: &Config, discovery: Discovery) -> Vec<Finding> {
+        let mut found = Vec::new();
+        if config.looks_for(LAYOUT_COLLISION) {
+            found = proxy::findings(harness, config, discovery);
+            found.extend(facets::findings(harness, self.delegates(harness, config), discovery));
+        }
+        for version in self.versions.iter().filter(|version| version.contract == harness.contract) {
+            let Harness { build, programs, contract, .. } = &**harness;
+            let (layouts, code) = match &version.earlier {
+                Earlier::Contract(old) => {
+                    (upgrade_layouts([*old, *contract].map(|id| (&**build, &**programs, id))), Some(*old))
+                }
+                Earlier::Deployed(layout) => (Layout::of(build, *contract).map(|new| [layout.clone(), new]), None),
+            };
+            let before = || Harness::with_config(harness.build.clone(), harness.programs.clone(), code?, config).ok();
+            let mut findings = changes::findings(layouts, before, harness, &version.name, discovery);
+            if let Some(doubt) = version.doubt {
+                findings = findings.into_iter().take(1).map(|finding| report::doubtful(finding, doubt)).collect();
+            }
+            found.extend(findings);
+        }
+        found.sort_by(|one, other| (&one.id, one.most).cmp(&(&other.id, other.most)));
+        found.dedup_by(|one, other| one.id == other.id);
+        found.into_iter().map(|finding| finding.under(config)).collect()
+    }
+}

@@ -1,0 +1,29 @@
+//! `fork` supplies the state of a live chain at one block: from memory, from caches on disk, or from a node. It only reads, executes
+//! nothing, and shows no URL. State that it cannot supply is `Missing`, which voids the transaction that needed it.
+
+mod access;
+mod block;
+mod client;
+mod data;
+mod endpoint;
+mod foreign;
+mod node;
+pub mod reads;
+mod records;
+mod replies;
+mod source;
+
+pub use access::{ForkAccess, ForkTarget};
+pub use block::RemoteBlock;
+pub use client::Limits;
+pub use data::{FullBlock, Header, MinedLog, MinedTransaction};
+pub use endpoint::{Endpoint, Secret, masked};
+pub use reads::Missing;
+pub use source::Source;
+pub use source::{Usage, usage};
+
+/// The result of `work`, with the cause and the remedy if it lacked state of a fork.
+pub fn with_missing_state<T>(work: impl FnOnce() -> T) -> (T, Option<String>) {
+    let (result, missing) = reads::with_last_miss(work);
+    (result, missing.map(|missing| missing.to_string()))
+}

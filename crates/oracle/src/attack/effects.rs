@@ -1,0 +1,116 @@
+//! What a call did: which assets it moved, and for whom.
+
+use crate::{
+    code::PANIC_SELECTOR,
+    evm::{FailureKind, Observation, Outcome, SlotWrite, Snapshot, Status},
+    experiment::{Asset, Ledger, Record, Transfer, magnitude},
+    harness::Harness,
+    input::{CallId, CallTable, FunctionKind, InstanceId, Transaction},
+    world::users,
+};
+use alloy_primitives::{Address, Log, U256};
+
+/// The largest shortfall of an amount that counts as rounding: one part in a thousand, plus a thousand units. Heuristic.
+pub(crate) fn dust(amount: U256) -> U256 {
+    amount / U256::from(1_000) + U256::from(1_000)
+}
+
+pub fn is_user(account: Address) -> bool {
+    users().any(|user| user == account)
+}
+
+pub(crate) fn callee(table: &CallTable, call: &Transaction) -> Address {
+    call.at.unwrap_or(table.instance(call.call.target).address)
+}
+
+/// Whether a call goes to a token other than the fuzzed contract.
+pub(crate) fn is_of_token(table: &CallTable, call: CallId) -> bool {
+    let interface = &table.instance(call.target).interface;
+    call.target != InstanceId::MAIN
+        && interface.is_token()
+        && interface.by_signature("approve(address,uint256)").is_some()
+}
+
+/// Whether a real account makes a call on its own: it is no mock's answer, and has no callback and no signature.
+pub(crate) fn is_plain(table: &CallTable, call: &Transaction) -> bool {
+    table.function(call.call).kind != FunctionKind::Answer && call.reaction.is_none() && !call.is_signed(table)
+}
+
+/// The first asset that an account receives from others, and how much.
+pub(crate) fn received(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
+    ledger.entries().map(|(asset, ..)| (asset, ledger.taken(asset, &[account]))).find(|it| !it.1.is_zero())
+}
+
+/// The recipient, asset and amount of a payout: to the sender if it is paid, or else to the first account that is.
+pub(crate) fn payout(ledger: &Ledger, sender: Address) -> Option<(Address, Asset, U256)> {
+    let mut accounts = [sender].into_iter().chain(ledger.entries().map(|it| it.1));
+    accounts.find_map(|account| received(ledger, account).map(|(asset, amount)| (account, asset, amount)))
+}
+
+/// The first asset that an account has less of, and how much.
+pub(crate) fn spent(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
+    ledger
+        .entries()
+        .find(|it| it.1 == account && it.2.is_negative())
+        .map(|(asset, _, change)| (asset, magnitude(change)))
+}
+
+/// The account that loses most of an asset.
+pub(crate) fn payer(ledger: &Ledger, asset: Asset) -> Option<Address> {
+    ledger.entries().filter(|it| it.0 == asset && it.2.is_negative()).min_by_key(|it| it.2).map(|it| it.1)
+}
+
+/// Whether a call changes storage or moves ether.
+pub(crate) fn has_effect(record: &Record) -> bool {
+    let Record { before, after, .. } = record;
+    let differs = |it: Address| before.balance(it) != after.balance(it) || before.has_code(it) && !after.has_code(it);
+    record.succeeded() && (before.touched(after).into_iter().any(differs) || !before.changes(after).is_empty())
+}
+
+/// Whether a slot is a hash, as that of an entry of a mapping or an array is.
+pub(crate) fn is_entry(slot: U256) -> bool {
+    slot.bit_len() > 64
+}
+
+/// Whether a call changes the storage of a token, other than its callee, that logs nothing. Mocks often have no events.
+pub(crate) fn moves_silently(
+    table: &CallTable,
+    callee: Address,
+    before: &Snapshot,
+    writes: &[SlotWrite],
+    logs: &[Log],
+) -> bool {
+    writes.iter().filter(|it| it.address != callee && logs.iter().all(|log| log.address != it.address)).any(|it| {
+        it.value != before.slot(it.address, it.slot)
+            && table.at(it.address).is_some_and(|it| table.instance(it).interface.is_token())
+    })
+}
+
+/// Whether a sender stands for a user. Tests often deposit as the test contract or as accounts of their own.
+pub(crate) fn is_customer(harness: &Harness, account: Address) -> bool {
+    is_user(account) || harness.suite().is_some()
+}
+
+/// Whether a call fails a check of arithmetic or of an index.
+pub fn panics(outcome: &Outcome) -> bool {
+    outcome.status == Status::Revert
+        && outcome.output.starts_with(&PANIC_SELECTOR.to_be_bytes())
+        && matches!(outcome.output.last(), Some(0x11 | 0x12 | 0x32))
+}
+
+/// The first asset that an account has more of, also a minted one, and how much.
+pub(crate) fn credited(ledger: &Ledger, account: Address) -> Option<(Asset, U256)> {
+    ledger.entries().find(|it| it.1 == account && it.2.is_positive()).map(|it| (it.0, magnitude(it.2)))
+}
+
+/// Whether the sender pays ether or tokens in its call, even if the call pays more back.
+pub(crate) fn is_paid_for(record: &Record) -> bool {
+    let call = &record.transaction;
+    !call.value.is_zero()
+        || Transfer::all(&record.outcome.logs).any(|it| it.from == call.sender && !it.amount.is_zero())
+}
+
+/// Whether a contract sends ether during the observed call.
+pub fn sends_ether(observation: &Observation) -> bool {
+    observation.failures.iter().any(|it| matches!(it.kind, FailureKind::CallOut { pays: true, .. }))
+}

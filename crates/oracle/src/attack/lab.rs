@@ -1,0 +1,200 @@
+//! A [`Lab`] runs the experiments on one call sequence.
+
+use super::{
+    books,
+    effects::{is_of_token, is_user, payer},
+    roles::{Roles, numbers},
+};
+use crate::{
+    evm::{Executor, Outcome, Snapshot},
+    experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario},
+    harness::Harness,
+    input::{MadeCalls, Sequence, Setup, Transaction, Value},
+    project::{Level, Products},
+    witness::{Counterfactual, Violation, Witness},
+    world::is_deployer,
+};
+use alloy_primitives::Address;
+use std::rc::Rc;
+
+/// Transactions that the experiments on one sequence may run. Heuristic.
+const BUDGET: u64 = 20_000;
+
+/// The violations of the last run of an executor, each with the index of the failure that it judges.
+type Detector<'a> = dyn FnMut(&Executor, &Outcome) -> Vec<(usize, Violation)> + 'a;
+
+/// The last call of a sequence.
+#[derive(Debug)]
+pub struct LastCall<'a> {
+    pub transaction: &'a Transaction,
+    /// The state before it.
+    pub before: Snapshot,
+    /// The state right after the setup.
+    pub start: Snapshot,
+}
+
+/// A sequence, a runner, and what is known of the functions. An oracle triages one violation in it.
+pub struct Lab<'a> {
+    pub(crate) harness: &'a Harness,
+    pub(crate) runner: Runner<'a>,
+    pub(crate) sequence: &'a Sequence,
+    pub(crate) products: &'a Products,
+    pub(super) roles: &'a Roles,
+    /// Calls that led to new states.
+    pub(crate) made: &'a MadeCalls,
+    pub(crate) detect: &'a mut Detector<'a>,
+    /// `None` if the violation happens during setup.
+    pub(crate) last: Option<LastCall<'a>>,
+    /// What the experiments have shown so far.
+    pub(crate) witness: Witness,
+    /// Whether attacks may be built around the sequence. A shrunk one must be the attack itself.
+    pub(crate) may_search: bool,
+    /// The state after the sequence's own setup.
+    start: Option<Rc<Snapshot>>,
+    /// The state after the planned setup, once it was needed.
+    planned: Option<Rc<Snapshot>>,
+}
+
+impl std::fmt::Debug for Lab<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Lab").field("last", &self.last).finish_non_exhaustive()
+    }
+}
+
+impl<'a> Lab<'a> {
+    pub(crate) fn new(
+        harness: &'a Harness,
+        executor: Executor,
+        (sequence, last): (&'a Sequence, Option<LastCall<'a>>),
+        (roles, made): (&'a Roles, &'a MadeCalls),
+        products: &'a Products,
+        detect: &'a mut Detector<'a>,
+    ) -> Self {
+        let (runner, witness) = (Runner::new(harness, executor, BUDGET), Witness::default());
+        let start = last.as_ref().map(|it| Rc::new(it.start.clone()));
+        Self {
+            harness,
+            runner,
+            sequence,
+            products,
+            roles,
+            made,
+            detect,
+            last,
+            witness,
+            may_search: true,
+            start,
+            planned: None,
+        }
+    }
+
+    /// The contract with its world.
+    pub fn harness(&self) -> &'a Harness {
+        self.harness
+    }
+
+    /// Whether the violation happens during setup.
+    pub fn is_in_setup(&self) -> bool {
+        self.last.is_none()
+    }
+
+    /// Whether an account reacts to being called.
+    pub fn has_reaction(&self) -> bool {
+        self.sequence.transactions.iter().any(|transaction| transaction.reaction.is_some())
+    }
+
+    /// Records the experiment that proves the violation.
+    pub(crate) fn prove(&mut self, proof: Counterfactual) {
+        self.witness.counterfactual = Some(proof);
+    }
+
+    /// Caps the level of the finding, which then states the reason. Another sequence may still prove more.
+    pub(crate) fn lower(&mut self, level: Level, reason: impl Into<String>) {
+        self.witness.caveats.push((level, reason.into()));
+    }
+
+    /// All transactions, from the state after the setup.
+    pub(crate) fn scenario(&self) -> Option<Scenario> {
+        self.scenario_of(self.sequence.transactions.clone())
+    }
+
+    /// Other transactions, from the same state.
+    pub(crate) fn scenario_of(&self, calls: Vec<Transaction>) -> Option<Scenario> {
+        Some(Scenario::new(self.start.clone()?, calls))
+    }
+
+    /// The states after the planned setup and after the sequence's own. A shrunk setup is left out, because it may
+    /// lack the call that gives the contract its owner.
+    pub(crate) fn starts(&mut self) -> Vec<Rc<Snapshot>> {
+        let own: &Setup = &self.sequence.setup;
+        let planned = self.harness.planned_setup(own);
+        if own != planned && self.planned.is_none() {
+            self.planned = self.harness.set_up(&mut self.runner.executor, planned, |_| ()).1.map(Rc::new);
+        }
+        let whole = self.start.iter().filter(|_| own.steps().len() >= planned.steps().len());
+        self.planned.iter().chain(whole).cloned().collect()
+    }
+
+    pub(crate) fn name(&self, account: Address) -> String {
+        self.harness.name_of(account).unwrap_or_else(|| account.to_string())
+    }
+
+    /// A scenario after interventions.
+    pub(crate) fn vary(&self, scenario: &Scenario, interventions: &[Intervention]) -> Scenario {
+        scenario.with(&self.harness.calls, interventions)
+    }
+
+    /// Whether a condition holds of the same calls from each of the [starts](Self::starts). A test's setup is not drawn, and the
+    /// calls may need the steps that the test added to it.
+    pub(crate) fn as_planned(&mut self, scenario: &Scenario, holds: impl Fn(&mut Self, &Scenario) -> bool) -> bool {
+        let starts = if self.harness.has_fixed_setup() { vec![scenario.start.clone()] } else { self.starts() };
+        starts.into_iter().all(|start| holds(self, &Scenario::new(start, scenario.calls.clone())))
+    }
+
+    /// The run of a scenario after interventions, if its last call succeeds.
+    pub(crate) fn success(&mut self, scenario: &Scenario, interventions: &[Intervention]) -> Option<Run> {
+        self.runner.run(&self.vary(scenario, interventions)).filter(Run::succeeded)
+    }
+
+    /// The run of one more call alone, if it succeeds.
+    pub(crate) fn after(&mut self, run: &Run, call: &Transaction) -> Option<Run> {
+        self.runner.run(&Scenario::new(Rc::new(run.end().clone()), vec![call.clone()])).filter(Run::succeeded)
+    }
+
+    /// The ledger of one account's calls.
+    pub(crate) fn ledger_of(&mut self, run: &Run, account: Address) -> Ledger {
+        let mut total = Ledger::default();
+        let own = run.records.iter().filter(|it| it.transaction.sender == account && it.succeeded());
+        own.for_each(|record| total.merge(self.runner.ledger(record)));
+        total
+    }
+
+    pub(crate) fn moves_assets(&mut self, record: &Record) -> bool {
+        self.runner.ledger(record).entries().next().is_some()
+    }
+
+    /// Whether the deployer or an account of a test sets a number, such as a price. The fuzzer's choice of it may be absurd.
+    pub(crate) fn is_setting(&mut self, record: &Record) -> bool {
+        let call = &record.transaction;
+        (is_deployer(call.sender) || !is_user(call.sender) && call.sender != OUTSIDER && !self.moves_assets(record))
+            && !is_of_token(&self.harness.calls, call.call)
+            && call.arguments.iter().any(|it| !matches!(it, Value::Address(_) | Value::Bool(_)))
+            && !self.runner.ledger(record).has_loss(&[call.sender])
+    }
+
+    /// Whether a call pays out its sender's recorded claim: it debits the sender, or pays an amount that depends on
+    /// neither its arguments nor the payer's funds. A loan and an owner's sweep do neither.
+    pub(crate) fn pays_claim(&mut self, record: &Record, asset: Asset) -> bool {
+        let (call, ledger) = (&record.transaction, self.runner.ledger(record));
+        let (paid, Some(payer)) = (ledger.taken(asset, &[call.sender]), payer(ledger, asset)) else { return false };
+        let Some(run) = self.runner.run(&record.scenario()) else { return false };
+        let own = Vec::from_iter(
+            books::changes(call.sender, &record.before, &run).into_iter().filter(|it| Some(it.0) != asset.token()),
+        );
+        if !own.is_empty() || paid.is_zero() || !numbers(&self.harness.calls, call).is_empty() {
+            return own.iter().any(|(_, old, new)| new < old);
+        }
+        let richer = self.success(&record.scenario(), &[Intervention::Override(0, Override::Fund(asset, payer, paid))]);
+        richer.is_some_and(|it| self.runner.ledger(it.last()) == ledger)
+    }
+}

@@ -1,0 +1,29 @@
+//! Operators that turn an ordinary call sequence into attacks. They choose functions and amounts by the observed [`Roles`], never by
+//! name or position. They only propose: a [judge](crate::judge) decides.
+
+pub(crate) mod arguments;
+pub(crate) mod books;
+pub mod callbacks;
+pub mod calls;
+pub mod effects;
+pub(crate) mod exits;
+pub(crate) mod flatten;
+pub(crate) mod gain;
+mod lab;
+pub(crate) mod operators;
+mod ordinary;
+pub(crate) mod payouts;
+pub(crate) mod reentry;
+mod roles;
+pub(crate) mod senders;
+mod sighting;
+pub(crate) mod signatures;
+pub(crate) mod trades;
+
+pub use self::lab::LastCall;
+pub(crate) use self::{
+    ordinary::{Ordinary, UNIT},
+    roles::{Roles, numbers},
+    sighting::Sighting,
+};
+pub use lab::Lab;

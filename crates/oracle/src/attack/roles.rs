@@ -1,0 +1,88 @@
+//! [`Roles`] say what each function was seen to do: who may call it, whether it pays out, and which argument is its amount.
+
+use super::effects::{callee, is_user, moves_silently, sends_ether};
+use crate::{
+    evm::{Executor, Outcome},
+    experiment::Transfer,
+    input::{CallId, CallTable, Field, Transaction, Type},
+};
+use alloy_primitives::{U256, map::HashMap};
+use std::cell::LazyCell;
+
+/// The calls with an effect after which a function is taken to be known. From then on, one in this many is studied. Heuristic.
+const KNOWN: u32 = 16;
+/// A number of this many bits or fewer may be an id, or equal a balance change by chance. Heuristic.
+pub(super) const ID_BITS: usize = 8;
+
+#[derive(Debug, Clone, Default)]
+pub struct Roles(HashMap<CallId, Role>);
+
+#[derive(Debug, Clone)]
+struct Role {
+    /// A recent call with an effect: one that paid, if any did.
+    example: Transaction,
+    seen: u32,
+    /// Whether an unprivileged account's call had an effect.
+    is_open: bool,
+    /// Whether it moved an asset out of a contract.
+    pays: bool,
+    amount: Option<Field>,
+}
+
+impl Roles {
+    /// Learns from a successful call, which is the executor's last.
+    pub fn learn(&mut self, table: &CallTable, call: &Transaction, executor: &Executor, outcome: &Outcome) {
+        let (seen, before) = (executor.observation(), executor.before());
+        let differences = || seen.writes.iter().map(|it| it.value.abs_diff(before.slot(it.address, it.slot)));
+        let pays_ether = sends_ether(seen);
+        if call.reaction.is_some() || !pays_ether && differences().all(|it| it.is_zero()) {
+            return;
+        }
+        let transfers = || Transfer::all(&outcome.logs).filter(|it| !it.amount.is_zero());
+        let pays = LazyCell::new(|| {
+            pays_ether
+                || transfers().any(|it| it.from != call.sender && before.has_code(it.from))
+                || moves_silently(table, callee(table, call), before, &seen.writes, &outcome.logs)
+        });
+        let new = || Role { example: call.clone(), seen: 0, is_open: false, pays: false, amount: None };
+        let role = self.0.entry(call.call).or_insert_with(new);
+        role.seen = role.seen.saturating_add(1);
+        role.is_open |= is_user(call.sender);
+        let is_due = role.seen < KNOWN || role.seen.is_multiple_of(KNOWN);
+        if if role.pays { is_due && *pays } else { is_due || *pays } {
+            let moved = Vec::from_iter(transfers().map(|it| it.amount).chain(differences()));
+            let numbers = numbers(table, call);
+            let amount = moved
+                .iter()
+                .filter(|it| it.bit_len() > ID_BITS)
+                .find_map(|moved| numbers.iter().find(|it| it.1 == *moved));
+            // The amount belongs to its example: a function may take either assets or shares.
+            if amount.is_some() || role.amount.is_none() || !role.pays && *pays {
+                (role.example, role.pays, role.amount) = (call.clone(), *pays, amount.map(|it| it.0.clone()));
+            }
+        }
+    }
+
+    pub(super) fn example(&self, call: CallId) -> Option<&Transaction> {
+        self.0.get(&call).map(|it| &it.example)
+    }
+
+    pub(super) fn amount(&self, call: CallId) -> Option<&Field> {
+        self.0.get(&call)?.amount.as_ref()
+    }
+
+    pub(super) fn may_be_open(&self, call: CallId) -> bool {
+        self.0.get(&call).is_none_or(|it| it.is_open || it.seen < KNOWN)
+    }
+
+    pub(super) fn may_pay(&self, call: CallId) -> bool {
+        self.0.get(&call).is_none_or(|it| it.pays || it.seen < KNOWN)
+    }
+}
+
+/// The unsigned arguments of a call, also within structs and arrays.
+pub(crate) fn numbers(table: &CallTable, call: &Transaction) -> Vec<(Field, U256)> {
+    let (function, mut words) = (table.function(call.call), call.words(table));
+    words.retain(|(field, _)| matches!(field.leaf(function), Some(Type::Uint(_))));
+    words
+}

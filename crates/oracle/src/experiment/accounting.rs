@@ -1,0 +1,209 @@
+//! [`Books`] measure how a call changes a contract's variables, the sums of its mappings and its assets. A [`Rule`]
+//! relates two of these quantities. It needs no instrumentation, only the call's hash preimages.
+
+use super::ledger::{Amount, Asset, Ledger};
+use crate::{
+    code::{Layout, StorageField, StorageType},
+    compile::{Build, ContractId},
+    evm::{Preimage, Snapshot},
+    harness::Harness,
+};
+use alloy_primitives::{Address, U256, U512};
+use std::{collections::BTreeMap, fmt};
+
+/// The most members of a struct in a mapping that are told apart from unknown slots. Heuristic.
+const MAX_MEMBERS: u64 = 32;
+
+/// A number that an annotation can name, with its text.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Quantity {
+    Variable(String),
+    Sum(String),
+    Held(String),
+}
+
+/// The change of each quantity in some calls. From the deployment on, these are its values.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Movement(BTreeMap<Quantity, Amount>);
+
+impl Movement {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Adds the changes of a later call.
+    pub fn merge(&mut self, later: &Self) {
+        later.0.iter().for_each(|(quantity, amount)| self.add(quantity.clone(), *amount));
+    }
+
+    /// The rules whose sides changed by the same amount. A change of one unit is too often a counter's.
+    pub fn rules(&self) -> impl Iterator<Item = Rule> {
+        let pairs = self.0.iter().flat_map(|left| self.0.iter().map(move |right| (left, right)));
+        pairs.filter_map(|((left, one), (right, other))| {
+            let is_rule = matches!(
+                (left, right),
+                (Quantity::Sum(_), Quantity::Variable(_))
+                    | (Quantity::Held(_), Quantity::Sum(_) | Quantity::Variable(_))
+            );
+            (is_rule && one == other && one.unsigned_abs() > U512::ONE).then(|| Rule(left.clone(), right.clone()))
+        })
+    }
+
+    /// The same with each amount replaced by its rank. Movements of one shape suggest and keep the same rules.
+    pub fn shape(&self) -> Self {
+        let mut all = Vec::from_iter(self.0.values().copied().chain([-Amount::ONE, Amount::ZERO, Amount::ONE]));
+        all.sort();
+        all.dedup();
+        let rank = |amount: &Amount| Amount::from_raw(U512::from(all.partition_point(|it| it < amount)));
+        Self(self.0.iter().map(|(quantity, amount)| (quantity.clone(), rank(amount) - rank(&Amount::ZERO))).collect())
+    }
+
+    fn add(&mut self, quantity: Quantity, amount: Amount) {
+        let sum = self.0.remove(&quantity).unwrap_or_default() + amount;
+        self.0.extend((!sum.is_zero()).then_some((quantity, sum)));
+    }
+}
+
+/// A sum equals a variable, or an asset covers a sum or a variable.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Rule(Quantity, Quantity);
+
+impl Rule {
+    /// Whether it holds of values, or is kept by changes.
+    pub fn holds(&self, movement: &Movement) -> bool {
+        let [left, right] = [&self.0, &self.1].map(|it| movement.0.get(it).copied().unwrap_or_default());
+        left == right || left > right && matches!(self.0, Quantity::Held(_))
+    }
+}
+
+impl fmt::Display for Rule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [left, right] = [&self.0, &self.1].map(|quantity| match quantity {
+            Quantity::Variable(text) | Quantity::Sum(text) | Quantity::Held(text) => text,
+        });
+        write!(f, "{left} {} {right}", if matches!(self.0, Quantity::Held(_)) { ">=" } else { "==" })
+    }
+}
+
+/// An unsigned number in storage, or under each key of a mapping.
+#[derive(Debug)]
+struct Cell {
+    quantity: Quantity,
+    /// The slot of the state variable.
+    root: U256,
+    /// The number of mappings around it.
+    depth: usize,
+    /// Its first byte, counted from the variable or the mapping's entry, and its length.
+    bytes: (usize, usize),
+}
+
+impl Cell {
+    fn is_at(&self, slot: U256, preimages: &[Preimage]) -> bool {
+        let parent = |slot: U256| {
+            let found = preimages.iter().find(|it| U256::from_be_bytes(it.hash.0) == slot)?;
+            Some(U256::from_be_bytes(*found.bytes.last_chunk::<32>()?))
+        };
+        let entry = slot.wrapping_sub(U256::from(self.bytes.0 / 32));
+        (0..self.depth).try_fold(entry, |slot, _| parent(slot)) == Some(self.root)
+    }
+
+    fn value(&self, word: U256) -> Amount {
+        let (start, length) = self.bytes;
+        Amount::from_raw(U512::from((word >> (start % 32 * 8)) & (U256::MAX >> (256 - length * 8))))
+    }
+}
+
+/// The quantities of one contract at one address.
+#[derive(Debug)]
+pub struct Books {
+    account: Address,
+    cells: Vec<Cell>,
+}
+
+impl Books {
+    /// `None` if it stores no unsigned number, or the compiler gives no layout.
+    pub fn of(build: &Build, contract: ContractId, account: Address) -> Option<Self> {
+        let layout = Layout::of(build, contract)?;
+        let cells = Vec::from_iter(layout.fields.iter().flat_map(|field| cells(&layout, field)));
+        (!cells.is_empty()).then_some(Self { account, cells })
+    }
+
+    /// Whether the contract has the variables of a rule.
+    pub fn has(&self, Rule(left, right): &Rule) -> bool {
+        let has = |it: &Quantity| matches!(it, Quantity::Held(_)) || self.cells.iter().any(|cell| cell.quantity == *it);
+        has(left) && has(right)
+    }
+
+    /// The changes of one call, and whether they are complete: the optimizer hides the mapping of a constant key.
+    pub fn movement(
+        &self,
+        harness: &Harness,
+        [before, after]: [&Snapshot; 2],
+        preimages: &[Preimage],
+        ledger: &Ledger,
+    ) -> (Movement, bool) {
+        let (mut movement, mut is_complete) = (Movement::default(), true);
+        for (_, slot, old, new) in before.changes(after).into_iter().filter(|change| change.0 == self.account) {
+            let is_below = |it: &Preimage| slot.wrapping_sub(it.hash.into()) < U256::from(MAX_MEMBERS);
+            is_complete &= slot.bit_len() <= 64 || preimages.iter().any(is_below);
+            for cell in self.cells.iter().filter(|cell| cell.is_at(slot, preimages)) {
+                movement.add(cell.quantity.clone(), cell.value(new) - cell.value(old));
+            }
+        }
+        for (asset, _, amount) in ledger.entries().filter(|entry| entry.1 == self.account) {
+            let text = match asset {
+                Asset::Ether => Some("address(this).balance".to_owned()),
+                Asset::Erc20(token) if token != self.account => {
+                    harness.name_of(token).map(|name| format!("{name}.balanceOf(address(this))"))
+                }
+                _ => None,
+            };
+            text.into_iter().for_each(|text| movement.add(Quantity::Held(text), amount));
+        }
+        (movement, is_complete)
+    }
+}
+
+fn cells(layout: &Layout, field: &StorageField) -> Vec<Cell> {
+    let (mut item, mut depth) = (&field.ty, 0);
+    while let StorageType::Mapping(_, inner) = item {
+        (item, depth) = (inner, depth + 1);
+    }
+    let cell = |name: String, ty: &StorageType, start: usize| {
+        let StorageType::Value(ty, length) = ty else { return None };
+        let quantity = if depth == 0 { Quantity::Variable(name) } else { Quantity::Sum(format!("sum({name})")) };
+        let root = (field.begin >> 5_usize).saturating_to();
+        ty.starts_with("uint").then_some(Cell { quantity, root, depth, bytes: (start, *length as usize) })
+    };
+    let StorageType::Struct(name) = item else {
+        return Vec::from_iter(cell(field.name.clone(), item, usize::from(field.begin.byte(0) % 32)));
+    };
+    let members = layout.structs.get(name).into_iter().flatten();
+    members.filter_map(|it| cell(format!("{}.{}", field.name, it.name), &it.ty, it.begin.saturating_to())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn movement([variable, sum, held]: [i64; 3]) -> Movement {
+        let mut movement = Movement::default();
+        let quantities = [Quantity::Variable, Quantity::Sum, Quantity::Held].map(|make| make(String::new()));
+        for (quantity, amount) in quantities.into_iter().zip([variable, sum, held]) {
+            movement.add(quantity, Amount::unchecked_from(amount));
+        }
+        movement
+    }
+
+    proptest! {
+        #[test]
+        fn a_movement_and_its_shape_agree_on_every_rule(amounts in [-9..9_i64, -9..9_i64, -9..9_i64]) {
+            let (real, shape) = (movement(amounts), movement(amounts).shape());
+            prop_assert!(real.rules().eq(shape.rules()));
+            for rule in movement([2; 3]).rules() {
+                prop_assert_eq!(rule.holds(&real), rule.holds(&shape));
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! An [`Experiment`] runs a call sequence twice, as it is and after some interventions, and checks a relation between
+//! observables of the two runs. This layer does not know which oracle asks, or whether a divergence is a bug.
+
+mod accounting;
+mod balances;
+mod conformance;
+mod intervention;
+mod law;
+mod ledger;
+mod observable;
+mod relation;
+mod run;
+mod runner;
+mod stub;
+
+pub use self::{
+    accounting::{Books, Movement, Rule},
+    balances::Balances,
+    intervention::map_accounts,
+    law::{Law, Term},
+    ledger::{Amount, Asset, Ledger, Transfer, magnitude},
+    observable::Divergence,
+};
+pub(crate) use self::{
+    balances::OUTSIDER,
+    conformance::Conformance,
+    intervention::{Amounts, Intervention, Override, Scenario, Select, map_amounts},
+    law::Query,
+    observable::Observable,
+    relation::{Compared, Experiment, Relation},
+    run::{Record, Run},
+    runner::Runner,
+};

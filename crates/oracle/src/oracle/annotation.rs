@@ -1,0 +1,100 @@
+//! `annotation`: a Scribble annotation is false, or cannot be evaluated.
+
+use super::{
+    execution::Execution,
+    interface::{Needs, Oracle, Trial},
+    meta::{OracleMeta, oracle_meta},
+    violations::Violations,
+    weight::Weight,
+};
+use crate::{
+    attack::flatten,
+    code::Programs,
+    compile::{Build, NodeKind, SourceRange, Span},
+    evm::{Check, CheckResult, SlotWrite},
+    harness::Harness,
+    project::Level,
+    witness::{BrokenAnnotation, Cause, Evidence, Grounds, Place, PlaceKind, Replay, Violation},
+};
+
+const META: OracleMeta = oracle_meta!("annotation", "An annotation does not hold");
+
+pub const ANNOTATION: &str = META.id;
+
+#[derive(Debug)]
+pub(super) struct AnnotationHolds;
+
+impl Oracle for AnnotationHolds {
+    fn meta(&self) -> &'static OracleMeta {
+        &META
+    }
+
+    fn needs(&self) -> Needs {
+        Needs::default()
+    }
+
+    fn needs_on(&self, _: &Build, programs: &Programs) -> Needs {
+        Needs { every_transaction: !programs.annotations().all.is_empty(), ..Needs::default() }
+    }
+
+    fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        for (place, cause) in execution.checks().iter().filter_map(|check| failure(execution.programs, check)) {
+            violations.add(place, cause);
+        }
+    }
+
+    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        trial.replay_last_step()?;
+        let harness = trial.harness;
+        let is_it = |check: &&Check| failure(&harness.programs, check) == Some((violation.place, violation.cause));
+        let check = trial.runner.executor.checks().iter().find(is_it)?.clone();
+        let (clause, operands, write) = match &check.result {
+            CheckResult::Broken { clause, operands, write } => (usize::from(*clause), operands, *write),
+            CheckResult::Error(error) => {
+                let (what, remedy) = error.describe();
+                trial.witness.hint = Some(format!("Here {what}: {remedy}."));
+                return Some(Weight::at_most(Level::Information, Grounds::Always("These calls are not checked.")));
+            }
+            _ => return None,
+        };
+        let known = harness.programs.annotations().all.get(&check.id)?.operands.as_ref().ok()?;
+        let operands = operands.iter().filter_map(|(at, word)| Some((known.get(usize::from(*at))?.clone(), *word)));
+        trial
+            .witness
+            .related
+            .extend(write.and_then(|it| range_of(harness, it)).map(|it| (it, "the last write to what it reads")));
+        trial.witness.annotation = Some(BrokenAnnotation {
+            id: check.id,
+            account: check.account,
+            contract: harness.programs.get(check.program?).contract,
+            clause,
+            operands: operands.collect(),
+            write,
+        });
+        let weight = Weight::always("These calls make the annotation false.");
+        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
+    }
+
+    fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {
+        Err("the annotation could not be evaluated")
+    }
+}
+
+/// A failed evaluation is placed at the `#` alone, so that it has another id than a violation.
+fn failure(programs: &Programs, check: &Check) -> Option<(Place, Cause)> {
+    let (is_broken, what) = match check.result {
+        CheckResult::Broken { .. } => (true, "annotation can be broken"),
+        CheckResult::Error(_) => (false, "annotation cannot be evaluated"),
+        _ => return None,
+    };
+    let (source, span) = programs.annotations().all.get(&check.id)?.range();
+    let span = if is_broken { span } else { Span::new(span.start, span.start + 1) };
+    Some((Place { source, span, kind: PlaceKind::Span }, Cause::Other(what)))
+}
+
+/// The assignment that made a write.
+fn range_of(harness: &Harness, write: SlotWrite) -> Option<SourceRange> {
+    let (program, pc) = write.at?;
+    let (source, span) = harness.programs.get(program).range(pc)?;
+    Some((source, harness.build.source(source).ast.smallest(span, |node| node.kind == NodeKind::Write)?.span))
+}

@@ -1,0 +1,93 @@
+//! `arbitrary-write`: a caller can write to a storage slot of their choice (SWC-124). It is proven by a write to
+//! [`SENTINEL_SLOT`](super::SENTINEL_SLOT), which no code writes to by itself: a caller who can reach that slot can reach the owner's too. The oracle
+//! gives the search the distance of each write from that slot; how the search gets closer is not known here.
+
+use super::{
+    execution::Execution,
+    interface::{Needs, Oracle, Trial, WriteGoal},
+    meta::{OracleMeta, oracle_meta},
+    place::Sought,
+    violations::Violations,
+    weight::Weight,
+};
+use crate::{
+    code::ProgramId,
+    compile::{Ast, Node, NodeKind},
+    evm::{CallKind, FailureKind, Instruments, Observation, WriteWatch},
+    judge::attacker::{self, StrangerPower},
+    witness::{
+        Cause, Evidence, Replay, Violation,
+        sentinel::{distance_from_sentinel, sentinel_near},
+    },
+};
+use alloy_primitives::U256;
+
+const META: OracleMeta = oracle_meta!("arbitrary-write", "Arbitrary storage write");
+
+/// The SSTOREs that wrote a nonzero value to the sentinel slot.
+pub fn proven(observation: &Observation) -> impl Iterator<Item = (ProgramId, u32)> {
+    let writes = observation.failures.iter().filter(|failure| failure.kind == FailureKind::Write(META.id));
+    writes.map(|failure| (failure.program, failure.pc))
+}
+
+/// Whether a write proves the bug. Constructors do not count, since the deployer controls them. Nor does zero, which
+/// changes nothing.
+fn proves(kind: CallKind, slot: U256, word: U256) -> bool {
+    slot == sentinel_near(slot) && !word.is_zero() && kind != CallKind::Create
+}
+
+/// Narrows an assembly block to its only write, since via-IR source maps have only the block. Otherwise returns
+/// `outer`.
+fn only_inside<'a>(ast: &'a Ast, outer: &'a Node) -> &'a Node {
+    let mut inside = ast
+        .nodes
+        .iter()
+        .filter(|node| node.kind == NodeKind::Write && node.span != outer.span && outer.span.contains(node.span));
+    match (inside.next(), inside.next()) {
+        (Some(node), None) if outer.name.is_empty() => node,
+        _ => outer,
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct ArbitraryWrite;
+
+impl Oracle for ArbitraryWrite {
+    fn meta(&self) -> &'static OracleMeta {
+        &META
+    }
+
+    fn needs(&self) -> Needs {
+        let watches = vec![WriteWatch { name: META.id, matches: proves }];
+        Needs { instruments: Instruments { watches, ..Instruments::default() }, ..Needs::default() }
+    }
+
+    fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        let sought = Sought { fits: &|kind| kind == NodeKind::Write, includes_instruction: true, narrow: only_inside };
+        for (index, failure) in execution.observation().failures.iter().enumerate() {
+            if failure.kind == FailureKind::Write(META.id)
+                && let Some(place) = violations.expression(execution, index, &sought)
+            {
+                violations.add_failure(index, place, Cause::Other("write can reach any storage slot"));
+            }
+        }
+    }
+
+    fn goals(&self, execution: &Execution<'_>, goals: &mut Vec<WriteGoal>) {
+        goals.extend(execution.observation().writes.iter().filter_map(|write| {
+            let (program, pc) = write.at?;
+            Some(WriteGoal { program, pc, distance: distance_from_sentinel(write.slot) })
+        }));
+    }
+
+    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        let because = "The caller's input controls the slot, and here it writes one that no code uses. Any unprivileged account can do this.";
+        // If only the owner can do it, it is intended.
+        (attacker::unprivileged_operation(trial, violation).power != StrangerPower::None)
+            .then(|| Weight::always(because))
+    }
+
+    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        replay.operation(|kind| kind == FailureKind::Write(META.id))
+    }
+}

@@ -1,0 +1,91 @@
+//! `blocked-exit`: a call that works for a user reverts after an unprivileged account's calls. Each cause is proved by an
+//! intervention that removes it, which lock periods, loans, trades and liquidations do not respond to.
+
+use super::{
+    entry::{called, function_place},
+    execution::Execution,
+    interface::{Needs, Oracle},
+    meta::{OracleMeta, oracle_meta},
+    violations::Violations,
+    weight::Weight,
+};
+use crate::{
+    attack::{Lab, Ordinary, effects::is_customer, operators::refusals},
+    evm::{Branch, Edge, Instruments, Status},
+    experiment::{Run, Scenario},
+    input::CallId,
+    judge::{first_exploit, growth, liveness, solvency, stranded},
+    witness::{Cause, Violation, Witness},
+};
+use alloy_primitives::map::HashSet;
+
+const META: OracleMeta = oracle_meta!("blocked-exit", "Blocked withdrawal");
+
+/// Whether a sampled oracle also needs calls that panic. Only this one does: a panic may be a blocked withdrawal.
+pub fn samples_panics(oracle: &str) -> bool {
+    oracle == META.id
+}
+
+#[derive(Debug)]
+pub(super) struct BlockedExit;
+
+impl Oracle for BlockedExit {
+    fn meta(&self) -> &'static OracleMeta {
+        &META
+    }
+
+    fn needs(&self) -> Needs {
+        Needs {
+            every_transaction: true,
+            instruments: Instruments { calls_out: true, ..Instruments::default() },
+            ..Needs::default()
+        }
+    }
+
+    fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        let seen = execution.observation();
+        if let Some((harness, function)) = called(execution)
+            && is_customer(harness, execution.call.sender)
+            && (execution.outcome.status != Status::Success
+                || !seen.failures.is_empty()
+                || !execution.call.value.is_zero()
+                || has_loop(&seen.branches)
+                || seen.reads.iter().any(|read| read.address != harness.calls.main().address))
+        {
+            violations.add(function_place(harness, CallId::main(function.id)), Cause::Other("call can be blocked"));
+        }
+    }
+
+    fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+        let scenario = lab.scenario()?;
+        let run = lab.runner.run(&scenario)?;
+        let judges = [liveness::refusal, solvency::judge, liveness::judge];
+        let exploit = (judges.into_iter().find_map(|judge| judge(lab, &scenario)))
+            .or_else(|| {
+                [liveness::broken_total, stranded::judge].into_iter().find_map(|judge| judge(lab, &scenario, &run))
+            })
+            .or_else(|| (lab.may_search && run.succeeded()).then(|| search(lab, &scenario, &run))?)
+            .or_else(|| liveness::forced_ether(lab, &scenario, &run))
+            .or_else(|| (run.succeeded() && has_loop(&run.branches)).then(|| growth::judge(lab, &scenario, &run))?)?;
+        Some(exploit.weight(lab))
+    }
+}
+
+/// Whether a run takes one branch both ways, as it does that of a loop.
+fn has_loop(branches: &[Branch]) -> bool {
+    let taken = branches.iter().map(Edge::of).collect::<HashSet<_>>();
+    taken.iter().any(|edge| taken.contains(&edge.other()))
+}
+
+/// Tries to block a call that succeeds.
+fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Option<Witness> {
+    first_exploit(lab, |lab| refusals(lab, scenario, run), liveness::refusal).or_else(|| {
+        let ordinary = Ordinary::of(lab)?;
+        first_exploit(lab, |lab| ordinary.donations(lab), liveness::judge).or_else(|| {
+            let ordinary = lab.moves_assets(ordinary.run.last()).then(|| ordinary.realistic(lab))?;
+            first_exploit(lab, |lab| ordinary.front_runs(lab), liveness::judge).or_else(|| {
+                first_exploit(lab, |lab| ordinary.funded(lab).bank_runs(lab).unwrap_or_default(), solvency::judge)
+            })
+        })
+    })
+}

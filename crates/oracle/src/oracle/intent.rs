@@ -1,0 +1,50 @@
+//! Names and comments that say what the author intends. They lower a finding's level and never hide it.
+
+use crate::{
+    compile::{Build, OperationKind, Span},
+    evm::Wrap,
+    harness::{Harness, HarnessKind},
+    names,
+    project::PlaceNames,
+    syntax::Comments,
+    witness::Place,
+};
+
+/// Bits of a packed timestamp. Heuristic.
+const MAX_CLOCK_BITS: u16 = 40;
+
+/// Whether the fuzzed contract was written for a fuzzer, so that each `assert` in it is a property.
+pub fn is_harness(harness: &Harness) -> bool {
+    let (file, name) = harness.build.qualified_name(harness.contract);
+    harness.kind() != HarnessKind::Contract
+        || harness.is_in_assertion_mode()
+        || names::HARNESSES.is_in(name)
+        || !file.starts_with('/') && names::HARNESSES.is_in(file)
+}
+
+/// Why wrapping looks intended at a place, if it does.
+pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<String> {
+    let PlaceNames { function, expression, .. } = place.names(build);
+    let is_clock = wrap.ty.bits <= MAX_CLOCK_BITS && names::CLOCKS.is_in(expression);
+    if wrap.kind != OperationKind::Narrow && (is_clock || names::ACCUMULATORS.is_in(expression)) {
+        return Some("the operands' names suggest an accumulator or a clock that is meant to wrap".to_owned());
+    }
+    if names::WRAPPING.is_in(function) {
+        return Some(format!("the name `{function}` suggests that wrapping is intended"));
+    }
+    let source = build.source(place.source);
+    let own = source.lines.line(place.span.start)..=source.lines.line(place.span.end);
+    // On the same lines, or alone on the line above.
+    let is_about = |comment: &Span| {
+        let before = source.text[..comment.start as usize].rsplit('\n').next().unwrap_or_default();
+        own.contains(&source.lines.line(comment.start))
+            || source.lines.line(comment.end) + 1 == *own.start() && before.trim().is_empty()
+    };
+    let is_intended = Comments::of(&source.text).spans().filter(is_about).any(|it| approves(it.text(&source.text)));
+    is_intended.then(|| "a comment says that wrapping is intended".to_owned())
+}
+
+fn approves(comment: &str) -> bool {
+    names::WRAPS.is_in(comment)
+        && comment.split([',', ';', '.']).any(|it| names::APPROVES.is_in(it) && !names::NEGATES.is_in(it))
+}

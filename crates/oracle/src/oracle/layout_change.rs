@@ -1,0 +1,62 @@
+//! `layout-change`: an upgradeable contract's storage layout is incompatible with the data of an older build. This
+//! oracle ignores transactions. The upgrade check compares both layouts, runs the new code on the old storage, and
+//! creates the finding.
+
+use super::{
+    execution::Execution,
+    interface::{Needs, Oracle, Trial},
+    layout_collision::LAYOUT_COLLISION,
+    meta::{OracleMeta, oracle_meta},
+    violations::Violations,
+    weight::Weight,
+};
+use crate::{
+    compile::SourceRange,
+    witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
+};
+
+const META: OracleMeta = oracle_meta!("layout-change", "Incompatible storage layout upgrade");
+
+/// The oracle's id, for the code that compares builds.
+pub const LAYOUT_CHANGE: &str = META.id;
+
+#[derive(Debug)]
+pub(super) struct LayoutChange;
+
+/// The violation at the declaration of a variable, or at the name of a contract.
+pub fn layout_change((source, span): SourceRange) -> Violation {
+    let place = Place { source, span, kind: PlaceKind::Span };
+    Violation { oracle: META.id, place, cause: Cause::Other("layout does not fit what is stored") }
+}
+
+const OVERLAP: Cause = Cause::Other("variable shares storage with the implementation");
+
+/// The `layout-collision` that a comparison of layouts finds at a variable.
+pub fn proxy_overlap(at: SourceRange) -> Violation {
+    Violation { oracle: LAYOUT_COLLISION, cause: OVERLAP, ..layout_change(at) }
+}
+
+/// Whether a violation comes from comparing two layouts, so that no transaction shows it.
+pub fn is_layout_change(violation: &Violation) -> bool {
+    violation.oracle == META.id || violation.cause == OVERLAP
+}
+
+impl Oracle for LayoutChange {
+    fn meta(&self) -> &'static OracleMeta {
+        &META
+    }
+
+    fn needs(&self) -> Needs {
+        Needs::default()
+    }
+
+    fn after_transaction(&self, _: &Execution<'_>, _: &mut Violations<'_>) {}
+
+    fn weigh(&self, _: &Violation, _: &mut Trial<'_>) -> Option<Weight> {
+        None
+    }
+
+    fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {
+        Err("no function returns what was stored, in a form that a test can compare")
+    }
+}

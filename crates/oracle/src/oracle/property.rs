@@ -1,0 +1,222 @@
+//! `property`: a Foundry, Echidna or Medusa test, invariant or property fails. This module does not decide which
+//! functions are properties, or when they are called.
+
+use super::{
+    check,
+    execution::Execution,
+    interface::{Needs, Oracle, Trial},
+    meta::{OracleMeta, oracle_meta},
+    stated,
+    violations::Violations,
+    weight::Weight,
+};
+use crate::{
+    attack::flatten,
+    compile::{NodeKind, Span},
+    evm::{Call, CallTarget, Outcome, Status},
+    harness::{Harness, HarnessKind},
+    input::{CallId, CallTable, PropertyKind},
+    judge::{checks, isolation},
+    project::Level,
+    witness::{Cause, Evidence, Expected, Grounds, Place, PlaceKind, Replay, Violation},
+};
+use revm::context::result::HaltReason;
+
+const META: OracleMeta = oracle_meta!("property", "A property does not hold");
+
+/// The oracle's id. Outside of test contracts, no other oracle judges the call of a property.
+pub(super) const PROPERTY: &str = META.id;
+
+#[derive(Debug)]
+pub(super) struct PropertyHolds;
+
+impl Oracle for PropertyHolds {
+    fn meta(&self) -> &'static OracleMeta {
+        &META
+    }
+
+    fn needs(&self) -> Needs {
+        Needs::default()
+    }
+
+    fn judges_all(&self, calls: &CallTable) -> bool {
+        !calls.rules().properties.is_empty() || calls.test_rules().is_some()
+    }
+
+    fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
+        let Some(harness) = execution.harness else { return };
+        let broken = match called_property(harness, execution.call) {
+            Some((_, call, kind)) => fails(execution, violations, (call, kind)).then_some((call, message(kind))),
+            None if harness.kind() == HarnessKind::Test => failing_handler(harness, execution),
+            None if harness.is_in_assertion_mode() && fails_library_assertion(harness, execution) => {
+                called(harness, execution).map(|call| (call, "call can fail an assertion"))
+            }
+            None => None,
+        };
+        if let Some((call, what)) = broken {
+            violations.add(name_of(harness, call), Cause::Other(what));
+        }
+    }
+
+    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+        let (kind, ended) = checks::last_outcome(trial, violation)?;
+        let compared = stated::stated_comparison(trial, &ended);
+        isolation::weigh(trial, violation, Some(&ended.status));
+        let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
+        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
+    }
+
+    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
+        let property = called_property(replay.harness, &replay.call);
+        let is_symbolic = property.is_some_and(|(harness, call, _)| harness.calls.is_symbolic_test(call));
+        if is_symbolic && check::is_panic(&replay.outcome, 0x01) {
+            // After a fix, the test may reject the input with another revert.
+            return Ok(Evidence::Reverts(0x01));
+        }
+        Ok(Evidence::Broken(expected(property.map(|(.., kind)| kind))))
+    }
+}
+
+/// The expected outcome of a property that holds, or of a function that is not a property.
+fn expected(kind: Option<PropertyKind>) -> Expected {
+    match kind {
+        Some(PropertyKind::IsTrue) => Expected::True,
+        Some(kind) if kind.is_of_failure() => Expected::Revert,
+        _ => Expected::Success,
+    }
+}
+
+/// The property that a call runs, and its kind.
+pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(&'a Harness, CallId, PropertyKind)> {
+    let properties = &harness.calls.rules().properties;
+    let CallTarget::Account(to, data) = &call.target else { return None };
+    let selector = data.first_chunk::<4>().filter(|_| !properties.is_empty())?;
+    let is_called = |call: CallId| {
+        let is_created = || harness.calls.is_created(call.target) && harness.calls.at(*to).is_none();
+        harness.calls.function(call).selector == Some(*selector)
+            && (harness.calls.instance(call.target).address == *to || is_created())
+    };
+    let property = properties.iter().find(|property| is_called(property.call))?;
+    Some((harness, property.call, property.kind))
+}
+
+const REVERTS: &str = "call can revert, which breaks every invariant by `fail_on_revert`";
+
+impl Violation {
+    /// Whether it is a handler's revert under `fail_on_revert`.
+    #[doc(hidden)]
+    pub fn breaks_every_invariant(&self) -> bool {
+        self.cause == Cause::Other(REVERTS)
+    }
+}
+
+/// A handler call that fails a library's assertion, or reverts under `fail_on_revert`, with the cause. The `assertion` oracle
+/// reports Solidity's `assert`.
+fn failing_handler(harness: &Harness, execution: &Execution<'_>) -> Option<(CallId, &'static str)> {
+    let status = &execution.outcome.status;
+    let rules = harness.calls.rules();
+    let has_invariants = rules.properties.iter().any(|property| property.kind.holds_in_all_states());
+    let what = match status {
+        _ if execution.observation().lacks_cheatcode() => return None,
+        _ if fails_library_assertion(harness, execution) => "call can fail an assertion",
+        Status::Success | Status::Refused => return None,
+        _ if is_assertion(execution.outcome) || execution.outcome.is_given_up() => return None,
+        _ if rules.fail_on_revert => REVERTS,
+        _ => return None,
+    };
+    called(harness, execution).filter(|_| has_invariants).map(|call| (call, what))
+}
+
+/// Whether a call fails an assertion of forge-std or ds-test, whatever its message.
+fn fails_library_assertion(harness: &Harness, execution: &Execution<'_>) -> bool {
+    match execution.outcome.status {
+        Status::Success => execution.has_failed() && !harness.calls.test_rules().is_some_and(|it| it.fails_in_setup),
+        Status::Revert => {
+            let output = &execution.outcome.output;
+            execution.observation().calls.failed_assertion.as_ref() == Some(output)
+                || execution.outcome.told(|_| None).starts_with("revert \"assertion failed")
+        }
+        Status::Halt(_) | Status::Refused => false,
+    }
+}
+
+/// The function that a transaction calls.
+pub(super) fn called(harness: &Harness, execution: &Execution<'_>) -> Option<CallId> {
+    let CallTarget::Account(to, data) = &execution.call.target else { return None };
+    let target = harness.calls.at(*to).or_else(|| harness.created_kind(&execution.after().code(*to)))?;
+    let function = harness.calls.instance(target).interface.by_selector(*data.first_chunk()?)?.id;
+    Some(CallId { target, function })
+}
+
+/// Whether a call ends in a failed Solidity `assert`.
+pub(super) fn is_assertion(outcome: &Outcome) -> bool {
+    const PANIC: [u8; 4] = [0x4e, 0x48, 0x7b, 0x71];
+    match outcome.status {
+        Status::Revert => outcome.output.starts_with(&PANIC) && outcome.output.last() == Some(&1),
+        Status::Halt(HaltReason::InvalidFEOpcode) => true,
+        _ => false,
+    }
+}
+
+/// Whether a property fails. A rejected `vm.assume` or a `vm.skip` is not a failure.
+pub(super) fn fails(
+    execution: &Execution<'_>,
+    violations: &mut Violations<'_>,
+    (call, kind): (CallId, PropertyKind),
+) -> bool {
+    let Outcome { status, output, .. } = execution.outcome;
+    let says_nothing = execution.outcome.is_given_up() || execution.observation().lacks_cheatcode();
+    match (status, kind) {
+        (Status::Refused, _) | (_, PropertyKind::Maximised) => false,
+        (Status::Revert | Status::Halt(_), kind) if kind.is_of_failure() => false,
+        (Status::Success, kind) if kind.is_of_failure() => !execution.has_failed(),
+        (Status::Revert | Status::Halt(_), _) => {
+            let symbolic = execution.harness.filter(|harness| harness.calls.is_symbolic_test(call));
+            !says_nothing && symbolic.is_none_or(|harness| reverts_by_assertion(harness, execution, violations))
+        }
+        (Status::Success, PropertyKind::IsTrue) => output.iter().all(|byte| *byte == 0),
+        // Older assertion libraries set a failure flag instead of reverting.
+        (Status::Success, _) => execution.has_failed(),
+    }
+}
+
+/// Whether a failed call ends at an assertion or an unmet `vm.expect…`, and not at a `require`, a compiler check or the gas limit.
+fn reverts_by_assertion(harness: &Harness, execution: &Execution<'_>, violations: &mut Violations<'_>) -> bool {
+    const CHEATCODE_ERROR: [u8; 4] = [0xee, 0xaa, 0x9e, 0x6f];
+    let outcome = execution.outcome;
+    // A cheatcode that rejects its arguments starts the message with its name.
+    let is_unmet = outcome.output.starts_with(&CHEATCODE_ERROR) && !outcome.told(|_| None).starts_with("revert \"vm.");
+    let last = execution.observation().failures.len().checked_sub(1);
+    check::is_panic(outcome, 0x01)
+        || is_unmet
+        || fails_library_assertion(harness, execution)
+        || outcome.output.is_empty()
+            && last.is_some_and(|last| {
+                let mut causes = (0..=last).rev().filter_map(|failure| violations.check(execution, failure));
+                causes.next().is_some_and(|(_, cause)| cause == Cause::Invalid(Some(NodeKind::Assert)))
+            })
+}
+
+/// The message, as a phrase that follows "this ".
+fn message(kind: PropertyKind) -> &'static str {
+    match kind {
+        PropertyKind::Invariant | PropertyKind::AfterInvariant => "invariant can be broken",
+        PropertyKind::FuzzTest => "fuzz test can fail",
+        PropertyKind::UnitTest => "test fails",
+        PropertyKind::FailingFuzzTest => "fuzz test can succeed, and has to fail",
+        PropertyKind::FailingUnitTest => "test succeeds, and has to fail",
+        PropertyKind::IsTrue | PropertyKind::Reverts | PropertyKind::Succeeds | PropertyKind::Maximised => {
+            "property can be broken"
+        }
+    }
+}
+
+/// The name of a function in its definition; without a syntax tree, that of the harness.
+pub(super) fn name_of(harness: &Harness, call: CallId) -> Place {
+    let whole = || (harness.compiled().source, harness.build.name_span(harness.contract));
+    let ((source, definition), name) =
+        (harness.definition(call).unwrap_or_else(whole), &harness.calls.function(call).name);
+    let start = definition.text(&harness.build.source(source).text).find(name).map(|at| definition.start + at as u32);
+    let span = start.map_or(definition, |start| Span::new(start, start + name.len() as u32));
+    Place { source, span, kind: PlaceKind::Span }
+}

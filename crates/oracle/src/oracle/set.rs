@@ -1,0 +1,288 @@
+//! An [`OracleSet`] runs the enabled oracles in order. It holds their combined instrumentation and a cache of source
+//! locations.
+
+use super::{
+    annotation::ANNOTATION,
+    execution::Execution,
+    interface::{Oracle, Trial, WriteGoal},
+    place::Places,
+    property::{PROPERTY, called_property},
+    violations::Violations,
+};
+use crate::{
+    attack::{LastCall, Roles},
+    code::Programs,
+    compile::Build,
+    evm::{Executor, Instruments, Outcome},
+    fork::reads,
+    harness::{Harness, HarnessKind},
+    input::{CallTable, MadeCalls, Sequence, Transaction},
+    judge::caveats,
+    project::{Config, Level, Products},
+    witness::{Violation, Witness},
+};
+use std::sync::Arc;
+
+/// The oracles for user-written checks.
+const STATED: [&str; 3] = ["assertion", PROPERTY, ANNOTATION];
+
+/// The oracles that build attacks around ordinary calls. A fuzzer shows them only a sample of its transactions.
+pub const SAMPLED: [&str; 5] = ["access-control", "token-standard", "blocked-exit", "profit", "signature-replay"];
+/// The oracles that report what an account does without consent. A signature is consent.
+const UNAUTHORISED: [&str; 6] =
+    ["access-control", "arbitrary-jump", "arbitrary-write", "delegatecall", "ether-theft", "self-destruct"];
+
+/// Whether an oracle judges user-written checks: assertions, properties or annotations.
+pub fn is_stated(oracle: &str) -> bool {
+    STATED.contains(&oracle)
+}
+
+/// Whether a test in which an oracle finds something fails under forge, too.
+pub fn fails_tests(oracle: &str) -> bool {
+    is_stated(oracle) && oracle != ANNOTATION
+}
+
+/// The enabled oracles.
+#[derive(Debug)]
+pub struct OracleSet {
+    build: Arc<Build>,
+    programs: Arc<Programs>,
+    /// The contract with its world, where it is known.
+    harness: Option<Arc<Harness>>,
+    /// The oracles, each with whether it judges transactions in which nothing failed, and its position in [`SAMPLED`].
+    oracles: Vec<(&'static dyn Oracle, bool, Option<usize>)>,
+    /// The instruments that any of them needs.
+    instruments: Instruments,
+    places: Places,
+    /// The triage transactions since the last `take_trial_runs`.
+    trial_runs: u64,
+    /// All such transactions.
+    runs: u64,
+    /// Calls that triage reuses as callbacks.
+    made: Arc<MadeCalls>,
+    /// The observed role of each function.
+    #[doc(hidden)]
+    pub roles: Arc<Roles>,
+    /// The number of triages that ran out of budget.
+    #[doc(hidden)]
+    pub exhausted: u64,
+    /// Whether sampled oracles search for attacks.
+    #[doc(hidden)]
+    pub may_search: bool,
+    /// Tells the project's mocks from its production contracts.
+    products: Arc<Products>,
+}
+
+impl OracleSet {
+    /// A set of these oracles.
+    pub fn new(build: Arc<Build>, programs: Arc<Programs>, oracles: impl Iterator<Item = &'static dyn Oracle>) -> Self {
+        let mut instruments = Instruments::default();
+        let oracles = oracles.map(|oracle| {
+            let needs = oracle.needs_on(&build, &programs);
+            instruments.add(needs.instruments);
+            if needs.arithmetic {
+                let sites = programs.arithmetic(&build);
+                instruments.arithmetic = (!sites.is_empty()).then(|| sites.clone());
+            }
+            (oracle, needs.every_transaction, SAMPLED.iter().position(|id| *id == oracle.meta().id))
+        });
+        let oracles = oracles.collect();
+        Self {
+            build,
+            programs,
+            harness: None,
+            oracles,
+            instruments,
+            places: Places::default(),
+            trial_runs: 0,
+            runs: 0,
+            made: Arc::default(),
+            roles: Arc::default(),
+            exhausted: 0,
+            may_search: true,
+            products: Arc::new(Config::default().products()),
+        }
+    }
+
+    /// A set of these oracles for a harness. Handlers can use cheatcodes to reach states that are impossible on a
+    /// chain, so only user-written checks are judged there.
+    pub fn of(harness: &Arc<Harness>, oracles: impl Iterator<Item = &'static dyn Oracle>) -> Self {
+        let is_test = harness.calls.has_handlers();
+        let is_product = harness.kind() == HarnessKind::Contract && !harness.build.is_wrapper(harness.contract);
+        let is_judge = |id: &str| (!is_test || is_stated(id)) && (is_product || !SAMPLED.contains(&id));
+        let oracles = oracles.filter(|oracle| is_judge(oracle.meta().id) && oracle.applies_to(&harness.calls));
+        let mut set = Self::new(harness.build.clone(), harness.programs.clone(), oracles);
+        for (oracle, every_transaction, _) in &mut set.oracles {
+            *every_transaction |= oracle.judges_all(&harness.calls);
+        }
+        Self { harness: Some(harness.clone()), ..set }
+    }
+
+    /// The same set with a project's `include` setting.
+    #[doc(hidden)]
+    pub fn under(self, config: &Config) -> Self {
+        Self { products: Arc::new(config.products()), ..self }
+    }
+
+    /// Whether it has one of the [`SAMPLED`] oracles.
+    #[doc(hidden)]
+    pub fn samples(&self) -> bool {
+        self.oracles.iter().any(|(.., sampled)| sampled.is_some())
+    }
+
+    /// The instruments that an executor needs for them.
+    pub fn instruments(&self) -> &Instruments {
+        &self.instruments
+    }
+
+    /// The violations of the last transaction of the executor, given its outcome. It costs nothing if nothing failed and no
+    /// oracle judges every transaction.
+    pub fn judge(&mut self, executor: &Executor, outcome: &Outcome) -> Vec<Violation> {
+        self.judge_without(Default::default(), executor, outcome)
+    }
+
+    /// The same without some of the [`SAMPLED`] oracles.
+    #[doc(hidden)]
+    pub fn judge_without(
+        &mut self,
+        skipped: [bool; SAMPLED.len()],
+        executor: &Executor,
+        outcome: &Outcome,
+    ) -> Vec<Violation> {
+        self.judge_failures(skipped, executor, outcome).into_iter().map(|(_, violation)| violation).collect()
+    }
+
+    /// The same, each with the index of the failure that it judges.
+    fn judge_failures(
+        &mut self,
+        skipped: [bool; SAMPLED.len()],
+        executor: &Executor,
+        outcome: &Outcome,
+    ) -> Vec<(usize, Violation)> {
+        let failed = !executor.observation().failures.is_empty();
+        let is_asked = |(_, every_transaction, sampled): &&(&dyn Oracle, bool, Option<usize>)| {
+            (failed || *every_transaction) && !sampled.is_some_and(|at| skipped[at])
+        };
+        if outcome.is_void() || !self.oracles.iter().any(|oracle| is_asked(&oracle)) {
+            return Vec::new();
+        }
+        let harness = self.harness.as_deref();
+        let Some(execution) = Execution::last(&self.build, &self.programs, harness, executor, outcome) else {
+            return Vec::new();
+        };
+        let is_property = harness.is_some_and(|harness| called_property(harness, execution.call).is_some());
+        let is_test = harness.is_some_and(|harness| harness.kind() == HarnessKind::Test);
+        let mut violations = Violations::new(&mut self.places);
+        // The oracles that read a placeholder for missing state of a fork.
+        let mut misled = Vec::new();
+        for (oracle, ..) in self.oracles.iter().filter(is_asked) {
+            if oracle.meta().id != PROPERTY && is_property && !is_test {
+                continue;
+            }
+            violations.ask(oracle.meta().id);
+            let ((), missing) = reads::with_last_miss(|| oracle.after_transaction(&execution, &mut violations));
+            misled.extend(missing.map(|_| oracle.meta().id));
+        }
+        let mut found = violations.finish();
+        found.retain(|(_, violation)| !misled.contains(&violation.oracle));
+        found
+    }
+
+    /// Triages a violation in the last step of a sequence. `last` is `None` if that step belongs to the setup. Returns
+    /// `None` if the oracle's counterfactual replays do not prove a bug.
+    #[doc(hidden)]
+    pub fn weigh(
+        &mut self,
+        violation: &Violation,
+        harness: &Harness,
+        sequence: &Sequence,
+        last: Option<LastCall<'_>>,
+    ) -> Option<Witness> {
+        let (oracle, ..) = self.oracles.iter().find(|(oracle, ..)| oracle.meta().id == violation.oracle).copied()?;
+        let has_consent = |calls: &[Transaction]| {
+            harness.calls.signs
+                && UNAUTHORISED.contains(&violation.oracle)
+                && calls.iter().any(|it| it.is_signed(&harness.calls))
+        };
+        if last.as_ref().is_some_and(|last| has_consent(std::slice::from_ref(last.transaction))) {
+            return None;
+        }
+        let mut executor = harness.executor();
+        executor.set_instruments(&self.instruments);
+        let (made, may_search, products) = (self.made.clone(), self.may_search, self.products.clone());
+        let roles = self.roles.clone();
+        let mut judge =
+            |executor: &Executor, outcome: &Outcome| self.judge_failures(SAMPLED.map(|_| true), executor, outcome);
+        let mut trial = Trial::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
+        trial.may_search = may_search;
+        let (weight, missing) = reads::with_last_miss(|| oracle.weigh(violation, &mut trial));
+        let weight = weight.filter(|it| {
+            let calls = it.attack.as_ref().unwrap_or(&sequence.transactions);
+            !has_consent(calls) && (is_stated(violation.oracle) || !calls.iter().any(|it| harness.forces_ether(it)))
+        });
+        // An experiment that could not run proves nothing. A failed assertion needs no proof.
+        let weight =
+            weight.filter(|_| is_stated(violation.oracle) || missing.is_none() && !trial.runner.is_exhausted());
+        if let Some(weight) = weight
+            .as_ref()
+            .filter(|it| it.most < Level::Information && trial.witness.blame.is_none() && !trial.runner.is_exhausted())
+        {
+            caveats::impossible_answers(
+                &mut trial,
+                weight.attack.as_ref().unwrap_or(&sequence.transactions),
+                violation,
+            );
+        }
+        let (runs, witness) = (trial.runner.runs(), std::mem::take(&mut trial.witness));
+        let is_exhausted = trial.runner.is_exhausted();
+        drop(trial);
+        self.exhausted += u64::from(is_exhausted);
+        self.trial_runs += runs;
+        self.runs += runs;
+        weight.map(|weight| witness.weighing(weight))
+    }
+
+    /// Records a call that led to a new state, for triage to reuse as a callback.
+    #[doc(hidden)]
+    pub fn record_made(&mut self, transaction: &Transaction, calls: &CallTable) {
+        Arc::make_mut(&mut self.made).note(transaction, calls);
+    }
+
+    /// The transactions spent on triage.
+    #[doc(hidden)]
+    pub fn runs(&self) -> u64 {
+        self.runs
+    }
+
+    /// The calls that led to new states.
+    #[doc(hidden)]
+    pub fn made(&self) -> &MadeCalls {
+        &self.made
+    }
+
+    /// Takes over the calls and roles that another set has learned.
+    #[doc(hidden)]
+    pub fn in_place_of(self, others: &mut Self) -> Self {
+        Self { made: std::mem::take(&mut others.made), roles: std::mem::take(&mut others.roles), ..self }
+    }
+
+    /// The transactions spent on triage since the last call.
+    #[doc(hidden)]
+    pub fn take_trial_runs(&mut self) -> u64 {
+        std::mem::take(&mut self.trial_runs)
+    }
+
+    /// Goals for the search, given the last transaction of the executor.
+    pub fn goals(&self, executor: &Executor, outcome: &Outcome) -> Vec<WriteGoal> {
+        let mut goals = Vec::new();
+        if let Some(execution) =
+            Execution::last(&self.build, &self.programs, self.harness.as_deref(), executor, outcome)
+        {
+            self.oracles.iter().for_each(|(oracle, ..)| oracle.goals(&execution, &mut goals));
+        }
+        goals
+    }
+}
+
+#[cfg(test)]
+mod tests;

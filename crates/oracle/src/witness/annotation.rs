@@ -1,0 +1,39 @@
+//! The values of a broken annotation.
+
+use super::evidence::{Evidence, Replay, StoredWord};
+use crate::{
+    compile::ContractId,
+    evm::SlotWrite,
+    harness::Harness,
+    spec::{Annotation, AnnotationId, Kind, Operand},
+};
+use alloy_primitives::{Address, U256};
+
+/// The check in which an annotation was false.
+#[derive(Debug, Clone)]
+pub struct BrokenAnnotation {
+    pub id: AnnotationId,
+    pub account: Address,
+    /// The contract whose code ran, which is not that of the account behind a proxy.
+    pub contract: ContractId,
+    /// The index of the false clause.
+    pub clause: usize,
+    pub operands: Vec<(Operand, U256)>,
+    /// The last write to storage that it reads.
+    pub(crate) write: Option<SlotWrite>,
+}
+
+impl BrokenAnnotation {
+    pub fn written<'a>(&self, harness: &'a Harness) -> Option<&'a Annotation> {
+        Some(&harness.programs.annotations().all.get(&self.id)?.written)
+    }
+
+    /// For an annotation on a variable: the assertion that the last call does not leave the word of the write that broke it.
+    pub(crate) fn stored(&self, replay: &Replay<'_>) -> Option<Evidence> {
+        let is_on_write = matches!(self.written(replay.harness)?.kind, Kind::IfUpdated(_) | Kind::IfAssigned(..));
+        let SlotWrite { address, slot, value, .. } = self.write.filter(|_| is_on_write)?;
+        let is_left = replay.after.slot(address, slot) == value && replay.before.slot(address, slot) != value;
+        let instance = replay.harness.calls.at(address).filter(|_| is_left)?;
+        Some(Evidence::Stores(StoredWord { instance, slot, word: value }))
+    }
+}

@@ -1,0 +1,23 @@
+//! A [`Witness`] says why a call sequence shows a bug: its calls, the counterfactual run, the law that it breaks, its values and its
+//! caveats. Every finding has one, from which its level, its explanation and its regression test follow.
+
+mod annotation;
+mod counterfactual;
+mod evidence;
+mod getter;
+mod model;
+pub mod operands;
+pub mod sentinel;
+mod values;
+mod violation;
+
+pub use self::{annotation::BrokenAnnotation, counterfactual::Counterfactual, model::Witness};
+pub use self::{
+    evidence::{Compared, Evidence, Expected, Getter, Replay, StoredRead, StoredWord},
+    operands::ComparedWord,
+    sentinel::SENTINEL_SLOT,
+    values::{
+        Arrival, Difference, Grounds, Moved, Mover, OutOfOrder, Overwriting, Share, StatedComparison, StatedSides,
+    },
+    violation::{Cause, Place, PlaceKind, Violation},
+};

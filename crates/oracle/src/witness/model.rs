@@ -1,0 +1,120 @@
+//! The type of a [`Witness`].
+
+use super::{
+    annotation::BrokenAnnotation,
+    counterfactual::Counterfactual,
+    evidence::{Evidence, Expected, Replay},
+    values::Grounds,
+};
+use crate::{
+    compile::SourceRange,
+    experiment::{Law, Scenario},
+    input::Transaction,
+    project::Level,
+};
+
+/// Why a call sequence shows a bug.
+#[derive(Debug, Clone)]
+pub struct Witness {
+    /// The transactions, if a judge chose them. Otherwise they are those of the candidate.
+    pub sequence: Option<Vec<Transaction>>,
+    /// The experiment that decided.
+    pub counterfactual: Option<Counterfactual>,
+    /// What must hold of the last call, if a test can observe that.
+    pub law: Option<Law>,
+    pub annotation: Option<BrokenAnnotation>,
+    pub values: Grounds,
+    pub blame: Option<Blame>,
+    /// Whether the same calls are safe without reentrancy.
+    pub needs_callback: bool,
+    /// The highest level, before the caveats.
+    pub level: Level,
+    /// The levels at which the finding is capped, each with the reason.
+    pub caveats: Vec<(Level, String)>,
+    /// A sentence on a setting that the finding depends on.
+    pub hint: Option<String>,
+    /// The fork that the last call ended on.
+    pub fork: Option<std::sync::Arc<crate::fork::RemoteBlock>>,
+    /// Whether the failing test passes under another version of forge, which the project may well use.
+    pub is_undecided: bool,
+    /// Other code that contributes to the bug, each with its role.
+    pub related: Vec<(SourceRange, &'static str)>,
+    /// The assertion or call at which a test fails.
+    pub failing_check: Option<SourceRange>,
+}
+
+/// What an attack does, and which of its calls is at fault.
+#[derive(Debug, Clone)]
+pub struct Blame {
+    pub title: &'static str,
+    /// A sentence on the victim and its loss.
+    pub loss: String,
+    /// The position of the first call that a fix may reject.
+    pub from: usize,
+    /// The position of the call at whose function the finding is shown.
+    pub fault: usize,
+}
+
+impl Default for Witness {
+    fn default() -> Self {
+        Self {
+            sequence: None,
+            counterfactual: None,
+            law: None,
+            annotation: None,
+            values: Grounds::Always(""),
+            blame: None,
+            needs_callback: false,
+            level: Level::Error,
+            caveats: Vec::new(),
+            hint: None,
+            fork: None,
+            is_undecided: false,
+            related: Vec::new(),
+            failing_check: None,
+        }
+    }
+}
+
+impl Witness {
+    /// A warning about an attack whose last call breaks a law.
+    pub(crate) fn new(scenario: Scenario, law: Law, title: &'static str, loss: String, remedy: &'static str) -> Self {
+        Self {
+            blame: Some(Blame { title, loss, from: scenario.last(), fault: scenario.last() }),
+            sequence: Some(scenario.calls),
+            law: Some(law),
+            values: Grounds::Always(remedy),
+            level: Level::Warning,
+            ..Self::default()
+        }
+    }
+
+    /// The same where the attack starts with the faulty call at this position.
+    pub(crate) fn blaming(self, fault: usize) -> Self {
+        Self { blame: self.blame.map(|it| Blame { from: fault, fault, ..it }), ..self }
+    }
+
+    /// The same where the attack starts at this position.
+    pub(crate) fn starting(self, from: usize) -> Self {
+        Self { blame: self.blame.map(|it| Blame { from, ..it }), ..self }
+    }
+
+    /// Lowers it to information, for this reason.
+    pub(crate) fn lowered(mut self, reason: &str) -> Self {
+        self.caveats.push((Level::Information, reason.to_owned()));
+        self
+    }
+
+    /// The highest level that its caveats allow.
+    pub fn most(&self) -> Level {
+        self.caveats.iter().map(|it| it.0).fold(self.level, Level::max)
+    }
+
+    /// What a regression test checks; `None` if that is up to the oracle. A law or an annotation is checked like a property.
+    pub fn evidence(&self, replay: &Replay<'_>) -> Option<Evidence> {
+        let is_stated = self.law.is_some() || self.annotation.is_some();
+        (self.annotation.as_ref().and_then(|it| it.stored(replay)))
+            .or(is_stated.then_some(Evidence::Broken(Expected::True)))
+            .or_else(|| self.counterfactual.as_ref()?.evidence(replay))
+    }
+}

@@ -1,0 +1,99 @@
+//! The [`Annotations`] of a build: their locations, their compile results, and the entry points of contract-level
+//! annotations.
+
+use super::{
+    annotated::ENTRIES,
+    batch::Output,
+    build::{Build, ContractId, SourceId, SourceRange},
+    closures::FileId,
+    graph::Graph,
+};
+use crate::{
+    spec::{Annotation, AnnotationId, Expression, Operand, parse_expression},
+    syntax::tokens::tokens,
+};
+use alloy_primitives::{U256, keccak256};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug, Default)]
+pub struct Annotations {
+    pub all: BTreeMap<AnnotationId, Compiled>,
+    /// The selectors to call before and after each call of a contract.
+    pub entries: BTreeMap<ContractId, [Vec<[u8; 4]>; 2]>,
+    /// The numbers and the hashed strings of the annotated files, which may be constant keys. `None` if no annotation ranges over keys.
+    pub literals: Option<BTreeSet<U256>>,
+}
+
+/// An annotation of a build.
+#[derive(Debug)]
+pub struct Compiled {
+    pub source: SourceId,
+    pub written: Annotation,
+    /// Its operands, or why it is not checked.
+    pub operands: Result<Vec<Operand>, String>,
+}
+
+impl Compiled {
+    pub fn range(&self) -> SourceRange {
+        (self.source, self.written.span)
+    }
+}
+
+impl Annotations {
+    /// Whether an annotation of this contract or function has a condition, or a clause, with this text.
+    pub fn state(&self, (source, definition): SourceRange, condition: &str) -> bool {
+        let own = self.all.values().filter(|it| (it.source, it.written.anchor) == (source, definition.start));
+        let Ok(wanted) = parse_expression(condition).map(|it| it.clauses()) else { return false };
+        let written = Vec::from_iter(own.filter_map(|it| it.written.kind.condition()).flat_map(Expression::clauses));
+        wanted.iter().all(|clause| written.contains(clause))
+    }
+
+    /// `compiled` are the build's sources, in order.
+    pub(super) fn of(build: &Build, graph: &Graph, compiled: &BTreeMap<FileId, Output>) -> Self {
+        let mut found = Self::default();
+        let files = || (0..).map(SourceId).zip(compiled);
+        for (source, (id, output)) in files().filter(|(_, (_, output))| !output.file.annotations.is_empty()) {
+            let own = graph
+                .file(*id)
+                .annotations
+                .iter()
+                .filter(|it| output.file.annotations.iter().any(|(id, _)| *id == it.id));
+            found.all.extend(own.map(|it| (it.id, Compiled { source, written: it.clone(), operands: Ok(Vec::new()) })));
+        }
+        if found.all.is_empty() {
+            return found;
+        }
+        for (source, (_, output)) in files() {
+            for (id, result) in &output.file.annotations {
+                let known = found.all.get_mut(id).map(|it| &mut it.operands);
+                let tells_more =
+                    |known: &&mut Result<Vec<_>, _>| known.as_ref().is_ok_and(|it| it.is_empty() || result.is_err());
+                known.filter(tells_more).into_iter().for_each(|known| known.clone_from(result));
+            }
+            found.entries.extend(output.file.contracts.iter().filter_map(|(name, json)| {
+                let entries = serde_json::from_value(json.get(ENTRIES)?.clone()).ok()?;
+                Some((build.find_contract(&build.source(source).name, name)?, entries))
+            }));
+        }
+        // A wrapper exposes internal functions, and a test that inherits a contract sets its variables. Neither need keep an invariant.
+        let annotated = BTreeSet::from_iter(found.all.values().map(|it| it.source));
+        found.entries.retain(|id, entries| {
+            let contract = build.contract(*id);
+            let is_test =
+                !annotated.contains(&contract.source) && contract.abi.functions().any(|it| it.name.starts_with("test"));
+            entries.iter().any(|it| !it.is_empty()) && !build.is_wrapper(*id) && !is_test
+        });
+        let has_keys = |it: &Expression| matches!(it, Expression::Forall { .. }) || it.summed().is_some();
+        if found.all.values().flat_map(|it| it.written.kind.expressions()).any(|it| it.any(&has_keys)) {
+            found.literals = Some(annotated.into_iter().flat_map(|it| literals(&build.source(it).text)).collect());
+        }
+        found
+    }
+}
+
+fn literals(text: &str) -> impl Iterator<Item = U256> {
+    tokens(text).into_iter().filter_map(|token| match token.text.strip_prefix('"') {
+        Some(string) => Some(keccak256(string.trim_end_matches('"')).into()),
+        None => token.text.starts_with(|it: char| it.is_ascii_digit()).then(|| token.text.parse().ok())?,
+    })
+}

@@ -1,0 +1,124 @@
+//! `compile` turns a [`Project`] into a [`Build`]: it finds a compiler for each file, compiles what changed since the last
+//! build, and reads the output. It does not look into bytecode (that is `code`).
+
+mod annotated;
+mod annotations;
+mod assemble;
+mod batch;
+mod build;
+mod cache;
+mod cache_files;
+mod closures;
+mod compilation;
+mod compiled;
+mod compiler;
+mod deep_json;
+mod details;
+mod evict;
+mod fetch;
+mod file;
+mod graph;
+mod hardhat_cache;
+mod header;
+mod imports;
+mod incremental;
+mod inlining;
+mod known_files;
+mod left_out;
+mod link;
+mod message;
+mod metadata;
+mod names;
+mod needed;
+mod optional;
+mod output_store;
+mod pragma;
+mod process;
+mod progress;
+mod published;
+mod releases;
+mod search_path;
+mod solc;
+mod solc_input;
+mod standard_json;
+mod stub;
+mod toolchain;
+mod unescape;
+mod versions;
+mod wrapped_files;
+mod wrappers;
+
+#[doc(hidden)]
+pub use crate::spec::annotation_completions;
+pub use crate::syntax::{
+    AddressFlow, Ast, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, Enum, Holder,
+    IntegerType, LineIndex, MemberWrite, Node, NodeKind, Operation, OperationKind, Parameters, Placements,
+    PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotExpression, SlotMention, SlotOperator, SlotParameter,
+    SlotValue, Span, StructDeclaration, StructUse, Uses, VariableDeclaration, WrittenHash, is_gap, used_as,
+    value_bytes,
+};
+pub use crate::syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
+pub use annotations::{Annotations, Compiled as CompiledAnnotation};
+pub use build::{
+    Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
+    SourceRange,
+};
+pub use cache::project_folder;
+pub use cache::{hash, tagged};
+pub use cache_files::{sweep, write_atomically};
+pub use compiler::Compiler;
+pub use evict::{StoredFile, folders, surplus};
+pub use incremental::{CompilerEvent, IncrementalCompiler};
+#[doc(hidden)]
+pub use incremental::{Unsaved, is_complete};
+pub use needed::{NeededCompiler, WantedCompiler};
+pub use progress::{CompileStage, Listener};
+pub use search_path::{command, programs_in};
+pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
+#[doc(hidden)]
+pub use solc_input::{SolcInput, solc_inputs};
+pub use standard_json::read_source_map;
+pub use stub::Stub;
+pub use toolchain::{NoCompiler, Toolchain};
+pub use wrappers::wrapped_file;
+
+use crate::project::{Project, SolcChoice};
+use compilation::{PendingFile, plain, units};
+use compiler::PACKAGES;
+use graph::Graph;
+use std::path::{Path, PathBuf};
+
+/// The default folder for compilers and compiled files: the platform's cache folder.
+pub fn default_cache() -> PathBuf {
+    dirs::cache_dir().unwrap_or_else(std::env::temp_dir).join("bellwether")
+}
+
+/// The cache folder that a project's settings name, or else [`default_cache`].
+pub fn cache_folder(project: &Project) -> PathBuf {
+    project.config.cache.as_ref().map_or_else(default_cache, |cache| project.root.join(cache))
+}
+
+/// The compilers that the project's files need, and where they are installed. Nothing is run, downloaded or compiled.
+pub fn needed_compilers(project: &Project, trusted: bool, cache: &Path) -> Vec<NeededCompiler> {
+    let graph = Graph::read(project, trusted);
+    let own = graph.files.iter().filter(|(_, file)| !file.foreign).map(|(name, _)| name.as_str());
+    let wanted = |unit: PendingFile| {
+        let wanted = match (&project.compiler.solc, unit.candidates.front()) {
+            (Some(SolcChoice::Path(path)), _) => WantedCompiler::Executable(path.clone()),
+            (_, Some(version)) => WantedCompiler::Release(plain(version)),
+            (choice, None) => {
+                let asked = unit.requirements.iter().map(ToString::to_string);
+                let set = match choice {
+                    Some(SolcChoice::Version(version)) => Some(format!("`solc` {version}")),
+                    Some(SolcChoice::Requirement(requirement)) => Some(format!("`solc` {requirement}")),
+                    Some(SolcChoice::Path(_)) | None => None,
+                };
+                WantedCompiler::Impossible(asked.chain(set).collect::<Vec<_>>().join(" and "))
+            }
+        };
+        (wanted, graph.closures.name(unit.id).to_owned())
+    };
+    let packages = cache.join(PACKAGES);
+    let units = units(project, &graph, own.collect(), &|| published::stored(&packages));
+    needed::gather(units.into_iter().map(wanted), &packages)
+}

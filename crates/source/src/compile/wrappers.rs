@@ -1,0 +1,85 @@
+//! Generates wrappers for production files that have no deployable contract. A wrapper is a source
+//! in memory, named after its file: `src/Math.sol#MathWrapper`. Its compile errors become notes.
+
+use super::{
+    build::{Build, ContractId, SourceRange},
+    wrapped_files::Wrapped,
+};
+use crate::syntax::{Definition, NodeKind, Wrapper, wrappers};
+use std::path::Path;
+
+/// The file that a source name stands for: the wrapped one, or else itself.
+pub fn wrapped_file(name: &str) -> &str {
+    name.rsplit_once('#').filter(|(_, wrapper)| wrapper.ends_with("Wrapper")).map_or(name, |(file, _)| file)
+}
+
+pub(super) fn is_wrapper(name: &str) -> bool {
+    wrapped_file(name) != name
+}
+
+/// The names and texts of the wrappers for the first of these files, which imports the others. Adds what is left out to `notes`.
+pub(super) fn generate(files: &[(&str, &str)], wrapped: Wrapped, notes: &mut Vec<String>) -> Vec<(String, String)> {
+    let (names, texts): (Vec<&str>, Vec<&str>) = files.iter().copied().unzip();
+    let file = names[0];
+    let Some(found) =
+        wrappers(&Path::new(file).file_stem().unwrap_or_default().to_string_lossy(), &texts, wrapped == Wrapped::All)
+    else {
+        notes.push(not_fuzzed(file, "its declarations cannot be parsed to generate a wrapper"));
+        return Vec::new();
+    };
+    let source = |wrapper: Wrapper| {
+        notes.extend(wrapper.skipped.iter().map(|name| not_fuzzed(file, &format!("`{name}` takes a function"))));
+        let imports: String = wrapper
+            .imports
+            .iter()
+            .map(|at| format!("import \"{}\";\n", names[*at].as_bytes().escape_ascii()))
+            .collect();
+        (
+            format!("{file}#{}", wrapper.name),
+            format!("pragma experimental ABIEncoderV2;\n{imports}{}", wrapper.definition()),
+        )
+    };
+    found.into_iter().map(source).collect()
+}
+
+pub(super) fn not_fuzzed(file: &str, why: &str) -> String {
+    format!("{}: not fuzzed: {why}; write a contract that calls or inherits this code", wrapped_file(file))
+}
+
+impl Build {
+    /// Whether a contract was generated around a library, free functions or an abstract contract.
+    pub fn is_wrapper(&self, contract: ContractId) -> bool {
+        is_wrapper(self.qualified_name(contract).0)
+    }
+
+    /// Where to show a contract: at its name, or for a wrapper at the name of what it wraps.
+    pub fn shown_at(&self, id: ContractId) -> SourceRange {
+        let (file, name) = self.qualified_name(id);
+        let wrapped = self.is_wrapper(id).then(|| self.source_at(&self.root.join(wrapped_file(file)))).flatten();
+        let Some(wrapped) = wrapped else { return (self.contract(id).source, self.name_span(id)) };
+        let source = self.source(wrapped);
+        let of_kind = |kind| source.ast.nodes.iter().filter(move |node| node.kind == kind);
+        let named = of_kind(NodeKind::Contract).find(|node| name.strip_suffix("Wrapper") == Some(&node.name));
+        let node = named.or_else(|| of_kind(NodeKind::Function).find(|it| source.ast.contract_at(it.span).is_none()));
+        (wrapped, node.and_then(|it| Definition::at(&source.text, it.span).in_head(&it.name)).unwrap_or_default())
+    }
+
+    /// Where to show a range. One in a wrapper moves to the function that it calls, or else to the name of what it wraps.
+    pub fn shown_range(&self, range @ (id, span): SourceRange) -> SourceRange {
+        let source = self.source(id);
+        let contract = self.contracts_in(id).next().filter(|_| is_wrapper(&source.name));
+        let Some(wrapper) = contract.and_then(|it| self.find_contract(&source.name, &it.name)) else { return range };
+        let (wrapped, name) = self.shown_at(wrapper);
+        let exposed = source.ast.function_at(span).and_then(|function| function.name.strip_prefix("exposed_"));
+        let mut later = self.source(wrapped).ast.nodes.iter().filter(|node| node.span.end > name.start);
+        let function = later.find(|node| node.kind == NodeKind::Function && exposed == Some(&node.name));
+        (wrapped, function.map_or(name, |node| node.span))
+    }
+
+    /// A contract's file on disk and its name, for reports.
+    #[doc(hidden)]
+    pub fn shown_name(&self, id: ContractId) -> (&str, &str) {
+        let (file, name) = self.qualified_name(id);
+        (wrapped_file(file), name)
+    }
+}

@@ -1,0 +1,158 @@
+//! A [`ChainConfig`] describes the chain that a harness runs on: its first block, gas limits and sender. The configuration of
+//! Foundry, Hardhat, Echidna or Medusa fills it in, and the state carries it to the executor.
+
+use crate::fork::{ForkAccess, ForkTarget};
+use alloy_primitives::{Address, U256, address};
+use foundry_compilers::artifacts::EvmVersion;
+use semver::Version;
+use std::{collections::BTreeMap, fmt, path::PathBuf, sync::Arc};
+
+/// Chain settings. The default is forge's.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ChainConfig {
+    /// `block.timestamp` of the first block.
+    pub timestamp: u64,
+    /// `block.number` of the first block.
+    pub number: u64,
+    /// `block.prevrandao`, or `block.difficulty` before Paris.
+    pub prevrandao: U256,
+    /// `block.basefee`, in wei.
+    pub base_fee: u64,
+    pub coinbase: Address,
+    pub chain_id: u64,
+    /// `block.gaslimit`.
+    pub block_gas_limit: u64,
+    /// The gas limit of a transaction.
+    pub call_gas: u64,
+    /// `tx.gasprice`, in wei. Senders are not charged.
+    pub gas_price: u64,
+    /// The account that deploys the test contract and calls its tests.
+    pub sender: Address,
+    /// The address of the test contract, which follows from the sender.
+    pub test_address: Address,
+    /// `tx.origin` of those calls, if it is not their sender.
+    pub origin: Option<Address>,
+    /// The balance of the test contract and of its sender, in wei.
+    pub initial_balance: U256,
+    /// Whether each call that a test makes is a transaction of its own.
+    pub isolate: bool,
+    /// The forge whose default `isolate` is. `None` if a configuration or a comment sets it, and outside Foundry projects.
+    pub isolate_source: Option<Forge>,
+    /// The forge release that the project pins.
+    pub forge_version: Option<Version>,
+    /// Whether each transaction starts without the `failed` flag of earlier assertions, so that it fails only for its own.
+    pub resets_failure_flag: bool,
+    /// `isolate` for single tests, by selector.
+    pub isolate_overrides: BTreeMap<[u8; 4], bool>,
+    /// Whether a failed `vm.assert*` reverts. Otherwise it records the failure and the test continues.
+    pub assertions_revert: bool,
+    /// Implies that assertions do not revert.
+    pub legacy_assertions: bool,
+    /// Whether an `AssertionFailed` event counts even if its call reverts, as in Echidna's assertion mode.
+    pub keeps_reverted_events: bool,
+    /// `fuzz.seed`, from which the random cheatcodes draw.
+    pub seed: U256,
+    /// Whether a prank may replace another and ends with its transaction, `difficulty` never reverts, `prankHere` exists
+    /// and `parseBytes` returns the bytes of its text, as in Echidna and Medusa.
+    pub lenient_cheatcodes: bool,
+    /// The hard fork that all code runs under. Without one, the executor's own applies.
+    pub evm_version: Option<EvmVersion>,
+    /// What cheatcodes may read outside the EVM. `None` in an untrusted workspace.
+    pub host: Option<Arc<HostAccess>>,
+    /// The fork that it starts on, whose block replaces the one above.
+    pub fork: Option<ForkTarget>,
+    /// `None` in an untrusted workspace.
+    pub fork_access: Option<Arc<ForkAccess>>,
+}
+
+impl ChainConfig {
+    /// forge's defaults.
+    pub const FORGE: Self = Self {
+        timestamp: 1,
+        number: 1,
+        prevrandao: U256::ZERO,
+        base_fee: 0,
+        coinbase: Address::ZERO,
+        chain_id: 31_337,
+        block_gas_limit: 1 << 30,
+        call_gas: 1 << 30,
+        gas_price: 0,
+        sender: address!("1804c8AB1F12E6bbf3894d4083f33e07309d1f38"),
+        test_address: address!("7FA9385bE102ac3EAc297483Dd6233D62b3e1496"),
+        origin: None,
+        initial_balance: U256::from_limbs([u64::MAX, 0xffff_ffff, 0, 0]),
+        isolate: false,
+        isolate_source: None,
+        forge_version: None,
+        resets_failure_flag: false,
+        isolate_overrides: BTreeMap::new(),
+        assertions_revert: true,
+        legacy_assertions: false,
+        keeps_reverted_events: false,
+        lenient_cheatcodes: false,
+        seed: U256::ZERO,
+        evm_version: None,
+        host: None,
+        fork: None,
+        fork_access: None,
+    };
+
+    /// Whether neither the project's settings nor a pinned forge version decide `isolate`.
+    pub fn is_isolation_guessed(&self) -> bool {
+        self.isolate_source == Some(Forge::Unknown)
+    }
+
+    /// Sets the sender. The test contract is the second contract that it creates.
+    pub(super) fn set_sender(&mut self, sender: Address) {
+        (self.sender, self.test_address) = (sender, sender.create(1));
+    }
+}
+
+impl Default for ChainConfig {
+    fn default() -> Self {
+        Self::FORGE
+    }
+}
+
+/// The forge version that a project's files indicate.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Forge {
+    Unknown,
+    Known {
+        version: Version,
+        /// The name of the file that shows it.
+        file: String,
+    },
+}
+
+impl fmt::Display for Forge {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unknown => f.write_str("forge"),
+            Self::Known { version, file } => write!(f, "forge {version}, which {file} asks for"),
+        }
+    }
+}
+
+/// The files and environment variables that cheatcodes may read.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct HostAccess {
+    /// The project's root, absolute. Relative paths start here.
+    pub root: PathBuf,
+    /// forge's artifact folder.
+    pub out: PathBuf,
+    /// `bind_json.out`: where `forge bind-json` writes, if not to its default.
+    pub json_bindings: Option<String>,
+    /// `fs_permissions`: paths, and whether they may be read. The longest matching path decides.
+    pub permissions: Vec<(PathBuf, bool)>,
+    /// The variables of the process and of `.env`.
+    pub variables: BTreeMap<String, String>,
+}
+
+/// Leaves out the variables, which may hold secrets.
+impl std::fmt::Debug for HostAccess {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { root, permissions, .. } = self;
+        f.debug_struct("HostAccess").field("root", root).field("permissions", permissions).finish_non_exhaustive()
+    }
+}

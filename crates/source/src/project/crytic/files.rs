@@ -1,0 +1,98 @@
+//! Finds and reads the configuration files of Echidna and Medusa.
+
+use super::{
+    echidna, medusa,
+    model::{CryticConfig, Tool, Values},
+};
+use crate::project::{
+    chain::ChainConfig,
+    document::{self, DocumentNode},
+    property_config::PropertyConfigs,
+    warning::ProjectWarning,
+};
+use std::{
+    collections::BTreeSet,
+    fs,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+/// The tool that a file configures, if its name mentions one: `echidna.yaml`, `VaultEchidna.yml`, `echidna/config.yaml`, `medusa.json`.
+pub(in crate::project) fn tool_of(file: &Path) -> Option<Tool> {
+    let mentions =
+        |path: &Path, tool| path.file_name().is_some_and(|name| name.to_string_lossy().to_lowercase().contains(tool));
+    let is_echidna = || file.ancestors().take(2).any(|path| mentions(path, "echidna"));
+    // Compilers write the artifact of a harness to `VaultMedusa.sol/VaultMedusa.json`.
+    let is_artifact = || file.parent().and_then(Path::extension).is_some_and(|extension| extension == "sol");
+    match file.extension()?.to_str()? {
+        "yaml" | "yml" if is_echidna() => Some(Tool::Echidna),
+        "json" if mentions(file, "medusa") && !is_artifact() => Some(Tool::Medusa),
+        _ => None,
+    }
+}
+
+/// The configuration files in the root, and in the folders between it and the `sources`. Shorter paths come first.
+pub(in crate::project) fn find(root: &Path, sources: &[PathBuf]) -> Vec<(PathBuf, Tool)> {
+    let folders = sources.iter().flat_map(|source| source.ancestors().skip(1).take_while(|it| it.starts_with(root)));
+    let folders: BTreeSet<&Path> = folders.chain([root]).collect();
+    let files = folders.into_iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
+    let mut found: Vec<_> =
+        files.filter_map(|file| tool_of(file.strip_prefix(root).ok()?).map(|tool| (file, tool))).collect();
+    found.sort_by_cached_key(|(file, _)| (file.as_os_str().len(), file.clone()));
+    found
+}
+
+/// Reads a file, whose path from the root is `name`.
+pub(in crate::project) fn read(
+    file: &Path,
+    name: String,
+    tool: Tool,
+) -> Result<(CryticConfig, Vec<ProjectWarning>), ProjectWarning> {
+    let unreadable = |line, why: String| ProjectWarning {
+        file: Some(file.to_owned()),
+        line,
+        message: format!("cannot be read: {why}"),
+    };
+    let text = document::read(file).map_err(|error| unreadable(None, error.to_string()))?;
+    let (config, warnings) = parse(&text, file, tool).map_err(|(line, why)| unreadable(Some(line), why))?;
+    let scope = name.rfind('/').map_or("", |end| &name[..=end]).to_owned();
+    Ok((CryticConfig { file: name, scope, ..config }, warnings))
+}
+
+pub(super) fn parse(
+    text: &str,
+    file: &Path,
+    tool: Tool,
+) -> Result<(CryticConfig, Vec<ProjectWarning>), (usize, String)> {
+    let (mut config, warnings) = match tool {
+        Tool::Echidna => {
+            let node = DocumentNode::from_yaml(text)?;
+            (echidna::read(Values(Some(&node))), echidna::KEYS.check(&node, file))
+        }
+        Tool::Medusa => {
+            let mut node = DocumentNode::from_json_text(text)?;
+            let config = medusa::read(Values(Some(&node)));
+            medusa::remove_comments(&mut node);
+            (config, medusa::KEYS.check(&node, file))
+        }
+    };
+    // Only gas bounds the time and memory of a transaction.
+    config.chain.call_gas = config.chain.call_gas.min(ChainConfig::FORGE.call_gas);
+    Ok((config, warnings))
+}
+
+/// The configurations that apply to the whole project.
+pub(in crate::project) fn at_root(configs: &[Arc<CryticConfig>]) -> PropertyConfigs {
+    let of = |tool| configs.iter().find(|it| it.tool == tool && it.scope.is_empty()).map(|it| it.calls.clone());
+    PropertyConfigs { echidna: of(Tool::Echidna), medusa: of(Tool::Medusa) }
+}
+
+impl CryticConfig {
+    /// What a tool does without a configuration file.
+    pub fn defaults(tool: Tool) -> Self {
+        match tool {
+            Tool::Echidna => echidna::read(Values(None)),
+            Tool::Medusa => medusa::read(Values(None)),
+        }
+    }
+}

@@ -1,0 +1,385 @@
+//! A [`Project`] is a folder of contracts with its configuration: its layout (Foundry, Hardhat or plain), folders,
+//! remappings, compiler, and Bellwether's own [`Config`]. This module finds and reads that configuration. It opens no
+//! Solidity file, runs nothing (a Hardhat configuration is only parsed), and writes nothing.
+
+mod boundary;
+mod chain;
+mod choices;
+mod config;
+pub mod crytic;
+mod document;
+mod effective;
+mod environment;
+mod error;
+mod evm;
+mod exclude;
+mod files;
+mod fork_settings;
+mod forks;
+mod foundry;
+mod foundry_keys;
+mod foundry_layers;
+mod foundry_toml;
+mod hardhat;
+mod harness_configs;
+mod hints;
+mod inline;
+mod javascript;
+mod keys;
+mod level;
+#[cfg(test)]
+mod loading;
+mod model;
+mod names;
+mod nearest;
+mod node;
+pub mod openzeppelin;
+mod oracle_settings;
+mod paths;
+mod products;
+mod profiles;
+mod property_config;
+mod regular_file;
+mod remappings;
+mod root;
+mod rules;
+#[cfg(test)]
+mod sample_settings;
+mod settings;
+mod settings_reader;
+mod solc;
+mod test_chain;
+mod test_config;
+mod test_filter;
+#[cfg(test)]
+mod tree;
+mod trust;
+mod user_settings;
+mod warning;
+mod world;
+mod yaml;
+
+use std::path::{Path, PathBuf};
+
+pub use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
+
+pub use self::chain::{ChainConfig, HostAccess};
+pub use self::oracle_settings::SETTINGS;
+use self::{
+    boundary::Boundary,
+    environment::{Environment, Variables},
+    paths::{absolute, resolve},
+    remappings::Remappings,
+};
+pub use self::{
+    choices::{CompilerDiagnostics, Run},
+    config::Config,
+    document::read_any_encoding,
+    error::ProjectError,
+    exclude::check as check_glob,
+    fork_settings::ForkSettings,
+    level::Level,
+    model::{CONFIG_FILE, CompilerConfig, FileRole, Layout, Project},
+    products::Products,
+    property_config::{FunctionFilter, PropertyConfig, PropertyConfigs, TestMode},
+    regular_file::{MAX_MIB, read_bytes, read_text},
+    rules::{IgnoreRule, LevelRule, PlaceNames, PlaceRule},
+    settings::{Scope, Setting, SettingKind, Settings},
+    solc::SolcChoice,
+    test_config::TestConfig,
+    user_settings::{DiffSettings, UserSettings},
+    warning::ProjectWarning,
+    world::{WorldConfig, Written},
+};
+pub(crate) use self::{
+    document::DocumentNode,
+    model::ToolSettings,
+    profiles::{CodeOptions, ProfileId},
+};
+pub use self::{inline::InlineConfig, nearest::suggestion, oracle_settings::OracleSetting};
+
+impl Project {
+    /// Reads the project at a root, with the profile that `FOUNDRY_PROFILE` names.
+    ///
+    /// # Errors
+    /// If there is no such folder, or its `foundry.toml` cannot be used. Everything else is among the warnings.
+    pub fn load(root: &Path) -> Result<Self, ProjectError> {
+        Self::load_with(root, None, &SETTINGS)
+    }
+
+    /// The same in a workspace, inside of which regression tests go. Where none is known, that is the enclosing git work tree, or else
+    /// the root.
+    ///
+    /// # Errors
+    /// As [`Project::load`].
+    pub fn load_in(root: &Path, workspace: Option<&Path>) -> Result<Self, ProjectError> {
+        Self::load_with(root, workspace, &SETTINGS)
+    }
+
+    /// Finds the root of a file or folder and reads the project there. A `.sol` file outside of any project and of the workspace
+    /// is a project of that one file.
+    ///
+    /// # Errors
+    /// As [`Project::load`], and if `path` does not exist.
+    pub fn open(path: &Path, workspace: Option<&Path>) -> Result<Self, ProjectError> {
+        Self::open_with(path, workspace, &SETTINGS)
+    }
+
+    /// The root of the project that `path` belongs to, a file or folder that need not exist.
+    ///
+    /// That is the nearest folder from `path` upwards that holds a `bellwether.toml`, `foundry.toml` or `hardhat.config.*`. A
+    /// project below another one's `lib` or `node_modules` is a dependency, and its files belong to the outer project, unless
+    /// it was itself given as `path` or is the workspace. The search ends at the enclosing git work tree or at the workspace,
+    /// whichever is further up, and never goes above the home directory. Without any configuration, the root is the workspace
+    /// if that contains `path`, else `path` itself or, for a file, its folder.
+    pub fn find_root(path: &Path, workspace: Option<&Path>) -> PathBuf {
+        root::find_root(path, workspace)
+    }
+
+    /// The sorted roots of all projects below a folder. Skips nested projects, and hidden, dependency and build folders
+    /// such as `node_modules`, `lib`, `out` and `dist`. Empty if the folder is itself a project.
+    pub fn projects_under(folder: &Path) -> Vec<PathBuf> {
+        root::projects_under(folder)
+    }
+
+    /// Reads the project at a root by this table of settings: [`Project::load_in`].
+    ///
+    /// # Errors
+    /// As [`Project::load`].
+    pub fn load_with(root: &Path, workspace: Option<&Path>, settings: &Settings) -> Result<Self, ProjectError> {
+        Self::load_with_variables(root, workspace, Environment::of_process(), settings)
+    }
+
+    /// Finds a root and reads the project there by this table of settings: [`Project::open`].
+    ///
+    /// # Errors
+    /// As [`Project::open`].
+    pub fn open_with(path: &Path, workspace: Option<&Path>, settings: &Settings) -> Result<Self, ProjectError> {
+        let path = absolute(path);
+        if !path.exists() {
+            return Err(ProjectError::Missing { path });
+        }
+        let root = Self::find_root(&path, workspace);
+        let mut project = Self::load_with(&root, workspace, settings)?;
+        let in_workspace = workspace.is_some_and(|workspace| path.starts_with(absolute(workspace)));
+        if path.is_file() && path.extension().is_some_and(|it| it == "sol") && !in_workspace && !root::is_root(&root) {
+            project.sources = vec![path];
+        }
+        Ok(project)
+    }
+
+    /// Overrides `bellwether.toml` with the settings of an editor or the command line. This cannot be undone: when
+    /// those settings change, reload the project.
+    pub fn configure(&mut self, stronger: Config) {
+        if let Some(directory) = &stronger.test_directory {
+            self.boundary.allow(&resolve(&self.root, directory));
+        }
+        self.apply_overrides(stronger);
+    }
+
+    /// [`Project::configure`] for all settings.
+    #[doc(hidden)]
+    pub fn configure_all(&mut self, stronger: UserSettings) {
+        self.extra = stronger.extra.over(&self.extra);
+        self.configure(stronger.config);
+    }
+
+    /// The `diff.*` settings.
+    #[doc(hidden)]
+    pub fn diff_settings(&self) -> &DiffSettings {
+        &self.extra.diff
+    }
+
+    /// Whether `run` is `onType`.
+    #[doc(hidden)]
+    pub fn runs_on_type(&self) -> bool {
+        self.extra.on_type == Some(true)
+    }
+
+    /// Whether a regression test may be written to a file: it is inside of the workspace or of the folder that the user has named,
+    /// symbolic links considered.
+    pub fn may_write_test(&self, file: &Path) -> bool {
+        self.boundary.holds(file)
+    }
+
+    fn apply_overrides(&mut self, stronger: Config) {
+        self.config = std::mem::take(&mut self.config).overlay(stronger);
+        if let Some(solc) = &self.config.solc {
+            match SolcChoice::parse(solc, &self.root) {
+                Ok(choice) => self.compiler.solc = Some(choice),
+                Err(reason) => {
+                    let message = format!("`solc` {reason}; it is ignored");
+                    self.warnings.push(ProjectWarning { file: None, line: None, message });
+                }
+            }
+        }
+        if let Some(directory) = &self.config.test_directory {
+            self.tests = resolve(&self.root, directory);
+            if !self.test_folders.contains(&self.tests) {
+                self.test_folders.push(self.tests.clone());
+            }
+        }
+    }
+
+    /// The canonical folders that belong to the project: its root, its git work tree and hoisted `node_modules`.
+    /// Folders named in its configuration are excluded, since it can name any folder.
+    pub fn own_folders(&self) -> Vec<PathBuf> {
+        let modules = root::hoisted_node_modules(&self.root);
+        let folders = std::iter::once(self.root.as_path()).chain(root::work_tree(&self.root));
+        folders.chain(modules.iter().map(PathBuf::as_path)).filter_map(|folder| folder.canonicalize().ok()).collect()
+    }
+
+    fn load_with_variables(
+        root: &Path,
+        workspace: Option<&Path>,
+        variables: Variables,
+        settings: &Settings,
+    ) -> Result<Self, ProjectError> {
+        let root = absolute(root);
+        if !root.exists() {
+            return Err(ProjectError::Missing { path: root });
+        }
+        if !root.is_dir() {
+            return Err(ProjectError::NotAFolder { path: root });
+        }
+        let mut warnings = Vec::new();
+        let environment = Environment::read(&root, variables, &mut warnings);
+        let mut project = if root.join(foundry_toml::FILE).is_file() {
+            foundry::load(&root, &environment)?
+        } else if let Some(file) = root::hardhat_config(&root) {
+            hardhat::load(&root, &file, &Boundary::around(&root, workspace), &environment)
+        } else {
+            Self::plain(&root)
+        };
+        // Other tools parse `.env` more leniently than forge.
+        if project.layout == Layout::Foundry {
+            project.warnings.append(&mut warnings);
+        }
+        project.environment = environment;
+        // A configuration says where its tool writes; a folder without one may hold any tool's output.
+        let outputs =
+            if project.layout == Layout::Plain { &root::BUILD_FOLDERS[..] } else { &root::BUILD_FOLDERS[..3] };
+        for name in outputs {
+            let folder = root.join(name);
+            if !project.outputs.contains(&folder) {
+                project.outputs.push(folder);
+            }
+        }
+        for folder in root::hoisted_node_modules(&root) {
+            if !project.libraries.contains(&folder) {
+                project.libraries.push(folder);
+            }
+        }
+        project.boundary = Boundary::around(&root, workspace);
+        project.confine_tests();
+        project.warnings.extend(openzeppelin::warnings(&project.root));
+        project.read_config(settings);
+        project.read_harness_configs();
+        project.check_source_folders();
+        Ok(project)
+    }
+
+    fn check_source_folders(&mut self) {
+        let (file, key) = match self.layout {
+            Layout::Foundry => (Some(self.root.join(foundry_toml::FILE)), "src"),
+            Layout::Hardhat => (root::hardhat_config(&self.root), "paths.sources"),
+            Layout::Plain => return,
+        };
+        // Tests compile what they import, so a wrong name can go unnoticed in a project that works.
+        let mut usual = ["src", "contracts"].map(|name| self.root.join(name)).into_iter().filter(|it| it.is_dir());
+        let instead = usual.next().filter(|_| self.layout == Layout::Foundry && self.sources.len() == 1);
+        for source in self.sources.iter_mut().filter(|source| !source.exists()) {
+            let missing = format!("there is no folder {} to look for contracts in", source.display());
+            let message = match &instead {
+                Some(folder) => {
+                    source.clone_from(folder);
+                    format!("{missing}, so {} is used; correct `{key}`", folder.display())
+                }
+                None => format!("{missing}; make it, or name the right one (`{key}`)"),
+            };
+            self.warnings.push(ProjectWarning { file: file.clone(), line: None, message });
+        }
+    }
+
+    fn read_config(&mut self, settings: &Settings) {
+        let file = self.root.join(CONFIG_FILE);
+        if !file.is_file() {
+            return;
+        }
+        match document::read(&file) {
+            Ok(text) => {
+                let (UserSettings { config, extra }, mut warnings) = UserSettings::read_toml(&text, &file, settings);
+                self.warnings.append(&mut warnings);
+                self.extra = extra;
+                let config = self.confined(config, &text, file);
+                self.apply_overrides(config);
+            }
+            Err(error) => {
+                let message = format!("cannot be read: {error}; make it a readable UTF-8 file (it is ignored)");
+                self.warnings.push(ProjectWarning { file: Some(file), line: None, message });
+            }
+        }
+    }
+
+    /// Replaces a test folder of the layout that leads out of the workspace: only the user decides where files are written.
+    fn confine_tests(&mut self) {
+        if self.boundary.holds(&self.tests) {
+            return;
+        }
+        let (file, key) = match self.layout {
+            Layout::Foundry => (Some(self.root.join(foundry_toml::FILE)), "test"),
+            Layout::Hardhat => (root::hardhat_config(&self.root), "paths.tests"),
+            Layout::Plain => (None, "test"),
+        };
+        let refused = std::mem::replace(&mut self.tests, self.root.join("test"));
+        if !self.boundary.holds(&self.tests) {
+            // `test` is itself a link out of the workspace.
+            self.tests.clone_from(&self.root);
+        }
+        self.warn_outside_workspace(key, file, None, &refused);
+    }
+
+    /// The settings of `bellwether.toml` without a `test.directory` that leads out of the workspace.
+    fn confined(&mut self, mut config: Config, text: &str, file: PathBuf) -> Config {
+        let outside = |directory: &PathBuf| !self.boundary.holds(&resolve(&self.root, directory));
+        if let Some(refused) = config.test_directory.take_if(|directory| outside(directory)) {
+            let node = DocumentNode::from_toml(text).ok();
+            let line = node.as_ref().and_then(|node| node.get("test")?.get("directory")?.line);
+            self.warn_outside_workspace("test.directory", Some(file), line, &resolve(&self.root, refused));
+        }
+        config
+    }
+
+    fn warn_outside_workspace(&mut self, key: &str, file: Option<PathBuf>, line: Option<usize>, refused: &Path) {
+        let message = format!(
+            "`{key}` leads out of the workspace, to {}, so regression tests go to {}; to have them elsewhere, set `test.directory` \
+             in the editor, or give `bellwether test --out`",
+            refused.canonicalize().as_deref().unwrap_or(refused).display(),
+            self.tests.display()
+        );
+        self.warnings.push(ProjectWarning { file, line, message });
+    }
+
+    /// A folder without a build configuration. Everything is source, except the usual test, script and dependency
+    /// folders.
+    fn plain(root: &Path) -> Self {
+        let existing = |name: &str| Some(root.join(name)).filter(|folder| folder.is_dir());
+        let tests = existing("test").or_else(|| existing("tests")).unwrap_or_else(|| root.join("test"));
+        let mut project = Self {
+            sources: vec![root.to_path_buf()],
+            test_folders: vec![tests.clone()],
+            tests,
+            scripts: existing("script"),
+            libraries: existing("lib").into_iter().chain(existing("node_modules")).collect(),
+            ..Self::empty(root)
+        };
+        let mut remappings = Remappings::new(root);
+        remappings.read_text_file(&mut project.warnings);
+        remappings.detect(existing("lib").as_slice(), &[]);
+        project.remappings = remappings.finish();
+        project
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,125 @@
+//! The files that describe a project's upgrades: the network manifests of OpenZeppelin's upgrades plugins, and scripts.
+//! Links are not followed, and nothing is executed.
+
+use super::{
+    regular_file::{read_bytes, read_text},
+    warning::ProjectWarning,
+};
+use serde::Deserialize;
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+const LOCAL_CHAINS: [&str; 5] = ["unknown-1337.", "unknown-31337.", "hardhat-", "anvil-", "dev-"];
+const SCRIPT_FOLDERS: [&str; 7] = ["script", "scripts", "deploy", "migrations", "tasks", "test", "tests"];
+const SCRIPT_TYPES: [&str; 5] = ["sol", "js", "ts", "cjs", "mjs"];
+/// Levels of folders that are searched for scripts and manifests. A heuristic.
+const MAX_DEPTH: usize = 4;
+
+/// The storage layout of a deployed implementation. A manifest does not record the contract's name.
+#[derive(Debug, Deserialize)]
+pub struct DeployedLayout {
+    pub storage: Vec<Item>,
+    pub types: Option<BTreeMap<String, ItemType>>,
+    #[serde(default)]
+    pub namespaces: BTreeMap<String, Vec<Item>>,
+}
+
+impl DeployedLayout {
+    fn undefined_type(&self) -> Option<&str> {
+        let mut used = self.storage.iter().chain(self.namespaces.values().flatten()).map(|item| item.ty.as_str());
+        used.find(|ty| self.types.as_ref().is_none_or(|types| !types.contains_key(*ty)))
+    }
+}
+
+/// A variable or struct member.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Item {
+    pub label: String,
+    #[serde(rename = "type")]
+    pub ty: String,
+    /// The contract that declares it.
+    #[serde(default)]
+    pub contract: String,
+    /// Absent in older manifests.
+    pub slot: Option<String>,
+    pub renamed_from: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ItemType {
+    pub label: String,
+    pub number_of_bytes: Option<String>,
+    pub members: Option<Members>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(untagged)]
+pub enum Members {
+    Enum(Vec<String>),
+    Struct(Vec<Item>),
+}
+
+/// The manifests of all networks but local ones.
+pub fn manifests(root: &Path) -> Vec<PathBuf> {
+    let mut found = files(&root.join(".openzeppelin"), &["json"], MAX_DEPTH);
+    found.retain(|path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        !name.starts_with('.') && !LOCAL_CHAINS.iter().any(|local| name.starts_with(local))
+    });
+    found
+}
+
+/// The layouts in a manifest, in the order of deployment, or a message with the remedy.
+pub fn deployed_layouts(manifest: &Path) -> Result<Vec<DeployedLayout>, String> {
+    #[derive(Deserialize)]
+    struct Manifest {
+        #[serde(default)]
+        impls: serde_json::Map<String, serde_json::Value>,
+    }
+    let read = || -> Result<_, Box<dyn std::error::Error>> {
+        let Manifest { impls } = serde_json::from_str(read_text(manifest)?.trim_start_matches('\u{feff}'))?;
+        let layouts = impls.values().map(|it| DeployedLayout::deserialize(&it["layout"]));
+        let layouts: Vec<_> = layouts.collect::<Result<_, _>>()?;
+        match layouts.iter().find_map(DeployedLayout::undefined_type) {
+            Some(ty) => Err(format!("type `{ty}` is not defined").into()),
+            None => Ok(layouts),
+        }
+    };
+    read().map_err(|error| format!("cannot read this upgrades manifest ({error}), so storage layouts are not compared with it; restore it from version control"))
+}
+
+/// A warning for each manifest that cannot be read.
+pub(super) fn warnings(root: &Path) -> impl Iterator<Item = ProjectWarning> + use<> {
+    manifests(root).into_iter().filter_map(|file| {
+        let message = deployed_layouts(&file).err()?;
+        Some(ProjectWarning { file: Some(file), line: None, message })
+    })
+}
+
+/// The tests and scripts that mention an upgrade, with their texts.
+pub fn upgrade_scripts(root: &Path) -> impl Iterator<Item = (PathBuf, String)> {
+    let paths = SCRIPT_FOLDERS.iter().flat_map(|folder| files(&root.join(folder), &SCRIPT_TYPES, MAX_DEPTH));
+    paths.filter_map(|path| {
+        let text = String::from_utf8_lossy(&read_bytes(&path).ok()?).into_owned();
+        (text.contains("upgrade") || text.contains("Upgrade")).then_some((path, text))
+    })
+}
+
+fn files(path: &Path, extensions: &[&str], depth: usize) -> Vec<PathBuf> {
+    match path.symlink_metadata() {
+        Ok(kind) if kind.is_dir() && depth > 0 && !path.ends_with("node_modules") => {
+            let entries = path.read_dir().into_iter().flatten().flatten();
+            let mut found: Vec<_> = entries.flat_map(|entry| files(&entry.path(), extensions, depth - 1)).collect();
+            found.sort();
+            found
+        }
+        Ok(kind) if kind.is_file() && extensions.iter().any(|it| path.extension() == Some(it.as_ref())) => {
+            vec![path.to_owned()]
+        }
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,99 @@
+//! The types of a parsed annotation.
+
+use super::expression::Expression;
+use crate::syntax::Span;
+use alloy_primitives::keccak256;
+use serde::{Deserialize, Serialize};
+
+/// Identifies an annotation in bytecode: 32 bits of the hash of its file's name, and 16 bits of its position among that file's.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct AnnotationId(pub(super) u64);
+
+impl AnnotationId {
+    pub(super) fn new(file: &str, index: u16) -> Self {
+        let [a, b, c, d, ..] = keccak256(file).0;
+        Self(u64::from(u32::from_be_bytes([a, b, c, d])) << 16 | u64::from(index))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Annotation {
+    pub(crate) id: AnnotationId,
+    /// From `#` to `;`. What a macro expands to has the range of the `#macro`.
+    pub(crate) span: Span,
+    /// The offset of the code that follows the comment.
+    pub anchor: u32,
+    /// The member of the contract at `anchor` that a macro puts it on.
+    pub member: Option<Member>,
+    pub message: Option<String>,
+    pub kind: Kind,
+}
+
+/// A function or a state variable that a macro names.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Member {
+    #[doc(hidden)]
+    pub name: String,
+    /// The macro's names for a function's parameters.
+    pub(super) parameters: Option<Vec<String>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Kind {
+    Invariant(Expression),
+    IfSucceeds(Expression),
+    IfUpdated(Expression),
+    IfAssigned(Vec<Step>, Expression),
+    Assert(Expression),
+    Require(Expression),
+    Try(Vec<Expression>),
+    Let(String, Expression),
+    /// Each parameter is a type and a name.
+    Define {
+        name: String,
+        parameters: Vec<(String, String)>,
+        returns: String,
+        body: Expression,
+    },
+    Const {
+        name: String,
+        ty: String,
+        value: Expression,
+    },
+    Macro(String, Vec<String>),
+    /// A syntax error.
+    Invalid(String),
+}
+
+/// A step in the path of `#if_assigned`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Step {
+    /// `[name]`, which binds the index.
+    Index(String),
+    Member(String),
+}
+
+impl Kind {
+    /// All its expressions.
+    pub(crate) fn expressions(&self) -> Vec<&Expression> {
+        match self {
+            Self::Require(it) | Self::Let(_, it) | Self::Define { body: it, .. } | Self::Const { value: it, .. } => {
+                vec![it]
+            }
+            Self::Try(all) => all.iter().collect(),
+            other => Vec::from_iter(other.condition()),
+        }
+    }
+
+    /// The asserted condition, if it has one.
+    pub fn condition(&self) -> Option<&Expression> {
+        match self {
+            Self::Invariant(it)
+            | Self::IfSucceeds(it)
+            | Self::IfUpdated(it)
+            | Self::IfAssigned(_, it)
+            | Self::Assert(it) => Some(it),
+            _ => None,
+        }
+    }
+}

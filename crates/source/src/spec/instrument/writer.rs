@@ -1,0 +1,210 @@
+//! A [`Writer`] collects the functions that one annotation becomes. `values.rs` and `clauses.rs` write their bodies.
+
+use super::{
+    edits::{Code, Location, Probe},
+    runtime::Runtime,
+    scope::{InOld, Result, Scope, Stop, Value, Variable, invalid},
+};
+use crate::spec::{
+    annotation::AnnotationId,
+    expression::Expression,
+    hook::{Hook, Operation},
+    types::{Class, Type},
+};
+use serde::{Deserialize, Serialize};
+use std::collections::HashMap;
+
+/// A part of an annotation whose value is recorded when a clause fails.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Operand {
+    pub text: String,
+    pub class: Class,
+    pub role: Role,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Role {
+    /// An operand of the clause's comparison.
+    Side,
+    /// A variable or a call in the clause.
+    Part,
+    /// A variable in an antecedent or inside of `old()`, for regression tests.
+    Context,
+}
+
+/// A function that a site runs in a fork.
+#[derive(Debug, Clone)]
+pub(super) struct Fork {
+    pub(super) hook: Hook,
+    pub(super) function: String,
+    /// The type of each parameter, and its index among the values that the site supplies.
+    pub(super) parameters: Vec<(String, usize)>,
+}
+
+pub(super) struct Writer<'a> {
+    id: AnnotationId,
+    host: usize,
+    pub(super) runtime: &'a Runtime,
+    types: &'a HashMap<Probe, Type>,
+    /// Whether the contract has a `sum` of its own.
+    pub(super) has_own_sum: bool,
+    pub(super) allows_old: bool,
+    pub(super) code: Code,
+    /// The forks that save values before the annotated code runs.
+    pub(super) saves: Vec<Fork>,
+    pub(super) operands: Vec<Operand>,
+    pub(super) clauses: u16,
+    /// By the address of an expression, and whether it is inside of `old()`.
+    pub(super) values: HashMap<(usize, bool), Result<Value>>,
+    names: usize,
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(
+        id: AnnotationId,
+        (host, runtime): (usize, &'a Runtime),
+        types: &'a HashMap<Probe, Type>,
+    ) -> Self {
+        Self {
+            id,
+            host,
+            runtime,
+            types,
+            has_own_sum: false,
+            allows_old: false,
+            code: Code::new("", Location::Annotation(id)),
+            saves: Vec::new(),
+            operands: Vec::new(),
+            clauses: 0,
+            values: HashMap::new(),
+            names: 0,
+        }
+    }
+
+    pub(super) fn hook(&self, operation: Operation, number: u16) -> Hook {
+        Hook { operation, id: self.id, number }
+    }
+
+    /// A statement that calls a hook.
+    pub(super) fn signal(&self, operation: Operation, number: u16, argument: &str) -> String {
+        self.runtime.hook(self.hook(operation, number), [argument, "0"]) + ";"
+    }
+
+    /// A new name for a local variable.
+    pub(super) fn local(&mut self) -> String {
+        self.names += 1;
+        format!("v${}$", self.names)
+    }
+
+    /// A new name for a function.
+    fn member(&mut self) -> String {
+        self.names += 1;
+        format!("{}${:x}${}", self.runtime.prefix, self.id.0, self.names)
+    }
+
+    /// A new Solidity variable of the `declared` type.
+    pub(super) fn variable(
+        &mut self,
+        name: &str,
+        declared: String,
+        ty: Option<Type>,
+        in_old: InOld<'a>,
+    ) -> Variable<'a> {
+        let value = Ok(Value { code: self.local(), ty });
+        Variable { name: name.to_owned(), value, declared: Some(declared), position: None, in_old }
+    }
+
+    pub(super) fn variable_of(&mut self, name: &str, ty: Type, in_old: InOld<'a>) -> Result<Variable<'a>> {
+        if matches!(ty, Type::Tuple(_) | Type::Other(_)) {
+            return invalid(format!("expected one value, not `{}`", ty.name()));
+        }
+        Ok(self.variable(name, ty.name() + ty.location(&self.runtime.solc), Some(ty), in_old))
+    }
+
+    /// Writes a function that takes the variables which its body uses. Returns a call of it.
+    pub(super) fn function(&mut self, scope: &Scope<'_>, returns: &str, body: &str) -> String {
+        let arguments = Vec::from_iter(scope.used_by(body).into_iter().map(Variable::code)).join(", ");
+        format!("{}({arguments})", self.define(scope, returns, body))
+    }
+
+    fn define(&mut self, scope: &Scope<'_>, returns: &str, body: &str) -> String {
+        let parameters = Vec::from_iter(scope.used_by(body).into_iter().map(Variable::declaration)).join(", ");
+        let name = self.member();
+        self.code.text += &format!("function {name}({parameters}) internal view returns ({returns}) {{ {body} }}\n");
+        name
+    }
+
+    /// Writes a function for sites to run in a fork.
+    pub(super) fn fork(&mut self, hook: Hook, scope: &Scope<'_>, body: &str) -> Fork {
+        let parameter = |it: &Variable<'_>| it.declared.clone().zip(it.position);
+        let parameters = scope.used_by(body).into_iter().filter_map(parameter).collect();
+        let body = format!("{body} {}", self.signal(Operation::End, 0, "0"));
+        Fork { hook, function: self.define(scope, "bool", &body), parameters }
+    }
+
+    /// The type of some code, which stands for an expression or lies this many steps below it.
+    pub(super) fn probe(
+        &mut self,
+        (expression, steps): (&Expression, usize),
+        code: &str,
+        scope: &Scope<'_>,
+    ) -> Result<Type> {
+        let probe = Probe { host: self.host, expression: std::ptr::from_ref(expression).addr(), steps };
+        if let Some(ty) = self.types.get(&probe) {
+            return Ok(ty.clone());
+        }
+        if self.code.probes.iter().all(|(asked, _)| *asked != probe) {
+            self.define(scope, "bool", &format!("({code});"));
+            let end = self.code.text.len() - "); }\n".len();
+            self.code.probes.push((probe, end - code.len()..end));
+        }
+        Err(Stop::Waiting)
+    }
+
+    /// Saves the value of `code` before the annotated code runs. Returns the code that loads it.
+    pub(super) fn save(&mut self, operation: Operation, code: &str, ty: Type, scope: &Scope<'_>) -> Result<Value> {
+        let (ty, number) = (ty.copied(), self.saves.len() as u16);
+        let (hook, runtime) = (|operation| self.hook(operation, number), self.runtime);
+        let [fork, save, save_bytes, load, load_bytes, copy] =
+            [operation, Operation::Save, Operation::SaveBytes, Operation::Load, Operation::LoadBytes, Operation::Copy]
+                .map(hook);
+        let (store, returns, load) = match &ty {
+            Type::Value(name, _) => (
+                format!("{name} x$ = {code}; uint256 w$; assembly {{ w$ := x$ }} {};", runtime.hook(save, ["w$", "0"])),
+                format!("{name} x$"),
+                format!("uint256 w$ = {}; assembly {{ x$ := w$ }}", runtime.hook(load, ["0", "0"])),
+            ),
+            Type::Mapping(_) | Type::Other(_) => {
+                return invalid(format!("a `{}` cannot be copied; name one of its values", ty.name()));
+            }
+            _ => {
+                let components = if let Type::Tuple(all) = &ty { all.clone() } else { vec![ty.clone()] };
+                let copies: Result<Vec<_>> =
+                    components.into_iter().map(|it| self.variable_of("", it, InOld::Same)).collect();
+                let copies = copies?;
+                let names = Vec::from_iter(copies.iter().map(Variable::code)).join(", ");
+                let bytes = runtime.bytes_hook(copy, &format!("new bytes({})", runtime.hook(load_bytes, ["0", "0"])));
+                (
+                    format!(
+                        "{} {};",
+                        declare(&copies, code),
+                        runtime.bytes_hook(save_bytes, &format!("abi.encode({names})"))
+                    ),
+                    Vec::from_iter(copies.iter().map(Variable::declaration)).join(", "),
+                    format!("return abi.decode({bytes}, ({}));", ty.name()),
+                )
+            }
+        };
+        let fork = self.fork(fork, scope, &store);
+        self.saves.push(fork);
+        Ok(Value::typed(self.function(&Scope::default(), &returns, &load), ty))
+    }
+}
+
+/// A statement that declares variables with the values of some code.
+pub(super) fn declare(variables: &[Variable<'_>], code: &str) -> String {
+    match variables {
+        [only] => format!("{} = {code};", only.declaration()),
+        all => format!("({}) = {code};", Vec::from_iter(all.iter().map(Variable::declaration)).join(", ")),
+    }
+}

@@ -1,0 +1,46 @@
+//! `syntax` reads Solidity. For compiled code, `tree` is a typed view of solc's AST, and the analyses built on it are kept in an
+//! [`Ast`]. Text without a build has comments, tokens and an outline. Nothing here runs a compiler or reads a file.
+
+mod address_flow;
+mod ast;
+mod comments;
+mod comparison;
+mod decisions;
+mod declarations;
+mod definition;
+mod operations;
+mod outline;
+mod placements;
+mod signedness;
+mod slot_expression;
+mod span;
+pub(crate) mod storage_layout;
+pub mod tokens;
+pub(crate) mod tree;
+mod uninitialized;
+mod upgrade_calls;
+mod wrapper;
+
+pub use address_flow::indirect::Indirect;
+pub use address_flow::indirect::TRANSFERRED_TOKEN;
+pub use address_flow::indirect::used_indirectly;
+pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
+pub use ast::{Ast, Enum, Node, NodeKind};
+pub use comments::Comments;
+pub use comparison::{BinaryComparison, arguments};
+pub use decisions::{Decider, Decision};
+pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
+pub use definition::Definition;
+pub use operations::{IntegerType, Operation, OperationKind};
+pub use outline::{ContractOutline, outline};
+pub use placements::{
+    MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
+    StructUse, WrittenHash,
+};
+pub use signedness::Scope;
+pub use slot_expression::{SlotExpression, SlotOperator, SlotValue};
+pub use span::{LineIndex, Span};
+pub use storage_layout::value_bytes;
+pub use tree::ContractKind;
+pub use upgrade_calls::upgrade_calls;
+pub(crate) use wrapper::{Wrapper, wrappers};

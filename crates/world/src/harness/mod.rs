@@ -1,0 +1,596 @@
+//! A [`Harness`] is the subject of a session: one contract of a build, with everything needed to run sequences on it:
+//! programs, world and call table. It runs the sequences given to it, from the start or from a snapshot, and chooses
+//! nothing.
+
+mod checkpoints;
+mod members;
+mod recorded;
+mod set_up_world;
+mod start;
+mod step;
+
+pub use checkpoints::Checkpoints;
+pub use members::Member;
+pub use recorded::RecordedRun;
+pub use step::Step;
+
+pub use crate::world::Action;
+use crate::{
+    code::{ProgramId, Programs, Stage},
+    compile::{Build, Contract, ContractId, NodeKind, Span},
+    evm::{Call, Executor, Moment, Outcome, Snapshot, Status},
+    input::{
+        BlockReads, CallId, CallTable, FunctionKind, InstanceId, Interface, Origin, Sequence, Setup, takes_signature,
+    },
+    project::{Config, WorldConfig, crytic::CryticConfig},
+    world::{
+        Account, Blueprint, Plan, Plans, World, WorldError,
+        configured_values::{fixed_arguments, with_configured_calls},
+        crytic::config_of,
+        foundry::{is_suite, only_sets_up},
+        implementation_of, inherited_definition,
+    },
+};
+use alloy_primitives::{Address, Bytes};
+use revm::bytecode::opcode;
+use std::{
+    collections::BTreeSet,
+    ops::ControlFlow,
+    sync::{Arc, OnceLock},
+};
+
+/// A contract, ready to be deployed and called.
+#[derive(Debug)]
+pub struct Harness {
+    /// The build that it belongs to.
+    pub build: Arc<Build>,
+    /// All code of the build.
+    pub programs: Arc<Programs>,
+    /// The contract.
+    pub contract: ContractId,
+    /// The accounts around it.
+    pub world: World,
+    /// The functions that can be called.
+    pub calls: Arc<CallTable>,
+    /// The planned setup. Every other setup is a variation of it.
+    pub setup: Setup,
+    /// The number of calls at its end that the user wrote. Every variation keeps them unchanged.
+    pub configured_calls: usize,
+    /// The origin of each instance.
+    blueprints: Vec<Blueprint>,
+    code: BTreeSet<ProgramId>,
+    /// Whether any of the code reads `tx.origin`.
+    reads_origin: bool,
+    kind: HarnessKind,
+    crytic: Option<Arc<CryticConfig>>,
+    /// The steps of its setup with the calls inside, once a test was replayed. All sessions that it seeds share it.
+    #[doc(hidden)]
+    pub recorded_setup: OnceLock<Option<Vec<RecordedRun>>>,
+    /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
+    suite: Option<ContractId>,
+}
+
+/// The kind of contract that a session fuzzes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum HarnessKind {
+    /// A production contract.
+    Contract,
+    /// A test contract of Foundry, in the world that its `setUp()` makes.
+    Test,
+    /// A contract with properties of its own, as Echidna and Medusa read them.
+    Properties,
+}
+
+impl HarnessKind {
+    /// Classifies a contract.
+    pub fn of(build: &Build, contract: ContractId) -> Self {
+        if config_of(build, contract).is_some() {
+            Self::Properties
+        } else if is_suite(build, contract) || only_sets_up(build, contract) {
+            Self::Test
+        } else {
+            Self::Contract
+        }
+    }
+
+    /// Its name in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Contract => "contract",
+            Self::Test => "test",
+            Self::Properties => "properties",
+        }
+    }
+}
+
+/// Identifies a fuzzed contract in one of its worlds across builds, while its name and file stay the same. It keys
+/// sessions, stored files and findings. A contract's own world sorts before its others.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Key {
+    /// The name of its source.
+    pub file: String,
+    /// Its name.
+    pub name: String,
+    /// The source and the name of the test contract whose `setUp()` makes the world; `None` for the contract's own
+    /// world.
+    pub suite: Option<(String, String)>,
+}
+
+impl Harness {
+    /// Prepares the contract.
+    ///
+    /// # Errors
+    ///
+    /// If a library that it is linked to cannot be deployed.
+    pub fn new(build: Arc<Build>, programs: Arc<Programs>, contract: ContractId) -> Result<Self, WorldError> {
+        Self::with_config(build, programs, contract, &Config::default())
+    }
+
+    /// Prepares the contract, in the world that a configuration asks for.
+    ///
+    /// # Errors
+    ///
+    /// If a library that it is linked to cannot be deployed, or its world cannot be as it is configured.
+    pub fn with_config(
+        build: Arc<Build>,
+        programs: Arc<Programs>,
+        contract: ContractId,
+        config: &Config,
+    ) -> Result<Self, WorldError> {
+        Self::planned_by(&Plans::default(), build, programs, contract, config)
+    }
+
+    /// Prepares the contract in its configured world, reusing the cached plans that are still valid.
+    ///
+    /// # Errors
+    ///
+    /// If a linked library cannot be deployed, or the configuration cannot be honoured.
+    pub fn planned_by(
+        plans: &Plans,
+        build: Arc<Build>,
+        programs: Arc<Programs>,
+        contract: ContractId,
+        config: &Config,
+    ) -> Result<Self, WorldError> {
+        let unchanged = WorldConfig::default();
+        let wanted = config.world.get(&build.contract(contract).name).unwrap_or(&unchanged);
+        let Plan { world, calls, setup, configured_calls, blueprints } =
+            plans.plan(&build, &programs, contract, wanted)?;
+        let used = (0..).map(InstanceId).zip(&blueprints).filter(|(id, _)| calls.is_used(*id));
+        let contracts: Vec<ContractId> = used.flat_map(|(_, blueprint)| blueprint.code()).collect();
+        let code = code_of(&build, &programs, &contracts);
+        let kind = HarnessKind::of(&build, contract);
+        let crytic = config_of(&build, contract);
+        let mut calls = calls.with_block_reads(block_reads(&programs, &code));
+        if kind == HarnessKind::Contract {
+            calls.fixed_arguments = fixed_arguments(wanted, &calls)?;
+        }
+        calls.signs = kind == HarnessKind::Contract && checks_signatures(&build, contract, &calls);
+        let calls = Arc::new(calls);
+        let reads_origin = reads(&programs, &code, opcode::ORIGIN);
+        Ok(Self {
+            build,
+            programs,
+            contract,
+            blueprints,
+            world,
+            calls,
+            setup,
+            configured_calls,
+            code,
+            reads_origin,
+            kind,
+            suite: None,
+            recorded_setup: OnceLock::new(),
+            crytic,
+        })
+    }
+
+    /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
+    pub fn suite(&self) -> Option<&Arc<Contract>> {
+        self.suite.map(|suite| self.build.contract(suite))
+    }
+
+    /// Whether a call runs a test of the contract whose `setUp()` makes the world. Only the first of a sequence can.
+    #[doc(hidden)]
+    pub fn is_test_call(&self, call: CallId) -> bool {
+        self.suite.is_some() && self.contract_of(call.target) == self.suite
+    }
+
+    /// Whether the user wrote the setup, so that it is never mutated.
+    pub fn has_fixed_setup(&self) -> bool {
+        self.world.has_cheatcodes()
+    }
+
+    /// Whether any of its code reads `tx.origin`.
+    pub fn reads_origin(&self) -> bool {
+        self.reads_origin
+    }
+
+    /// The kind of contract that is fuzzed.
+    pub fn kind(&self) -> HarnessKind {
+        self.kind
+    }
+
+    /// The configured senders, or else all actors.
+    pub fn senders(&self) -> Vec<Address> {
+        let said = &self.calls.rules().senders;
+        if said.is_empty() { World::senders() } else { said.clone() }
+    }
+
+    /// The senders that shrinking prefers: all but the crowd of an invariant run.
+    #[doc(hidden)]
+    pub fn main_senders(&self) -> Vec<Address> {
+        let crowd = self.calls.test_rules().and_then(|rules| rules.sender_tiers.iter().nth_back(1));
+        self.senders().into_iter().take(crowd.map_or(usize::MAX, |start| *start)).collect()
+    }
+
+    /// Whether each function is a test that fails if an assertion does.
+    #[doc(hidden)]
+    pub fn is_in_assertion_mode(&self) -> bool {
+        self.crytic().is_some_and(CryticConfig::tests_assertions)
+    }
+
+    /// The configuration of an Echidna or Medusa harness.
+    #[doc(hidden)]
+    pub fn crytic(&self) -> Option<&CryticConfig> {
+        self.crytic.as_deref()
+    }
+
+    /// The name of an account in findings.
+    #[doc(hidden)]
+    pub fn name_of(&self, address: Address) -> Option<String> {
+        let address = if address == crate::evm::TEST_ADDRESS { self.test_address() } else { address };
+        match World::account(address, &self.calls) {
+            Account::Actor(actor) => Some(actor.name.to_owned()),
+            Account::Instance(InstanceId::MAIN) if !self.has_fixed_setup() || self.crytic().is_some() => {
+                Some(self.compiled().name.to_lowercase())
+            }
+            Account::Instance(id) => Some(self.calls.instance(id).name.clone()),
+            Account::Literal(address) => self.world.name(address).map(str::to_owned),
+        }
+    }
+
+    /// Where a test contract is deployed in its world.
+    #[doc(hidden)]
+    pub fn test_address(&self) -> Address {
+        self.world.genesis.test_address()
+    }
+
+    /// Its identity over builds.
+    pub fn key(&self) -> Key {
+        let qualified = |contract| {
+            let (file, name) = self.build.qualified_name(contract);
+            (file.to_owned(), name.to_owned())
+        };
+        let (file, name) = qualified(self.contract);
+        Key { file, name, suite: self.suite.map(qualified) }
+    }
+
+    /// The functions of the main instance.
+    pub fn interface(&self) -> &Arc<Interface> {
+        &self.calls.main().interface
+    }
+
+    /// The compiled contract.
+    pub fn compiled(&self) -> &Arc<Contract> {
+        self.build.contract(self.contract)
+    }
+
+    /// The contract of an instance; `None` for a stub.
+    pub fn contract_of(&self, instance: InstanceId) -> Option<ContractId> {
+        self.blueprints[usize::from(instance.0)].contract()
+    }
+
+    /// What an instance is made from.
+    #[doc(hidden)]
+    pub fn blueprint(&self, instance: InstanceId) -> &Blueprint {
+        &self.blueprints[usize::from(instance.0)]
+    }
+
+    /// The contract whose creation code deploys an instance; `None` if that is not of the build.
+    pub fn deployed_contract(&self, instance: InstanceId) -> Option<ContractId> {
+        self.blueprints[usize::from(instance.0)].deployed()
+    }
+
+    /// The contracts of the instances that the `setUp()` of a test contract makes.
+    pub fn members_made_by_setup(&self) -> impl Iterator<Item = ContractId> {
+        self.blueprints.iter().filter_map(|blueprint| match blueprint {
+            Blueprint::SetUp(contract) => Some(*contract),
+            _ => None,
+        })
+    }
+
+    /// Whether a contract of another build runs the same code as this one.
+    pub fn runs_code_of(&self, other: ContractId, programs: &Programs) -> bool {
+        [Stage::Creation, Stage::Runtime].iter().all(|stage| {
+            let id = self.programs.id(self.contract, *stage);
+            id == programs.id(other, *stage) && self.programs.agree_on(programs, id)
+        })
+    }
+
+    /// The instances of its world, the main one first.
+    pub fn members(&self) -> Vec<Member> {
+        let ids = (0..self.calls.instances().len() as u16).map(InstanceId);
+        // In a test contract's world, kinds are only guesses at what its tests create.
+        let is_member =
+            |id: &InstanceId| self.calls.is_used(*id) && !(self.suite.is_some() && self.calls.is_created(*id));
+        ids.filter(is_member).map(|id| self.member(id)).collect()
+    }
+
+    /// The planned setup that `setup` is a variation of. A stored finding may use dependencies that mocks have replaced since.
+    #[doc(hidden)]
+    pub fn planned_setup(&self, setup: &Setup) -> &Setup {
+        let covers = |declared: &&Setup| {
+            setup.deployments().count() > 1
+                && setup.deployments().all(|own| declared.deployments().any(|it| it.instance == own.instance))
+        };
+        self.world.declared_setup.as_ref().filter(covers).unwrap_or(&self.setup)
+    }
+
+    /// A sequence of a stored corpus, changed to fit the present configuration. A finding gets no calls added, since shrinking has
+    /// removed those that it does not need.
+    #[doc(hidden)]
+    pub fn conform(&self, sequence: Sequence) -> Sequence {
+        let mut sequence = self.calls.conform(sequence);
+        if !self.has_fixed_setup() {
+            sequence.setup = with_configured_calls(&sequence.setup, &self.setup, self.configured_calls);
+        }
+        sequence
+    }
+
+    /// The world in one line: `Pool(stakeToken_ = token, feed_ = a stand-in for IPriceFeed)`.
+    pub fn told_world(&self) -> String {
+        let main = self.member(InstanceId::MAIN);
+        match self.suite() {
+            Some(suite) => format!("{}, in the world that setUp() of {} makes", main.contract, suite.name),
+            None => members::describe(&self.calls, &main),
+        }
+    }
+
+    fn member(&self, id: InstanceId) -> Member {
+        let deployed = self.deployed_contract(id).map(|contract| self.build.contract(contract).name.as_str());
+        members::member(&self.calls, &self.setup, id, deployed)
+    }
+
+    /// The instance that represents created contracts with this code; `None` if the world expects none.
+    pub fn created_kind(&self, code: &Bytes) -> Option<InstanceId> {
+        let contracts: Vec<ContractId> = match implementation_of(code) {
+            Some(implementation) => {
+                self.calls.at(implementation).and_then(|id| self.contract_of(id)).into_iter().collect()
+            }
+            None => {
+                self.programs.recognise(code, Stage::Runtime).iter().map(|id| self.programs.get(*id).contract).collect()
+            }
+        };
+        let kinds = (0..).map(InstanceId).zip(&self.blueprints);
+        kinds.into_iter().find_map(|(id, blueprint)| match blueprint {
+            Blueprint::Created(contract) if contracts.contains(contract) => Some(id),
+            _ => None,
+        })
+    }
+
+    /// The programs that sequences on it may run: its own, those of other instances, those of linked libraries, and those
+    /// of contracts whose code any of them contains. Of programs with the same code, the first is taken, or its own.
+    pub fn code(&self) -> &BTreeSet<ProgramId> {
+        &self.code
+    }
+
+    /// Whether every run has exactly the same effect on both: the same code in the same world, by the same rules, under the
+    /// same ids. Source positions and names may differ.
+    pub fn runs_the_same(&self, other: &Self) -> bool {
+        self.compiled().evm_version == other.compiled().evm_version
+            && self.world.creations == other.world.creations
+            && self.world.genesis == other.world.genesis
+            && self.setup == other.setup
+            && self.calls.fixed_arguments == other.calls.fixed_arguments
+            && self.crytic == other.crytic
+            && self.suite.is_some() == other.suite.is_some()
+            && self.calls.takes_the_same(&other.calls)
+            && self.runs_code_of(other.contract, &other.programs)
+            && other.code.iter().all(|id| self.programs.agree_on(&other.programs, *id))
+    }
+
+    /// Whether a transaction or its callback forces ether into an account.
+    #[doc(hidden)]
+    pub fn forces_ether(&self, transaction: &crate::input::Transaction) -> bool {
+        let mut calls = std::iter::once(transaction).chain(transaction.callback_calls());
+        calls.any(|it| self.blueprint(it.call.target).forces_ether())
+    }
+
+    /// An executor with the rules of the EVM version that the contract was compiled for.
+    pub fn executor(&self) -> Executor {
+        let mut executor = self.world.executor(&self.programs);
+        executor.prefer(self.contract);
+        let stand_ins = self.calls.instances().iter().filter(|it| it.origin == Origin::StandIn);
+        executor.set_stand_ins(stand_ins.map(|it| it.address));
+        executor
+    }
+
+    /// The call of an action, on a state at `now`.
+    pub fn call(&self, action: Action<'_>, now: Moment) -> Call {
+        self.world.call(&self.calls, action, now)
+    }
+
+    /// Runs a setup on the world's first state and passes every step to `each`. Returns the result of the last step, and
+    /// the state after the setup, or none if a deployment failed. A call that fails changes nothing but the time. The
+    /// executor holds the observation of the last step.
+    pub fn set_up(
+        &self,
+        executor: &mut Executor,
+        setup: &Setup,
+        each: impl FnMut(&Step<'_>),
+    ) -> (Outcome, Option<Snapshot>) {
+        self.set_up_from(executor, setup, &mut Checkpoints::default(), each)
+    }
+
+    /// Like [`set_up`](Self::set_up), without the steps that it has in common with the first setup that was run with these
+    /// checkpoints.
+    pub fn set_up_from(
+        &self,
+        executor: &mut Executor,
+        setup: &Setup,
+        checkpoints: &mut Checkpoints,
+        mut each: impl FnMut(&Step<'_>),
+    ) -> (Outcome, Option<Snapshot>) {
+        let actions: Vec<Action<'_>> = setup.steps().iter().map(Action::of).collect();
+        let (common, before) = checkpoints.resume(&self.world.genesis, &actions);
+        let is_first = checkpoints.is_empty();
+        let mut last = None;
+        let ended = self.act_in_turn(executor, before, &actions[common..], |step| {
+            each(step);
+            last = Some(step.outcome.clone());
+            if is_first {
+                checkpoints.push(step);
+            }
+            ControlFlow::Continue(())
+        });
+        let state = ended.continue_value().flatten().filter(|state| self.has_main_instance(state));
+        (last.expect("a setup deploys the main instance"), state)
+    }
+
+    /// The state after a setup, which is run only if it is not known from the last run with these checkpoints; `None`
+    /// if a deployment failed.
+    pub fn state_after(
+        &self,
+        executor: &mut Executor,
+        setup: &Setup,
+        checkpoints: &mut Checkpoints,
+    ) -> Option<Snapshot> {
+        match checkpoints.state_after(setup) {
+            Some(state) => Some(state).filter(|state| self.has_main_instance(state)),
+            None => {
+                *checkpoints = Checkpoints::default();
+                self.set_up_from(executor, setup, checkpoints, |_| ()).1
+            }
+        }
+    }
+
+    /// Whether the main instance is there after a setup that may or may not create it.
+    fn has_main_instance(&self, state: &Snapshot) -> bool {
+        let main = self.calls.main();
+        let is_made = matches!(main.origin, Origin::Created | Origin::SetUp);
+        !is_made || state.has_code(main.address)
+    }
+
+    /// Runs actions in turn on a state, for as long as `each` continues. Returns the state after all of them, or none if a
+    /// deployment failed.
+    fn act_in_turn(
+        &self,
+        executor: &mut Executor,
+        mut state: Snapshot,
+        actions: &[Action<'_>],
+        mut each: impl FnMut(&Step<'_>) -> ControlFlow<()>,
+    ) -> ControlFlow<(), Option<Snapshot>> {
+        for (action, left) in actions.iter().copied().zip((0..actions.len()).rev()) {
+            let (outcome, after) = self.world.act(executor, &self.calls, action, &state);
+            each(&Step { action, outcome: &outcome, before: &state, after: &after, executor, left })?;
+            let is_required = matches!(action, Action::Deploy(_)) || self.world.setup_failure.is_some();
+            if outcome.status != Status::Success && is_required {
+                return ControlFlow::Continue(None);
+            }
+            state = after;
+        }
+        ControlFlow::Continue(Some(state))
+    }
+
+    /// Runs a whole sequence from the start and passes every step to `each`. A transaction that fails changes nothing but
+    /// the time. Ends early if the contract cannot be deployed.
+    pub fn run(&self, executor: &mut Executor, sequence: &Sequence, mut each: impl FnMut(&Step<'_>)) {
+        let _ = self.run_while(executor, sequence, &mut Checkpoints::default(), |step| {
+            each(step);
+            ControlFlow::Continue(())
+        });
+    }
+
+    /// Like [`run`](Self::run), while `each` continues. Skips the prefix that the sequence shares with the last one run
+    /// with these checkpoints. Returns whether `each` stopped it.
+    pub fn run_while(
+        &self,
+        executor: &mut Executor,
+        sequence: &Sequence,
+        checkpoints: &mut Checkpoints,
+        mut each: impl FnMut(&Step<'_>) -> ControlFlow<()>,
+    ) -> ControlFlow<()> {
+        let setup = sequence.setup.steps().iter().map(Action::of);
+        let actions: Vec<Action<'_>> = setup.chain(sequence.transactions.iter().map(Action::Call)).collect();
+        let (common, before) = checkpoints.resume(&self.world.genesis, &actions);
+        checkpoints.truncate(common);
+        self.act_in_turn(executor, before, &actions[common..], |step| {
+            each(step)?;
+            checkpoints.push(step);
+            ControlFlow::Continue(())
+        })
+        .map_continue(drop)
+    }
+
+    /// The definition of a function: its source and span, as far as the syntax tree shows them.
+    pub fn definition(&self, call: CallId) -> Option<(crate::compile::SourceId, Span)> {
+        let function = self.calls.function(call);
+        let is_it = |node: &crate::compile::Node| match function.kind {
+            FunctionKind::Function => node.selector.is_some() && node.selector == function.selector,
+            _ => node.kind == NodeKind::Function && node.name == function.name,
+        };
+        let own = self.build.contract(self.contract_of(call.target)?);
+        let inside = |span: Span| own.span.contains(span);
+        let nodes = &self.build.source(own.source).ast.nodes;
+        if let Some(node) = nodes.iter().find(|node| inside(node.span) && is_it(node)) {
+            return Some((own.source, node.span));
+        }
+        let definitions = self.programs.definitions(&self.build);
+        let elsewhere = match (function.kind, function.selector) {
+            (FunctionKind::Function, Some(selector)) => definitions.with_selector(selector),
+            (FunctionKind::Function, None) => &[],
+            _ => definitions.with_name(&function.name),
+        };
+        inherited_definition(&self.build, self.contract_of(call.target)?, elsewhere)
+    }
+}
+
+/// The programs that sequences in a world of these contracts may run; see [`Harness::code`].
+fn code_of(build: &Build, programs: &Programs, contracts: &[ContractId]) -> BTreeSet<ProgramId> {
+    let stages = |contract: &ContractId| [Stage::Creation, Stage::Runtime].map(|stage| programs.id(*contract, stage));
+    let mut open: Vec<ProgramId> = contracts.iter().flat_map(stages).collect();
+    let mut seen: BTreeSet<ProgramId> = open.iter().map(|id| programs.first_like(*id)).collect();
+    let mut found: BTreeSet<ProgramId> = open.iter().copied().collect();
+    while let Some(id) = open.pop() {
+        let program = programs.get(id);
+        let compiled = build.contract(program.contract);
+        let links = if program.stage == Stage::Creation { &compiled.creation.links } else { &compiled.runtime.links };
+        let libraries = links.iter().filter_map(|link| build.find_contract(&link.file, &link.library));
+        let libraries = libraries.map(|library| programs.id(library, Stage::Runtime));
+        for next in libraries.chain(programs.embedded(id).iter().copied()) {
+            let next = programs.first_like(next);
+            if seen.insert(next) {
+                found.insert(next);
+                open.push(next);
+            }
+        }
+    }
+    found
+}
+
+/// Whether a contract takes signatures, or has code from a file that uses `ecrecover`.
+fn checks_signatures(build: &Build, contract: ContractId, calls: &CallTable) -> bool {
+    let mut sources: Vec<_> = build.contract(contract).runtime.map.iter().filter_map(|it| it.source).collect();
+    sources.dedup();
+    calls.main().interface.functions.iter().any(|it| takes_signature(&it.inputs))
+        || BTreeSet::from_iter(sources).into_iter().any(|id| build.source(id).text.contains("ecrecover("))
+}
+
+/// The fields of a block that the programs read.
+fn block_reads(programs: &Programs, ids: &BTreeSet<ProgramId>) -> BlockReads {
+    let reads = |opcode| reads(programs, ids, opcode);
+    BlockReads {
+        prevrandao: reads(opcode::DIFFICULTY),
+        base_fee: reads(opcode::BASEFEE),
+        coinbase: reads(opcode::COINBASE),
+        timestamp: reads(opcode::TIMESTAMP),
+        number: reads(opcode::NUMBER) || reads(opcode::BLOCKHASH),
+    }
+}
+
+/// Whether some of the programs have this opcode.
+fn reads(programs: &Programs, ids: &BTreeSet<ProgramId>, opcode: u8) -> bool {
+    ids.iter().any(|id| programs.get(*id).has_opcode(opcode))
+}

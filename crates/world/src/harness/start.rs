@@ -1,0 +1,73 @@
+//! A starting point is a state inside one of the project's tests. Its setup is the planned one, followed by the *test steps*: the calls,
+//! deployments and cheatcodes of the test up to there.
+
+use super::Harness;
+use crate::{
+    evm::{CHEATCODE_ADDRESS, TEST_ADDRESS},
+    input::{CallId, InstanceId, Setup, SetupStep, Transaction, Value},
+    world::foundry::{CheatStep, MARK},
+};
+use alloy_primitives::Address;
+
+impl Harness {
+    /// The instance that stands for the cheatcodes, in a world that a test contract makes.
+    #[doc(hidden)]
+    pub fn cheatcodes(&self) -> Option<InstanceId> {
+        let last = InstanceId(self.calls.instances().len() as u16 - 1);
+        (self.calls.instance(last).address == CHEATCODE_ADDRESS).then_some(last)
+    }
+
+    /// What a call does, if it calls a cheatcode.
+    #[doc(hidden)]
+    pub fn cheat_step(&self, call: CallId) -> Option<CheatStep> {
+        CheatStep::of(&self.calls.function(call).signature).filter(|_| Some(call.target) == self.cheatcodes())
+    }
+
+    /// The call of a cheatcode by the test contract.
+    #[doc(hidden)]
+    pub fn cheat_call(&self, signature: &str, arguments: Vec<Value>) -> Option<Transaction> {
+        let target = self.cheatcodes()?;
+        let function = self.calls.instance(target).interface.by_signature(signature)?.id;
+        Some(Transaction {
+            arguments,
+            ..Transaction::with_nothing(CallId { target, function }, TEST_ADDRESS, &self.calls)
+        })
+    }
+
+    /// The step that names the test from which the steps around it come.
+    #[doc(hidden)]
+    pub fn mark(&self, test: &str) -> Option<Transaction> {
+        self.cheat_call(MARK, vec![Value::Address(CHEATCODE_ADDRESS), Value::String(test.to_owned())])
+    }
+
+    #[doc(hidden)]
+    pub fn is_mark(&self, step: &SetupStep) -> bool {
+        matches!(step, SetupStep::Call(call) if self.cheat_step(call.call) == Some(CheatStep::Mark))
+    }
+
+    /// The steps of a setup that repeat a test.
+    #[doc(hidden)]
+    pub fn test_steps<'a>(&self, setup: &'a Setup) -> &'a [SetupStep] {
+        let is_of_suite = |step: &&SetupStep| match step {
+            SetupStep::Deploy(_) => true,
+            SetupStep::Call(call) => self.is_test_call(call.call),
+        };
+        let planned = setup.steps().iter().take_while(|step| self.suite.is_none() || is_of_suite(step)).count();
+        &setup.steps()[planned..]
+    }
+
+    /// The test that a setup repeats a part of, as `Contract.function`.
+    #[doc(hidden)]
+    pub fn repeated_test<'a>(&self, setup: &'a Setup) -> Option<&'a str> {
+        match self.test_steps(setup).iter().rfind(|step| self.is_mark(step))? {
+            SetupStep::Call(mark) => mark.arguments.last()?.as_str(),
+            SetupStep::Deploy(_) => None,
+        }
+    }
+
+    /// Whether the fuzzer calls the instance at an address.
+    #[doc(hidden)]
+    pub fn is_called(&self, address: Address) -> bool {
+        self.calls.at(address).is_some_and(|id| self.calls.calls().iter().any(|call| call.target == id))
+    }
+}

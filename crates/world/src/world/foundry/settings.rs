@@ -1,0 +1,55 @@
+//! How one test contract is run: the project's settings, under the inline configuration of the contract and its tests.
+
+use super::{
+    suite::{is_suite, only_sets_up},
+    symbolic::symbolic_tests,
+};
+use crate::{
+    compile::{Build, ContractId},
+    input::PropertyKind,
+    project::{ChainConfig, InlineConfig, TestConfig},
+};
+
+/// Whether a contract is a test contract without a test to run: it has none, or `match_*` and `no_match_*` leave none.
+pub fn is_deselected(build: &Build, id: ContractId) -> bool {
+    let (tools, (file, name)) = (build.tools(), build.qualified_name(id));
+    let functions = build.contract(id).abi.functions();
+    let symbolic = symbolic_tests(build, id);
+    let is_test =
+        |name: &str| PropertyKind::is_name_of_test(name) || name.starts_with("table") || symbolic.contains(name);
+    let mut tests = functions.filter(|it| is_test(&it.name));
+    (is_suite(build, id) || only_sets_up(build, id))
+        && !(tools.filter.runs_contract(file, name) && tests.any(|it| tools.filter.runs_test(&it.signature())))
+}
+
+/// The settings of a test contract whose tests have these selectors.
+pub(super) fn of_suite(build: &Build, main: ContractId, tests: &[[u8; 4]]) -> (TestConfig, ChainConfig) {
+    let (tools, contract) = (build.tools(), build.contract(main));
+    let source = build.source(contract.source);
+    let inline_at = |at: u32| InlineConfig::read(comments_before(&source.text, at), tools.profile.as_deref());
+    let of_contract = inline_at(contract.span.start);
+    let (mut config, mut chain) = (build.test_config.with_inline(&of_contract), tools.chain.clone());
+    of_contract.apply(&mut chain);
+    for node in source.ast.nodes.iter().filter(|node| contract.span.contains(node.span)) {
+        if let Some(selector) = node.selector.filter(|selector| tests.contains(selector)) {
+            let of_test = inline_at(node.span.start);
+            config = config.with_inline(&of_test);
+            chain.isolate_overrides.extend(of_test.isolate().map(|isolate| (selector, isolate)));
+        }
+    }
+    (config, chain)
+}
+
+/// The comments between a declaration and the code before it.
+fn comments_before(text: &str, at: u32) -> &str {
+    let all = &text[..at as usize];
+    let mut code = all.trim_end();
+    loop {
+        let line = code.rfind('\n').unwrap_or(0);
+        let line_comment = code[line..].trim_start().starts_with("//").then_some(line);
+        match line_comment.or_else(|| code.strip_suffix("*/")?.rfind("/*")) {
+            Some(start) => code = code[..start].trim_end(),
+            None => return &all[code.len()..],
+        }
+    }
+}

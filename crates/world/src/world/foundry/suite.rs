@@ -1,0 +1,46 @@
+//! Which contracts are test contracts of Foundry.
+
+use super::{foreign_code::may_cheat, symbolic::symbolic_tests};
+use crate::{
+    compile::{Build, ContractId},
+    input::PropertyKind,
+};
+
+/// Whether a contract is a test contract: it has tests and no constructor parameters. Outside test files it also needs
+/// `setUp()`, or the `IS_TEST` of forge-std and ds-test.
+pub fn is_suite(build: &Build, id: ContractId) -> bool {
+    let contract = build.contract(id);
+    let has = |name: &str| contract.abi.functions.contains_key(name);
+    let takes_nothing = contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty());
+    let has_prefix = |prefix| contract.abi.functions.keys().any(|name| name.starts_with(prefix));
+    let is_tested = contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name))
+        || has_prefix("table") && has_prefix("fixture")
+        || !symbolic_tests(build, id).is_empty();
+    let is_marked = || has("setUp") || has("IS_TEST") || build.source(contract.source).is_test;
+    contract.is_deployable() && takes_nothing && is_tested && is_marked()
+}
+
+/// Whether a contract in a test file has a `setUp()` and no tests, or is a deploy script. Its world serves the contracts that it deploys.
+pub fn only_sets_up(build: &Build, id: ContractId) -> bool {
+    has_no_tests_but(build, id, "setUp") || is_script(build, id)
+}
+
+/// Whether a contract has a `setUp()`, no tests and no derived contracts: it was written to be a world.
+pub fn is_dedicated_world(build: &Build, id: ContractId) -> bool {
+    let mut contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
+    has_no_tests_but(build, id, "setUp") && !contracts.any(|it| it.bases.contains(&build.contract(id).name))
+}
+
+/// Whether a contract is a deploy script: it has a `run()` and uses cheatcodes.
+pub fn is_script(build: &Build, id: ContractId) -> bool {
+    has_no_tests_but(build, id, "run") && may_cheat(&build.contract(id).runtime.code)
+}
+
+fn has_no_tests_but(build: &Build, id: ContractId, function: &str) -> bool {
+    let contract = build.contract(id);
+    contract.is_deployable()
+        && build.source(contract.source).is_test
+        && contract.abi.function(function).is_some_and(|overloads| overloads.iter().any(|it| it.inputs.is_empty()))
+        && contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty())
+        && !is_suite(build, id)
+}

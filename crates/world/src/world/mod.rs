@@ -1,0 +1,54 @@
+//! `world` builds the environment of a contract: the actors and their roles, and a plan with dependencies, stubs,
+//! proxies, factories, and the calls that connect them.
+
+mod action;
+mod actors;
+pub mod attacker;
+mod blueprint;
+mod candidate_cache;
+mod clones;
+mod codeless;
+mod collections;
+mod configured;
+mod configured_calls;
+pub(crate) mod configured_values;
+mod creators;
+pub mod crytic;
+mod defaults;
+mod dependencies;
+mod draft;
+mod environment;
+mod factories;
+pub mod foundry;
+mod funding;
+mod implementations;
+mod inference;
+mod inherited;
+mod initializer;
+mod mocks;
+mod plan;
+mod planner;
+mod plans;
+mod proxies;
+mod ranking;
+mod registration;
+mod registries;
+mod rehearsal;
+mod repair;
+pub mod stand_in;
+mod wanted_type;
+mod wiring;
+
+pub use action::Action;
+pub use actors::{ACTORS, Actor, ActorRole, INITIAL_BALANCE, STRANGERS_CONTRACT, is_actor, is_deployer, users};
+pub use blueprint::{Blueprint, minimal_proxy_of};
+pub(crate) use clones::implementation_of;
+pub use codeless::replace_codeless;
+pub use configured::unknown_contracts;
+pub use crytic::unknown_harness_names;
+pub use environment::{Account, World, WorldError};
+pub use implementations::are_namesakes;
+pub use inherited::inherited_definition;
+pub use mocks::MOCKS_SOURCE;
+pub use plan::Plan;
+pub use plans::Plans;
