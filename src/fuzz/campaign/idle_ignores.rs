@@ -96,9 +96,8 @@ impl Tally {
                 ignores.extend(lines_of(rule, source).into_iter().map(|lines| (key.clone(), id, lines)));
             }
         }
-        ignores.retain(|((.., oracle), ..)| {
-            ![crate::finding::BEHAVIOUR, crate::finding::HINT].contains(&&**oracle) && config.looks_for(oracle)
-        });
+        ignores
+            .retain(|((.., oracle), ..)| !crate::finding::NON_ORACLES.contains(&&**oracle) && config.looks_for(oracle));
         if ignores.is_empty() {
             return;
         }

@@ -136,6 +136,9 @@ pub const BEHAVIOUR: &str = "behaviour";
 /// The same for the hint about a rule that every function but one keeps.
 pub const HINT: &str = "hint";
 
+/// The names that a suppression accepts besides those of oracles.
+pub const NON_ORACLES: [&str; 2] = [BEHAVIOUR, HINT];
+
 /// The reason of the comment that ignores [`BEHAVIOUR`] or [`HINT`] at a span, if there is one.
 pub fn ignored_at(source: &Source, span: Span, name: &'static str) -> Option<String> {
     let is_it = |comment: &IgnoreComment| {
@@ -231,7 +234,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
     let (names, reason) = written.split_once(':').unwrap_or((written, ""));
     let mut oracles = Vec::new();
     for name in names.split([',', ' ', '\t']).filter(|name| !name.is_empty()) {
-        let Some(id) = OracleMeta::ids().chain([BEHAVIOUR, HINT]).find(|id| *id == name) else {
+        let Some(id) = OracleMeta::ids().chain(NON_ORACLES).find(|id| *id == name) else {
             // Without a colon, the remaining words are probably the reason and not oracle ids.
             if !oracles.is_empty() && !written.contains(':') {
                 break;

@@ -37,7 +37,7 @@ mod upgrade;
 mod wrapper;
 
 pub use self::{
-    ignore::{HINT, ignored_at},
+    ignore::{HINT, NON_ORACLES, ignored_at},
     regression::{Assertion, pinning_test, test_path, verify_pin},
     signatures::Signatures,
     slots::Slots,
