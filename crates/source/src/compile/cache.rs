@@ -14,8 +14,10 @@ use std::{
     time::SystemTime,
 };
 
-/// The version of the format. Raised whenever the content of a [`CompiledFile`] or its syntax tree changes.
-const FORMAT_VERSION: &str = "32";
+/// The version of the folder's layout and of an entry's first line.
+const FORMAT_VERSION: &str = "33";
+/// A hash of the code that shapes a [`CompiledFile`], from `build.rs`. An entry that other code wrote counts as absent.
+const CODE_HASH: &str = env!("BELLWETHER_CODE_HASH");
 /// The disk space for one project's compiled files. A heuristic.
 const MAX_BYTES: u64 = 256 << 20;
 
@@ -23,8 +25,8 @@ const MAX_BYTES: u64 = 256 << 20;
 ///
 /// ```text
 /// <project>/build/
-///   4/            the format version; other Bellwether versions have their own folders
-///     <key>.json  a checksum line, then one CompiledFile
+///   33/           the format version
+///     <key>.json  a line with the writer's code hash and a checksum, then one CompiledFile
 /// ```
 #[derive(Debug, Clone)]
 pub(super) struct Cache {
@@ -34,7 +36,7 @@ pub(super) struct Cache {
     files: BTreeMap<String, Arc<CompiledFile>>,
     /// The keys that the current build asked for.
     used: BTreeSet<String>,
-    complained: bool,
+    has_warned: bool,
     /// Whether the folder was pruned since the last write.
     tidy: bool,
 }
@@ -48,7 +50,7 @@ impl Cache {
             folder,
             files: BTreeMap::new(),
             used: BTreeSet::new(),
-            complained: false,
+            has_warned: false,
             tidy: false,
         }
     }
@@ -75,7 +77,7 @@ impl Cache {
         let _ = std::fs::File::options().append(true).open(&path).and_then(|file| file.set_modified(SystemTime::now()));
         match unseal(&text) {
             Ok(file) => {
-                let file = Arc::new(file);
+                let file = Arc::new(file?);
                 self.files.insert(key.to_owned(), file.clone());
                 Some(file)
             }
@@ -89,7 +91,7 @@ impl Cache {
     pub(super) fn insert(&mut self, key: String, file: CompiledFile) -> Arc<CompiledFile> {
         if let Ok(text) = serde_json::to_string(&file)
             && let Err(error) = super::cache_files::write_atomically(&self.path(&key), &seal(&text))
-            && !std::mem::replace(&mut self.complained, true)
+            && !std::mem::replace(&mut self.has_warned, true)
         {
             tracing::warn!(folder = %self.folder.display(), %error, "the cache cannot be written; compiled files are kept in memory only");
         }
@@ -135,16 +137,17 @@ impl Cache {
 
 /// Prepends a checksum, so that a corrupted or edited entry is never fuzzed.
 fn seal(text: &str) -> String {
-    format!("{}\n{text}", hash([text]))
+    format!("{CODE_HASH} {}\n{text}", hash([text]))
 }
 
-/// The content of a sealed text, if its hash is right.
-fn unseal(text: &str) -> Result<CompiledFile, String> {
+/// The content of a sealed text, if its checksum is right. `None` if other code wrote it.
+fn unseal(text: &str) -> Result<Option<CompiledFile>, String> {
     let (seal, text) = text.split_once('\n').ok_or("it has no hash")?;
-    if hash([text]) != seal {
+    let (writer, checksum) = seal.split_once(' ').unwrap_or_default();
+    if hash([text]) != checksum {
         return Err("its hash is not that of its text".to_owned());
     }
-    serde_json::from_str(text).map_err(|error| error.to_string())
+    (writer == CODE_HASH).then(|| serde_json::from_str(text)).transpose().map_err(|error| error.to_string())
 }
 
 /// Removes old files, and then the least recently used ones until `most` bytes are left. Several servers may share the folder:
@@ -236,6 +239,7 @@ mod tests {
         let whole = std::fs::read_to_string(&path).unwrap();
         for damaged in [
             whole.replace("\"7\"", "\"8\""),
+            whole.replace(CODE_HASH, "0"),
             whole[..whole.len() / 2].to_owned(),
             whole.lines().nth(1).unwrap().to_owned(),
             String::new(),
