@@ -16,14 +16,15 @@
 //!
 //! Without an argument these four run, which takes half an hour plus compiling. The output is Markdown.
 
+#[allow(dead_code, reason = "shared with the tests")]
+#[path = "../../tests/support/cache.rs"]
+mod cache;
 #[allow(dead_code, reason = "the tests use it too")]
 #[path = "../../tests/support/campaign.rs"]
 mod campaign;
 #[path = "../../tests/support/compilers.rs"]
 mod compilers;
 mod dataset;
-#[path = "../../tests/support/files.rs"]
-mod files;
 mod fixtures;
 #[allow(dead_code, reason = "the bench on packages uses the rest")]
 #[path = "../packages/install.rs"]

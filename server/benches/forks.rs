@@ -1,8 +1,6 @@
 //! The speed of a fuzz test on a fork with a warm cache, relative to the same contracts deployed locally:
 //! `cargo bench -p bellwether-server --bench forks`. The node is the anvil of the fork tests.
 
-#![allow(clippy::duplicate_mod, reason = "helpers that tests also use include their own dependencies")]
-
 #[allow(dead_code, reason = "shared with the tests")]
 #[path = "../tests/cli/forks/node.rs"]
 mod node;

@@ -51,7 +51,13 @@ struct Editor {
 impl Editor {
     fn open(tree: &str) -> Self {
         let (sandbox, (send, events)) = (Sandbox::new(tree), mpsc::channel());
-        let compiler = Compiler::new(&sandbox.cache(), &sandbox.root(), true);
+        let compiler = Compiler::sharing(
+            &crate::support::compilers::toolchain(),
+            &sandbox.cache(),
+            &sandbox.root(),
+            &sandbox.root(),
+            true,
+        );
         let compiler = IncrementalCompiler::new(compiler, move |event| drop(send.send(event))).unwrap();
         Self { sandbox, compiler, events }
     }

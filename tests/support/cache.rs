@@ -16,3 +16,8 @@ pub fn lock(name: &str) -> File {
     file.lock().unwrap();
     file
 }
+
+/// The folder in which tests store solc's outputs, by a hash of the compiler and the input.
+pub fn solc_outputs() -> PathBuf {
+    cache().join("solc-outputs")
+}

@@ -8,18 +8,15 @@
 //!   solc-answers/0.8.37/             solc's output for forge, by a hash of the input
 //! ```
 
+pub use super::cache::{cache, lock};
 use bellwether::{
     compile::{Compiler, default_cache},
     project::Project,
 };
-pub use cache::{cache, lock};
 use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-
-#[path = "cache.rs"]
-mod cache;
 
 /// The release that tests run with.
 const FORGE: &str = "1.7.1";

@@ -2,6 +2,7 @@
 
 #![allow(dead_code, reason = "each test uses a part")]
 
+pub mod cache;
 pub mod campaign;
 pub mod compilers;
 pub mod counterexamples;

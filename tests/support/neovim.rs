@@ -7,15 +7,12 @@
 //!     usr/bin/nvim, usr/lib/…        the package with all that it depends on, its own libc included
 //! ```
 
-use cache::{cache, lock};
+use super::cache::{cache, lock};
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},
     process::Command,
 };
-
-#[path = "cache.rs"]
-mod cache;
 
 /// The first release with `vim.lsp.config`.
 const OLDEST: (u32, u32) = (0, 11);

@@ -13,11 +13,10 @@ mod compare;
 #[path = "../edit_loop/copy.rs"]
 mod copy;
 mod editor;
-#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
-#[path = "../../../tests/support/forge.rs"]
-mod forge;
 mod forge_coverage;
 mod forge_results;
+#[path = "../../tests/support/mod.rs"]
+mod support;
 
 mod fuzz;
 mod lcov;
@@ -43,6 +42,7 @@ use std::{
     process::ExitCode,
     time::Duration,
 };
+use support::forge;
 
 #[derive(Parser)]
 struct Arguments {

@@ -66,7 +66,9 @@ pub(crate) struct Editor<'a> {
 impl<'a> Editor<'a> {
     pub(crate) fn open(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
         let options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
-        let client = Client::open_folder(&copy.root, options);
+        // Solc's time is part of the measurement, so its outputs must not come from the tests' store.
+        let command = std::process::Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let client = Client::start_command(command).initialized(&copy.root, options);
         let mut editor = Self { client, copy, shown: Vec::new(), pauses: arguments.pause };
         editor.wait_for_compilers();
         std::thread::sleep(WARM_UP);

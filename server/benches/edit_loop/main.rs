@@ -7,9 +7,6 @@ mod client;
 mod command;
 mod copy;
 mod editor;
-#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
-#[path = "../../../tests/support/forge.rs"]
-mod forge;
 mod log;
 mod lookahead;
 mod mutants;
@@ -20,6 +17,8 @@ mod process;
 mod sites;
 mod slips;
 mod suggestions;
+#[path = "../../tests/support/mod.rs"]
+mod support;
 mod table;
 mod verdicts;
 
@@ -33,6 +32,7 @@ use std::{
     path::{Path, PathBuf},
     time::{Duration, Instant},
 };
+use support::forge;
 use table::{Row, Verdict};
 
 #[derive(Parser)]

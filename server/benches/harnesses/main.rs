@@ -8,14 +8,14 @@ mod client;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/copy.rs"]
 mod copy;
-#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
-#[path = "../../../tests/support/forge.rs"]
-mod forge;
+#[path = "../../tests/support/mod.rs"]
+mod support;
 mod tools;
 
 use clap::Parser;
 use copy::ProjectCopy;
 use std::{collections::BTreeMap, path::PathBuf};
+use support::forge;
 use tools::{Attempt, Run};
 
 /// Smaller seeds were used for tuning.

@@ -10,9 +10,8 @@ mod compare;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/copy.rs"]
 mod copy;
-#[allow(dead_code, unreachable_pub, reason = "shared with the tests")]
-#[path = "../../../tests/support/forge.rs"]
-mod forge;
+#[path = "../../tests/support/mod.rs"]
+mod support;
 
 use clap::Parser;
 use compare::{Agreement, Tests};
@@ -24,6 +23,7 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
+use support::forge;
 
 #[derive(Parser)]
 struct Arguments {

@@ -42,7 +42,7 @@ impl Repository {
     }
 
     fn run(&self, arguments: &str) -> Value {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let mut command = crate::support::executable();
         command.args(arguments.split(' ')).args(["--workers=1", "--seed=1", "--executions=3000", "--format=json"]);
         // As in the hook of another work tree.
         let output = command.env("GIT_DIR", "elsewhere").current_dir(self.0.root()).output().unwrap();

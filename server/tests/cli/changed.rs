@@ -61,7 +61,7 @@ impl Repository {
     }
 
     fn fuzz(&self) -> Output {
-        Command::new(env!("CARGO_BIN_EXE_bellwether"))
+        crate::support::executable()
             .args(["fuzz", "p", "--target", "changed", "--format", "json"])
             .args(["--executions", "1000", "--workers", "1", "--seed", "1"])
             .current_dir(self.folder.path())
@@ -206,7 +206,7 @@ fn a_linked_work_tree_is_a_repository_too() {
     repository.git(&["worktree", "add", "--quiet", "linked"]);
     let linked = repository.path("linked/p/src/Gate.sol");
     std::fs::write(&linked, SOURCE.replace("opened = 0", "opened = 1")).unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_bellwether"))
+    let output = crate::support::executable()
         .args(["fuzz", "linked/p", "--target", "changed", "--format", "json", "--executions", "100", "--workers", "1"])
         .current_dir(repository.folder.path())
         .output()

@@ -61,7 +61,7 @@ fn read(path: &Path) -> Value {
 
 /// The output of a command that has to end with this exit code and without a warning.
 fn run(project: &Project, arguments: &str, code: i32) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     let output = command.args(arguments.split_whitespace()).current_dir(project.root()).output().unwrap();
     assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
     assert!(!String::from_utf8_lossy(&output.stderr).contains("warning:"), "{arguments}: {output:?}");

@@ -4,11 +4,10 @@
 
 use crate::changed::{Repository, SOURCE};
 use serde_json::{Value, json};
-use std::process::Command;
 
 /// The exit code, and standard output or else standard error.
 fn diff(repository: &Repository, options: &[&str]) -> (i32, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     command.args(["diff", "p", "--executions", "2000", "--workers", "1", "--seed", "1"]).args(options);
     let output = command.current_dir(repository.path("")).output().unwrap();
     let text = if output.stdout.is_empty() { output.stderr } else { output.stdout };
@@ -72,7 +71,7 @@ fn a_file_is_compared_without_the_rest_of_its_project() {
     repository.commit();
     repository.write("p/src/Other.sol", &other(2));
     let code = |file: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let mut command = crate::support::executable();
         command.args(["diff", file, "--executions=2000", "--workers=1", "--seed=1"]);
         command.current_dir(repository.path("")).output().unwrap().status.code()
     };

@@ -12,7 +12,7 @@ use std::{
 };
 
 fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).current_dir(folder).output().unwrap()
+    crate::support::executable().args(arguments).current_dir(folder).output().unwrap()
 }
 
 fn json(output: &Output) -> Value {
@@ -539,7 +539,7 @@ fn until_quiet_sets_the_length_of_the_plateau() {
     std::fs::write(folder.path().join("A.sol"), "contract A { uint256 n; function f(uint256 x) external { n = x; } }")
         .unwrap();
     let transactions = |until: &str| {
-        let output = Command::new(env!("CARGO_BIN_EXE_bellwether"))
+        let output = crate::support::executable()
             .args(["fuzz", ".", "--workers", "1", "--seed", "1", "--format", "json", "--quiet", until])
             .current_dir(folder.path())
             .output()

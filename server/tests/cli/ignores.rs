@@ -5,7 +5,7 @@ use crate::support::assert_fuzzed;
 use crate::support::redact::redact;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
-use std::process::{Command, Output};
+use std::process::Output;
 use tempfile::TempDir;
 
 /// A contract whose assertion fails on line 5, with text before and after the assertion, and a `bellwether.toml`.
@@ -21,7 +21,7 @@ fn counter(above: &str, behind: &str, config: &str) -> TempDir {
 }
 
 fn fuzz(folder: &TempDir, more: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_bellwether"))
+    crate::support::executable()
         .args(["fuzz", ".", "--executions", "2000", "--workers", "1", "--seed", "1"])
         .args(more)
         .current_dir(folder.path())

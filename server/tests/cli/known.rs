@@ -49,7 +49,7 @@ fn edit(folder: &TempDir, name: &str, old: &str, new: &str) {
 
 fn fuzz(folder: &Path, more: &[&str]) -> Output {
     let arguments = ["fuzz", ".", "--executions", "4000", "--workers", "1", "--seed", "1"];
-    Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).args(more).current_dir(folder).output().unwrap()
+    crate::support::executable().args(arguments).args(more).current_dir(folder).output().unwrap()
 }
 
 /// The exit code, and each finding's file with its `known` reason or `new`.

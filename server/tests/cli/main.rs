@@ -1,7 +1,5 @@
 //! The command line and its reports.
 
-#![allow(clippy::duplicate_mod, reason = "helpers that benchmarks also use include their own dependencies")]
-
 #[path = "../client/mod.rs"]
 mod client;
 #[path = "../support/mod.rs"]

@@ -2,7 +2,7 @@
 
 use crate::client::project::Project;
 use expect_test::expect;
-use std::{fs, process::Command};
+use std::fs;
 
 const PRAGMA: &str = "pragma solidity ^0.8.20;\n";
 
@@ -11,7 +11,7 @@ fn project(source: &str) -> Project {
 }
 
 fn run(project: &Project, arguments: &str) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     let output = command.args(arguments.split(' ')).current_dir(project.root()).output().unwrap();
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }

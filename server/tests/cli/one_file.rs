@@ -3,7 +3,6 @@
 use crate::client::project::Project;
 use crate::support::assert_fuzzed;
 use serde_json::Value;
-use std::process::Command;
 
 #[test]
 fn only_the_contracts_of_the_given_file_are_fuzzed() {
@@ -17,7 +16,7 @@ fn only_the_contracts_of_the_given_file_are_fuzzed() {
         ("script/D.s.sol", "contract D { function run() external {} }"),
     ]);
     let fuzz = |file: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let mut command = crate::support::executable();
         command.args(["fuzz", file, "--workers=1", "--seed=1", "--executions=500", "--format=json"]);
         command.current_dir(project.root()).output().unwrap()
     };

@@ -6,11 +6,7 @@ use crate::support::files::files;
 use crate::support::forge::forge_test;
 use flate2::{Compression, write::GzEncoder};
 use serde_json::{Value, json};
-use std::{
-    io::Write,
-    path::Path,
-    process::{Command, Output},
-};
+use std::{io::Write, path::Path, process::Output};
 use tempfile::TempDir;
 
 /// A bug behind a hash preimage, which no search can find.
@@ -69,7 +65,7 @@ fn folder(files: &[(&str, &str)]) -> TempDir {
 }
 
 fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).current_dir(folder).output().unwrap()
+    crate::support::executable().args(arguments).current_dir(folder).output().unwrap()
 }
 
 /// Standard output and standard error of a command that must succeed.

@@ -3,7 +3,6 @@
 use crate::support::assert_fuzzed;
 use crate::{client::project::Project, report_schema};
 use serde_json::{Value, json};
-use std::process::Command;
 
 const FOUNDRY: (&str, &str) = ("foundry.toml", "[profile.default]\n");
 const PRAGMA: &str = "pragma solidity ^0.8.20;\n";
@@ -21,7 +20,7 @@ fn project(source: &str, test: &str) -> Project {
 }
 
 fn run(project: &Project, arguments: &str) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     let output = command.args(arguments.split(' ')).current_dir(project.root()).output().unwrap();
     String::from_utf8(output.stdout).unwrap()
 }

@@ -3,11 +3,11 @@
 use expect_test::expect;
 use std::{
     path::{Path, PathBuf},
-    process::{Command, Output},
+    process::Output,
 };
 
 fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).current_dir(folder).output().unwrap()
+    crate::support::executable().args(arguments).current_dir(folder).output().unwrap()
 }
 
 /// A folder with a buggy project in `p`, and its saved finding.

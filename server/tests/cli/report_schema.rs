@@ -28,7 +28,7 @@ fn reports_fit_the_schema_and_altered_ones_do_not() {
         let project = Project::fixture(fixture);
         project.write("src/Broken.sol", "pragma solidity ^0.8.20; contract {");
         project.write("src/Reverts.sol", "pragma solidity ^0.8.20; contract Reverts { constructor() { revert(); } }");
-        let mut fuzz = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let mut fuzz = crate::support::executable();
         fuzz.args(["fuzz", "--workers", "1", "--seed", "1", "--executions", "10000", "--format", "json"]);
         let output = fuzz.current_dir(project.root()).output().unwrap();
         let mut report: Value = serde_json::from_slice(&output.stdout).unwrap();

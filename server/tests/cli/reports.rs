@@ -69,7 +69,7 @@ fn project(files: &[(&str, &str)]) -> tempfile::TempDir {
 
 fn fuzz(folder: &Path, options: &[&str]) -> Output {
     let arguments = ["fuzz", "."].iter().chain(&BRIEFLY).chain(options);
-    Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).current_dir(folder).output().unwrap()
+    crate::support::executable().args(arguments).current_dir(folder).output().unwrap()
 }
 
 /// Fuzzes, and returns what was written to a file.

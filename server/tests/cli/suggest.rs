@@ -1,7 +1,7 @@
 //! `bellwether suggest`.
 
 use serde_json::Value;
-use std::{fs, path::Path, process::Command};
+use std::{fs, path::Path};
 
 const BANK: &str = "pragma solidity ^0.8.20;
 contract Bank {
@@ -21,7 +21,7 @@ contract Bank {
 ";
 
 fn run(folder: &Path, arguments: &[&str]) -> (i32, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     command.args(arguments).args(["--executions", "16000", "--workers", "1", "--seed", "1"]);
     let output = command.current_dir(folder).output().unwrap();
     let text = if output.stdout.is_empty() { output.stderr } else { output.stdout };

@@ -86,7 +86,7 @@ impl Client {
 
     /// Starts the server with an adjusted command.
     pub(crate) fn start_with(surround: impl FnOnce(&mut Command)) -> Self {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let mut command = crate::support::executable();
         surround(&mut command);
         Self::start_command(command)
     }
@@ -142,10 +142,14 @@ impl Client {
 
     /// Starts the server and opens a folder as VS Code does.
     pub(crate) fn open_folder(folder: &Path, options: Value) -> Self {
-        let mut client = Self::start();
-        client.initialize(vscode(), Some(folder), options);
-        client.notify("initialized", json!({}));
-        client
+        Self::start().initialized(folder, options)
+    }
+
+    /// Initializes the server as VS Code does, in this folder.
+    pub(crate) fn initialized(mut self, folder: &Path, options: Value) -> Self {
+        self.initialize(vscode(), Some(folder), options);
+        self.notify("initialized", json!({}));
+        self
     }
 
     /// The server's process.

@@ -1,11 +1,8 @@
 //! A [`Project`] is a copy of a fixture, or a few files, in a folder of its own, with a cache of its own. Only the compilers are shared
 //! with the user's cache, so that no test fetches one again.
 
-#[allow(unreachable_pub, reason = "the engine's tests use it too")]
-#[path = "../../../tests/support/redact.rs"]
-mod redact;
-
 use super::{position::Encoding, uri};
+use crate::support::redact;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 

@@ -6,10 +6,7 @@ use crate::servers;
 use crate::support::assert_fuzzed;
 use crate::support::files;
 use serde_json::{Value, json};
-use std::{
-    path::{Path, PathBuf},
-    process::Command,
-};
+use std::path::{Path, PathBuf};
 
 /// A bug behind a hash preimage, which no search can find.
 const LOCKED: &str = "// SPDX-License-Identifier: MIT
@@ -40,7 +37,7 @@ fn find_in(locked: &str, place: &str) -> usize {
 fn find_there(locked: &str, place: &str, environment: &[(&str, &str)]) -> usize {
     let source = locked.strip_suffix("}\n").unwrap().to_owned() + KEY;
     let elsewhere = Project::files(&[(FILE, &source)]);
-    let output = Command::new(env!("CARGO_BIN_EXE_bellwether"))
+    let output = crate::support::executable()
         .args(["fuzz", ".", "--workers", "1", "--seed", "1", "--executions", "50000", "--format", "json", "--quiet"])
         .args(["--join", place])
         .envs(environment.iter().copied())
@@ -54,11 +51,8 @@ fn find_there(locked: &str, place: &str, environment: &[(&str, &str)]) -> usize 
 
 /// The number of findings in a shared folder.
 fn shared_findings(place: &Path) -> Value {
-    let status = Command::new(env!("CARGO_BIN_EXE_bellwether"))
-        .args(["fleet", "status", "--format", "json"])
-        .arg(place)
-        .output()
-        .unwrap();
+    let status =
+        crate::support::executable().args(["fleet", "status", "--format", "json"]).arg(place).output().unwrap();
     let status: Value = serde_json::from_slice(&status.stdout).unwrap_or_else(|error| panic!("{error}: {status:?}"));
     status["shared"]["findings"].clone()
 }

@@ -48,7 +48,7 @@ pub(crate) fn stages() -> TempDir {
 }
 
 pub(crate) fn command(folder: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     command.args(arguments).current_dir(folder);
     command
 }

@@ -1,7 +1,5 @@
 //! The language server, driven by a test client and by real editors.
 
-#![allow(clippy::duplicate_mod, reason = "helpers that benchmarks also use include their own dependencies")]
-
 #[path = "../client/mod.rs"]
 mod client;
 #[cfg(target_os = "linux")]

@@ -23,7 +23,7 @@ pub(crate) struct Raw {
 
 /// The command that starts the server.
 pub(crate) fn server() -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    let mut command = crate::support::executable();
     command.args(["lsp", "--log", "warn"]);
     command
 }

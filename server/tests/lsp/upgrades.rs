@@ -89,7 +89,7 @@ fn earlier_edits_are_compared_with_the_last_commit() {
 }
 
 fn bellwether(folder: &Path, arguments: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_bellwether")).args(arguments).current_dir(folder).output().unwrap()
+    crate::support::executable().args(arguments).current_dir(folder).output().unwrap()
 }
 
 #[test]

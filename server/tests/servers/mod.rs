@@ -9,7 +9,7 @@
 
 #![allow(dead_code, reason = "each test uses a part")]
 
-#[allow(unreachable_pub, reason = "the engine's tests use it too")]
+#[allow(dead_code, unreachable_pub, reason = "the engine's tests use it too")]
 #[path = "../../../tests/support/cache.rs"]
 mod cache;
 #[allow(unreachable_pub, reason = "other tests use it too")]

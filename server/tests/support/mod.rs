@@ -32,3 +32,10 @@ pub fn assert_fuzzed(report: &serde_json::Value) {
     assert!(is_fuzzed && report["executions"].as_u64() > Some(0), "nothing was fuzzed: {report:#}");
     assert!(!report["errors"].to_string().contains("internal error"), "{report:#}");
 }
+
+/// The executable under test. It reuses solc's outputs from earlier runs.
+pub fn executable() -> std::process::Command {
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_bellwether"));
+    command.env("BELLWETHER_SOLC_OUTPUTS", cache::solc_outputs());
+    command
+}

@@ -73,7 +73,7 @@ impl Workspace {
 
     /// Runs Bellwether, and checks that the key is in none of its output.
     pub(super) fn run(&self, arguments: &str) -> Run {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_bellwether"));
+        let mut command = crate::support::executable();
         self.enter(&mut command);
         let output = command.args(arguments.split_whitespace()).output().unwrap();
         let text = String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned();
