@@ -4,12 +4,10 @@
 #![allow(dead_code, reason = "each test uses a part")]
 
 mod offer;
-#[allow(unreachable_pub, reason = "the engine's tests use it too")]
-#[path = "../../../tests/support/poll.rs"]
-pub(crate) mod poll;
 pub(crate) mod position;
 pub(crate) mod project;
 
+pub(crate) use crate::support::poll;
 pub(crate) use offer::profile;
 
 use offer::Offer;
