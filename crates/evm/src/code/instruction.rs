@@ -35,6 +35,7 @@ impl Instruction {
     }
 
     /// The number of words that it puts on the stack.
+    #[inline]
     pub fn outputs(&self) -> usize {
         OpCode::new(self.opcode).map_or(0, |opcode| usize::from(opcode.info().outputs()))
     }

@@ -108,6 +108,7 @@ impl<'a> Lines<'a> {
 impl Program {
     /// The source range of the instruction at `pc`. `None` for compiler-generated code, to which some versions give an
     /// empty range.
+    #[inline]
     pub fn range(&self, pc: u32) -> Option<(SourceId, Span)> {
         let element = self.element(pc).filter(|element| !element.span.is_empty())?;
         element.source.map(|source| (source, element.span))

@@ -130,11 +130,13 @@ impl Program {
     }
 
     /// The block that holds the instruction at `pc`.
+    #[inline]
     pub fn block_of(&self, pc: u32) -> Option<BlockId> {
         self.block_at.get(pc as usize).copied().filter(|index| *index != NONE).map(BlockId)
     }
 
     /// The block that a jump to `pc` enters, if one can jump there.
+    #[inline]
     pub fn jump_target(&self, pc: U256) -> Option<BlockId> {
         let pc = u32::try_from(pc).ok()?;
         let id = self.block_of(pc)?;

@@ -38,6 +38,7 @@ impl DecidingComparison {
         Self { operator: Operator::Differ, left, right, negated: false, boolean: false }
     }
 
+    #[inline]
     fn held(&self) -> bool {
         self.operator.holds(self.left, self.right)
     }

@@ -325,6 +325,7 @@ fn hash(at: At<'_>) -> InstructionExecResult {
 }
 
 /// KECCAK256. Where it would expand memory or fail, it is left to the EVM.
+#[inline]
 fn cached_hash(at: At<'_>) -> InstructionExecResult {
     let [offset, length] = [0, 1].map(|depth| peek(&at, depth).and_then(|word| usize::try_from(word).ok()));
     let range = offset.zip(length).and_then(|(offset, length)| Some(offset..offset.checked_add(length)?));

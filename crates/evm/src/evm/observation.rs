@@ -438,7 +438,7 @@ impl Observation {
                 TraceStep::Leave(_) => drop(open.pop()),
                 TraceStep::CallWithoutFrame(_) => {}
                 TraceStep::Block(block) => {
-                    entered.extend(open.last().copied().flatten().map(|program| (program, *block)))
+                    entered.extend(open.last().copied().flatten().map(|program| (program, *block)));
                 }
             }
         }

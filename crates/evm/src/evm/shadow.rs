@@ -138,7 +138,7 @@ impl Shadow {
                 self.storage.insert((account, word(0)), nodes[1]?);
             }
             op::CALLDATACOPY | op::CODECOPY => {
-                frame.memory.extend(moved(&frame.message.data, size(1), size(2), size(0)))
+                frame.memory.extend(moved(&frame.message.data, size(1), size(2), size(0)));
             }
             op::RETURNDATACOPY => frame.memory.extend(moved(&self.returned, size(1), size(2), size(0))),
             op::MCOPY => frame.memory.extend(moved(&frame.memory, size(1), size(2), size(0))),

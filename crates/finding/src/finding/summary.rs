@@ -25,7 +25,7 @@ const MAX_MESSAGE: usize = 200;
 pub fn summarise(harness: &Harness, sequence: &Sequence) -> Story {
     let mut summary = Summary::default();
     let story = super::story::describe_steps(harness, sequence, &mut harness.executor(), |step, slots, names| {
-        summary.record(harness, step, slots, names)
+        summary.record(harness, step, slots, names);
     });
     summary.of(harness, sequence, &story)
 }

@@ -131,7 +131,7 @@ pub(crate) fn template(lab: &Lab<'_>, id: CallId, account: Address) -> Transacti
             (Type::Address, Value::Address(named))
                 if table.at(*named).is_none() || *named == table.instance(id.target).address =>
             {
-                *named = account
+                *named = account;
             }
             (Type::Array(item), Value::Array(items)) if known.is_none() => items.push(item.zero()),
             // The other orders of a batch would have to succeed too.

@@ -1,4 +1,4 @@
-//! Operators that turn an ordinary call sequence into attacks. They choose functions and amounts by the observed [`Roles`], never by
+//! Operators that turn an ordinary call sequence into attacks. They choose functions and amounts by the observed `Roles`, never by
 //! name or position. They only propose: a [judge](crate::judge) decides.
 
 pub(crate) mod arguments;

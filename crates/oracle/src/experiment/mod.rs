@@ -1,4 +1,4 @@
-//! An [`Experiment`] runs a call sequence twice, as it is and after some interventions, and checks a relation between
+//! An `Experiment` runs a call sequence twice, as it is and after some interventions, and checks a relation between
 //! observables of the two runs. This layer does not know which oracle asks, or whether a divergence is a bug.
 
 mod accounting;

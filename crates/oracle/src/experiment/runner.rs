@@ -110,10 +110,10 @@ impl<'a> Runner<'a> {
             match *condition {
                 Override::Block(moment) => call.moment = moment,
                 Override::Callee { callee, ref input, ref output } => {
-                    before = stub::install(&before, callee, input, output)?
+                    before = stub::install(&before, callee, input, output)?;
                 }
                 Override::Fund(asset, holder, extra) => {
-                    before = self.balances.fund(self.harness, &before, (asset, holder), extra)?
+                    before = self.balances.fund(self.harness, &before, (asset, holder), extra)?;
                 }
                 Override::Store(account, slot, word) => before = before.with_slot(account, slot, word),
                 Override::Saturate(program, pc) => saturated = Some((program, pc)),

@@ -10,6 +10,7 @@ pub const SENTINEL_SLOT: U256 =
 
 /// The slot in the sentinel's aligned group of eight that has the lowest three bits of `slot`. Structures and packed arrays
 /// advance by powers of two, so that they may never come to the sentinel itself.
+#[inline]
 pub fn sentinel_near(slot: U256) -> U256 {
     let low = U256::from(7);
     (SENTINEL_SLOT & !low) | (slot & low)

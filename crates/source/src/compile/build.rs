@@ -56,11 +56,13 @@ pub struct Build {
 
 impl Build {
     /// The source with this id.
+    #[inline]
     pub fn source(&self, id: SourceId) -> &Arc<Source> {
         &self.sources[id.0 as usize]
     }
 
     /// The contract with this id.
+    #[inline]
     pub fn contract(&self, id: ContractId) -> &Arc<Contract> {
         &self.contracts[id.0 as usize]
     }

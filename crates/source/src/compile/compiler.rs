@@ -279,7 +279,7 @@ impl Compiler {
                         }
                         (Some(errors), _) => compilation.reasons.does_not_compile(unit.id, errors.errors),
                         (None, Unavailable::Missing(error)) => {
-                            compilation.reasons.no_compiler(unit.id, error.to_string())
+                            compilation.reasons.no_compiler(unit.id, error.to_string());
                         }
                     }
                     compilation.failed.insert(name);

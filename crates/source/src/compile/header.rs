@@ -56,7 +56,7 @@ impl Header {
                 (Some((keyword, start)), _, ";") => {
                     match keyword {
                         "import" => {
-                            header.imports.extend(path.take().map(|it| (Span::new(start as u32, end as u32), it)))
+                            header.imports.extend(path.take().map(|it| (Span::new(start as u32, end as u32), it)));
                         }
                         _ => header.pragmas.extend(Pragma::parse(&text[start..at])),
                     }

@@ -212,9 +212,9 @@ mod tests {
         let of_a = workspaces.join([a.clone()], true);
         let of_b = workspaces.join([b.clone()], false);
         assert_eq!(forbidden(true), std::slice::from_ref(&b));
-        assert_eq!(forbidden(false), [a.clone(), b.clone()], "what is in a trusted workspace is not for others");
+        assert_eq!(forbidden(false), [a, b.clone()], "what is in a trusted workspace is not for others");
         // When a workspace becomes trusted, its projects rejoin one at a time.
-        let second = workspaces.join([b.clone()], true);
+        let second = workspaces.join([b], true);
         assert_eq!(forbidden(true), [] as [PathBuf; 0]);
         drop((of_a, of_b, second));
         assert_eq!(forbidden(false), [] as [PathBuf; 0]);

@@ -37,7 +37,7 @@ impl Project {
                     self.warnings.extend(warnings);
                 }
                 Err(error) => {
-                    self.warnings.push(ProjectWarning { message: error.message + "; it is ignored", ..error })
+                    self.warnings.push(ProjectWarning { message: error.message + "; it is ignored", ..error });
                 }
             }
         }

@@ -269,7 +269,7 @@ impl<'a> Reader<'a> {
                         match node.text() {
                             Some(text) => drop(world.parameters.insert(parameter.clone(), written(text, node))),
                             None => {
-                                self.wrong(&format!("{key}.{parameter}"), "the name of a contract or `stand-in`", node)
+                                self.wrong(&format!("{key}.{parameter}"), "the name of a contract or `stand-in`", node);
                             }
                         }
                     }

@@ -255,7 +255,7 @@ impl Reader {
                 for right in alternatives(right) {
                     match (tuple(left), tuple(right)) {
                         (Some(left), Some(right)) => {
-                            left.into_iter().zip(right).for_each(|(to, from)| self.copy(from, to))
+                            left.into_iter().zip(right).for_each(|(to, from)| self.copy(from, to));
                         }
                         _ => self.copy(right, left),
                     }
@@ -298,7 +298,7 @@ impl Reader {
                 .uses
                 .extend(self.holder(call.arguments.get(0)).zip(contract_type(call.node).map(str::to_owned))),
             (CallKind::Struct, _) => {
-                call.named_arguments().for_each(|(name, value)| self.copy_to(value, Holder::Named(name.to_owned())))
+                call.named_arguments().for_each(|(name, value)| self.copy_to(value, Holder::Named(name.to_owned())));
             }
             (_, Syntax::Identifier(name)) => self.pass(name, call.arguments.iter(), 0),
             (_, Syntax::Member { base, name }) => {

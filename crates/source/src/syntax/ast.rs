@@ -119,11 +119,13 @@ impl Ast {
     }
 
     /// The smallest node that contains `span` and satisfies `wanted`.
+    #[inline]
     pub fn smallest(&self, span: Span, wanted: impl Fn(&Node) -> bool) -> Option<&Node> {
         self.nodes.iter().filter(|node| node.span.contains(span) && wanted(node)).min_by_key(|node| node.span.len())
     }
 
     /// The function or modifier that contains `span`.
+    #[inline]
     pub fn function_at(&self, span: Span) -> Option<&Node> {
         self.smallest(span, |node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier | NodeKind::Getter))
     }
@@ -175,13 +177,13 @@ impl Ast {
                 self.bases.extend(node.id().map(|id| (id, contract.linearized().collect())));
             }
             Syntax::Enum { members } => {
-                self.enums.push(Enum { name: node.canonical_name().to_owned(), members: members.count() as u16 })
+                self.enums.push(Enum { name: node.canonical_name().to_owned(), members: members.count() as u16 });
             }
             Syntax::Literal(literal) => {
-                self.strings.extend(literal.string().filter(|text| !text.is_empty()).map(str::to_owned))
+                self.strings.extend(literal.string().filter(|text| !text.is_empty()).map(str::to_owned));
             }
             Syntax::Assembly(block) if CALLS.iter().any(|name| block.text().contains(&format!("{name}("))) => {
-                self.nodes.push(plain(NodeKind::Call, ""))
+                self.nodes.push(plain(NodeKind::Call, ""));
             }
             _ => {}
         }

@@ -98,7 +98,7 @@ impl Declarations {
                 span: node.span().unwrap_or_default(),
             }),
             Syntax::Enum { members } => {
-                self.enums.push((name, members.iter().map(|member| member.name().to_owned()).collect()))
+                self.enums.push((name, members.iter().map(|member| member.name().to_owned()).collect()));
             }
             Syntax::ValueType { underlying } => self.value_types.push((name, underlying.ty().to_owned())),
             _ => {}

@@ -216,7 +216,7 @@ impl Reader {
             }
             Syntax::Assembly(block) => self.assembly(block.yul(), node.span()?),
             Syntax::Let { variables, value } => {
-                self.narrowed.extend(variables.only().and_then(Tree::id).zip(self.narrowing(value.bare(), context)))
+                self.narrowed.extend(variables.only().and_then(Tree::id).zip(self.narrowing(value.bare(), context)));
             }
             Syntax::Identifier(_) => {
                 if let Some(operation) = node.referenced().and_then(|id| self.narrowed.get(&id)).copied() {
@@ -308,7 +308,7 @@ impl Reader {
         for value in stored {
             match value.syntax() {
                 Syntax::YulIdentifier(name) => {
-                    values.extend(assigned.iter().filter(|(to, _)| *to == name).map(|(_, value)| *value))
+                    values.extend(assigned.iter().filter(|(to, _)| *to == name).map(|(_, value)| *value));
                 }
                 _ => values.push(value),
             }

@@ -12,7 +12,7 @@ pub(super) fn writes(source: Tree<'_>) -> BTreeMap<Span, i64> {
     for node in source.descendants() {
         match node.syntax() {
             Syntax::Let { variables, value } if !value.exists() => {
-                declared.extend(variables.iter().filter_map(Tree::id))
+                declared.extend(variables.iter().filter_map(Tree::id));
             }
             _ => uses.extend(node.written().into_iter().map(|target| (node, target))),
         }

@@ -45,7 +45,7 @@ impl Generator {
         for (value, parameter) in values.iter_mut().zip(parameters) {
             match (value, &parameter.ty) {
                 (Value::Tuple(items), Type::Tuple { fields, .. }) => {
-                    self.fill_nested_calls(rng, fields, items, own, depth)
+                    self.fill_nested_calls(rng, fields, items, own, depth);
                 }
                 (Value::Array(items), Type::Array(inner)) => {
                     let Type::Tuple { fields, .. } = &**inner else { continue };

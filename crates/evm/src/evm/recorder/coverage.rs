@@ -14,7 +14,7 @@ use alloy_primitives::U256;
 
 impl Recorder {
     /// Records the operands of a comparison.
-    #[inline]
+    #[inline(always)]
     pub(in crate::evm) fn compare(&mut self, pc: usize, left: U256, right: U256) {
         let Some(table) = &self.table else { return };
         let site = table.site.get(pc).copied().unwrap_or(NONE);

@@ -54,6 +54,7 @@ impl Recorder {
     }
 
     /// The overflow of the instruction at `pc` on these operands, if any.
+    #[inline]
     pub(in crate::evm) fn wraps(&self, pc: usize, opcode: u8, top: U256, below: U256) -> Option<Wrap> {
         Wrap::of(self.arithmetic.as_ref()?.site(pc)?, opcode, top, below)
     }

@@ -47,7 +47,7 @@ impl Pin {
                     }
                 }
                 Assertion::Balance(account, wei) => {
-                    after.require(&format!("{}.balance == {wei}", name(*account)), message)
+                    after.require(&format!("{}.balance == {wei}", name(*account)), message);
                 }
                 Assertion::Stores(account, slot, word) => {
                     after.require(&format!("_wordAt({}, {slot}) == {word}", name(*account)), message);

@@ -39,8 +39,7 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Wi
         is_allotted && !is_entry(slot) && (0..256).step_by(8).any(follows)
     };
     let mut paid = |call: Transaction, to: Address| {
-        let run =
-            lab.success(&run.last().scenario(), &[Replace(0, vec![call.clone()]), Repeat(0..1, 1), funds.clone()])?;
+        let run = lab.success(&run.last().scenario(), &[Replace(0, vec![call]), Repeat(0..1, 1), funds.clone()])?;
         let is_recorded =
             run.last().before.changes(run.end()).into_iter().any(|it| Some(it.0) != asset.token() && !is_total(it));
         Some(lab.runner.ledger(run.last()).taken(asset, &[to])).filter(|it| !it.is_zero() && !is_recorded)

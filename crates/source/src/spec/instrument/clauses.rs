@@ -95,7 +95,7 @@ fn inner_atoms<'a>(expression: &'a Expression, role: Role, visit: &mut impl FnMu
         Expression::Let { .. } | Expression::Forall { .. } => {}
         Expression::Call(callee, _) if ["type", "abi.decode"].contains(&callee.to_string().as_str()) => {}
         _ if expression.summed().is_some() => {
-            expression.summed().into_iter().for_each(|it| inner_atoms(it, role, visit))
+            expression.summed().into_iter().for_each(|it| inner_atoms(it, role, visit));
         }
         Expression::Old(inner) => atoms(inner, Role::Context, visit),
         Expression::Member(..) | Expression::Index(_) | Expression::Call(..) => {

@@ -134,7 +134,7 @@ impl Header {
                 _ if is_override => header.moved.last_mut().into_iter().for_each(|it| it.end = range(token).end),
                 "calldata" => header.calldata.push(range(token)),
                 ")" if depth == 0 && !is_behind_parameters => {
-                    header.parameters = Span::new(span.start, range(token).end)
+                    header.parameters = Span::new(span.start, range(token).end);
                 }
                 word if depth == 0 && is_behind_parameters && MOVED.contains(&word) => {
                     header.moved.push(range(token));

@@ -145,6 +145,7 @@ impl<'a> Writer<'a> {
             }
             _ => return invalid(format!("`forall` needs an array, a mapping or `start...end`, not `{}`", ty.name())),
         };
+        #[allow(clippy::redundant_clone, reason = "`key` borrows from `ty`")]
         let (runtime, mapping) = (self.runtime, self.variable_of("", ty.clone(), InOld::Same)?);
         let slot = format!("{}{}slot", mapping.code(), if runtime.is_at_least(7, 0) { "." } else { "_" });
         let slot =

@@ -62,10 +62,10 @@ impl Reader {
         match (callee.last_name(), arguments.len()) {
             ("push", _) => self.copy_indirectly(first, self.holder(receiver)),
             ("add" | "contains", 2) if call.is_attached() && is_value(first) => {
-                self.use_indirectly(first, &format!("{KEY}{}", receiver.last_name()))
+                self.use_indirectly(first, &format!("{KEY}{}", receiver.last_name()));
             }
             ("safeTransfer" | "safeApprove", 3) | ("safeTransferFrom", 4) if is_library => {
-                self.use_indirectly(arguments[0], TRANSFERRED_TOKEN)
+                self.use_indirectly(arguments[0], TRANSFERRED_TOKEN);
             }
             ("call" | "staticcall", 1) => {
                 let function = first.as_call().map_or(Tree::EMPTY, |encode| encode.arguments.get(0));

@@ -86,7 +86,7 @@ impl Reader {
                 }
             }
             Syntax::Assignment { .. } | Syntax::Unary { .. } => {
-                node.written().into_iter().flat_map(assigned).for_each(|name| self.vary(name))
+                node.written().into_iter().flat_map(assigned).for_each(|name| self.vary(name));
             }
             Syntax::YulLet { variables, value } => {
                 let value = variables.only().map(|_| (self.assembly(value), value.span()));
@@ -146,7 +146,7 @@ impl Reader {
         let Some(span) = node.span() else { return };
         match node.syntax() {
             Syntax::Variable(variable) if variable.is_constant() => {
-                self.add_constant(node.name().to_owned(), node, self.expression(variable.value()))
+                self.add_constant(node.name().to_owned(), node, self.expression(variable.value()));
             }
             Syntax::Assembly(assembly) if assembly.yul().exists() => self.record_assembly(assembly, span),
             Syntax::Assembly(assembly) => self.record_text(assembly.text(), span),

@@ -60,6 +60,7 @@ impl SetUpWorld<'_> {
 }
 
 /// A test call as forge makes it: from the default sender, without value, delay or callback.
+#[doc(hidden)]
 pub fn as_forge_calls(test: Transaction) -> Transaction {
     Transaction { sender: DEFAULT_SENDER, value: U256::ZERO, env: EnvStep::default(), reaction: None, ..test }
 }

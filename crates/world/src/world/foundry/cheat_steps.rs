@@ -11,6 +11,7 @@ use std::sync::{Arc, LazyLock};
 
 /// What a repeated cheatcode does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum CheatStep {
     /// Names the test that the steps come from.
     Mark,
@@ -23,6 +24,7 @@ pub enum CheatStep {
 }
 
 pub(crate) const MARK: &str = "label(address,string)";
+#[doc(hidden)]
 pub const DEPLOY: &str = "deployCode(string,bytes,uint256)";
 
 const STEPS: [(&str, CheatStep); 11] = [

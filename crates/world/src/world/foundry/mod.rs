@@ -17,21 +17,15 @@ mod suite;
 mod symbolic;
 mod targets;
 
-#[doc(hidden)]
 pub use after_test::as_forge_calls;
 pub(crate) use cheat_steps::MARK;
-#[doc(hidden)]
 pub use cheat_steps::{CheatStep, DEPLOY};
-#[doc(hidden)]
 pub use foreign_code::may_cheat;
 pub(super) use instances::{Instances, artifact};
 pub use made::SetUpWorld;
 pub(super) use plan::plan;
 pub(super) use run_setup::set_up;
-#[doc(hidden)]
 pub use settings::is_deselected;
 pub use suite::is_suite;
-#[doc(hidden)]
 pub use suite::{is_dedicated_world, is_script, only_sets_up};
-#[doc(hidden)]
 pub use symbolic::symbolic_tests;

@@ -21,17 +21,20 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
 }
 
 /// Whether a contract in a test file has a `setUp()` and no tests, or is a deploy script. Its world serves the contracts that it deploys.
+#[doc(hidden)]
 pub fn only_sets_up(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "setUp") || is_script(build, id)
 }
 
 /// Whether a contract has a `setUp()`, no tests and no derived contracts: it was written to be a world.
+#[doc(hidden)]
 pub fn is_dedicated_world(build: &Build, id: ContractId) -> bool {
     let mut contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
     has_no_tests_but(build, id, "setUp") && !contracts.any(|it| it.bases.contains(&build.contract(id).name))
 }
 
 /// Whether a contract is a deploy script: it has a `run()` and uses cheatcodes.
+#[doc(hidden)]
 pub fn is_script(build: &Build, id: ContractId) -> bool {
     has_no_tests_but(build, id, "run") && may_cheat(&build.contract(id).runtime.code)
 }

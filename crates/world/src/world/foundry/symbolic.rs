@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 /// `check_…` and `prove_…` always count. Without the underscore, the words also begin the names of helpers and callbacks, so such a
 /// function counts only in a contract that shows that it is a test: `prove…` if the contract has no forge tests, and both if
 /// `foundry.toml` enables symbolic tests. In a contract with forge tests, a function that the contract calls is a helper.
+#[doc(hidden)]
 pub fn symbolic_tests(build: &Build, id: ContractId) -> BTreeSet<&str> {
     let abi = &build.contract(id).abi;
     let starts = |name: &str, prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
